@@ -8,6 +8,7 @@
 
 #include "libs/config/schema.h"
 #include "libs/config/totem_settings.h"
+#include "supervisor/reader/canonical.h"
 #include "supervisor/reader/defaults.h"
 #include "supervisor/reader/text.h"
 
@@ -15,7 +16,6 @@ namespace motet::reader {
 namespace {
 
 constexpr std::size_t kCorosyncLineMax = 510;   // bytes
-constexpr std::string_view kGone = "(merged)";   // path of a part whose settings are elsewhere
 
 std::string last_name(const std::string& path) { return path.substr(path.rfind('.') + 1); }
 
@@ -23,7 +23,7 @@ std::string last_name(const std::string& path) { return path.substr(path.rfind('
 std::vector<std::size_t> children(const Document& document, std::size_t parent) {
     std::vector<std::size_t> out;
     for (std::size_t i = 1; i < document.parts.size(); ++i)
-        if (document.parts[i].parent == parent && document.parts[i].path != kGone) out.push_back(i);
+        if (document.parts[i].parent == parent) out.push_back(i);
     return out;
 }
 
@@ -38,7 +38,7 @@ std::string yaml_scalar(const std::string& value) {
     std::string out = "\"";
     for (const char c : value) {
         if (c == '"' || c == '\\') out += '\\';
-        out += c;
+        out += c == '\r' ? std::string("\\r") : std::string(1, c);
     }
     return out + "\"";
 }
@@ -86,47 +86,9 @@ Encryption encryption(const Document& document, const std::string& file) {
     return out;
 }
 
-// Corosync's syntax as the compiler takes it: sections about the same link or subsystem are one, and logging_daemon has other names.
-Document merged(Document document) {
-    std::vector<std::pair<std::string, std::size_t>> first;       // what a part is about, and the part that holds it all
-    for (std::size_t i = 1; i < document.parts.size(); ++i) {
-        Part& part = document.parts[i];
-        const auto value_of = [&part](std::string_view name) {
-            const auto found = std::find_if(part.settings.rbegin(), part.settings.rend(), [name](const Setting& s) { return s.name == name; });
-            return found == part.settings.rend() ? std::string() : found->value;
-        };
-        std::string about;
-        if (part.path == "logging.logging_daemon") {
-            if (value_of("name") != "corosync") continue;         // another program's
-            const bool whole = value_of("subsys").empty();
-            part.path = whole ? "logging" : "logging.logger_subsys";
-            if (whole) part.parent = 0;
-            std::erase_if(part.settings, [whole](const Setting& s) { return s.name == "name" || (whole && s.name == "subsys"); });
-        }
-        if (part.path == "logging.logger_subsys") about = "subsystem " + value_of("subsys");
-        if (part.path == "totem.interface") {
-            std::erase_if(part.settings, [](const Setting& s) { return s.name == "ringnumber"; });
-            about = "link " + (value_of("linknumber").empty() ? "0" : value_of("linknumber"));
-        }
-        if (about.empty()) continue;
-        const auto known = std::find_if(first.begin(), first.end(), [&about](const auto& entry) { return entry.first == about; });
-        if (known == first.end()) {
-            first.emplace_back(about, i);
-            continue;
-        }
-        std::vector<Setting>& all = document.parts[known->second].settings;
-        all.insert(all.end(), part.settings.begin(), part.settings.end());
-        for (Part& child : document.parts)
-            if (child.parent == i) child.parent = known->second;
-        part = {};
-        part.path = kGone;
-    }
-    return document;
-}
-
 class ToYaml {
 public:
-    ToYaml(const Document& document, const std::string& file) : in_(merged(document)), encryption_(encryption(document, file)) {}
+    ToYaml(const Document& document, const std::string& file) : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
 
     Converted run() {
         const auto& top = in_.parts[0].settings;
@@ -151,70 +113,45 @@ private:
             return;
         }
         const std::string value = understood(section, s, false), written = in_utf8(value);
+        if (name != s.name && !name.starts_with("x-"))
+            out_.remarks.push_back(section + "." + name + " (line " + std::to_string(s.at.line) + "): the name has letters of an old code page, which are now UTF-8");
         if (written != value)
             out_.remarks.push_back((section.empty() ? name : section + "." + name) + " (line " + std::to_string(s.at.line) +
                                    ") has letters of an old code page, which are now UTF-8: another value than before, so all nodes must change together");
         out_.text += indent + yaml_scalar(name) + ": " + yaml_scalar(written) + "\n";
     }
 
-    // Last one wins in Corosync's syntax; the last one is what is written.
-    std::vector<Setting> effective(const std::vector<std::size_t>& parts) const {
-        std::vector<Setting> out;
-        for (const std::size_t part : parts) {
-            for (const Setting& s : in_.parts[part].settings) {
-                std::erase_if(out, [&](const Setting& before) { return before.name == s.name; });
-                out.push_back(s);
-            }
-        }
-        return out;
-    }
-
-    void body(std::size_t part, const std::string& section, unsigned depth) { bodies({part}, section, depth); }
-
-    // Equal sections of one parent are one section.
-    void bodies(const std::vector<std::size_t>& parts, const std::string& section, unsigned depth) {
+    void body(std::size_t part, const std::string& section, unsigned depth) {
         const std::string indent(2 * depth, ' ');
-        const std::vector<Setting> settings = effective(parts);
+        std::vector<Setting> settings;
         std::set<std::string> names;
-        for (const Setting& s : settings) names.insert(in_utf8(s.name));
+        for (const Setting& s : in_.parts[part].settings) {
+            if (names.insert(in_utf8(s.name)).second) settings.push_back(s);
+            else out_.remarks.push_back(in_utf8(s.name) + " (line " + std::to_string(s.at.line) + ") stands there in another code page too and is left out");
+        }
         for (const Setting& s : settings) setting(section, s, indent, names);
         if (section == "totem")
             for (const Setting& s : encryption_.lines) setting(section, s, indent, names);
         std::vector<std::string> order;
         std::vector<std::vector<std::size_t>> groups;
-        for (const std::size_t part : parts) {
-            for (const std::size_t child : children(in_, part)) {
-                const std::string& path = in_.parts[child].path;
-                const auto known = std::find(order.begin(), order.end(), path);
-                if (known == order.end()) order.push_back(path), groups.push_back({child});
-                else groups[static_cast<std::size_t>(known - order.begin())].push_back(child);
-            }
+        for (const std::size_t child : children(in_, part)) {
+            const std::string& path = in_.parts[child].path;
+            const auto known = std::find(order.begin(), order.end(), path);
+            if (known == order.end()) order.push_back(path), groups.push_back({child});
+            else groups[static_cast<std::size_t>(known - order.begin())].push_back(child);
         }
         for (std::size_t i = 0; i < order.size(); ++i) sections(order[i], groups[i], depth);
     }
 
     void sections(const std::string& path, const std::vector<std::size_t>& parts, unsigned depth) {
         const std::string indent(2 * depth, ' ');
-        if (path == "nodelist") {
-            // Its node sections become the list itself.
-            std::vector<std::size_t> nodes;
-            for (const std::size_t part : parts) {
-                for (const std::size_t child : children(in_, part)) nodes.push_back(child);
-                for (const Setting& s : in_.parts[part].settings) out_.remarks.push_back("nodelist." + s.name + " stands outside every node and is left out");
-            }
-            return sections("nodelist.node", nodes, depth);
-        }
         const config::Section* section = config::find_section(path);
-        if (section == nullptr && !config::is_section(path)) {
-            out_.remarks.push_back("section " + path + " means nothing to Motet and is left out");
-            return;
-        }
         const std::string name = path == "nodelist.node" ? "nodelist" : last_name(path);
         out_.text += (depth == 0 && !out_.text.empty() ? "\n" : "") + indent + name + ":\n";
-        if (section == nullptr || !section->list) return bodies(parts, path, depth + 1);
+        if (section == nullptr || !section->list) return body(parts[0], path, depth + 1);
         for (const std::size_t part : parts) {
             const std::size_t before = out_.text.size();
-            bodies({part}, path, depth + 2);
+            body(part, path, depth + 2);
             if (out_.text.size() == before) {
                 out_.text += indent + "  - {}\n";
                 continue;
@@ -223,18 +160,16 @@ private:
         }
     }
 
+    Converted out_;   // first: making in_ adds remarks
     const Document in_;
     const Encryption encryption_;
-    Converted out_;
 };
 
 class ToCorosync {
 public:
-    ToCorosync(const Document& document, const std::string& file) : in_(document), encryption_(encryption(document, file)) {}
+    ToCorosync(const Document& document, const std::string& file) : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
 
     Converted run() {
-        for (const Setting& s : in_.parts[0].settings)
-            if (s.name != "allow_unencrypted") line("", s.name, s.value, "");
         std::vector<std::size_t> nodes;
         bool nodes_done = false;
         for (const std::size_t child : children(in_, 0))
@@ -243,6 +178,9 @@ public:
             if (in_.parts[child].path != "nodelist.node") section(child, 0);
             else if (!std::exchange(nodes_done, true)) node_list(nodes);
         }
+        // Behind the sections: a first line such as "x-rack: #7" would make the file look like YAML.
+        for (const Setting& s : in_.parts[0].settings)
+            if (s.name != "allow_unencrypted") line("", s.name, s.value, "");
         return std::move(out_);
     }
 
@@ -260,8 +198,21 @@ private:
         return section == "system" && name == "sched_rr" && value == "auto";
     }
 
+    static bool fits_corosync(std::string_view section, std::string_view name) {
+        const auto ends_name = [](unsigned char c) { return c == ':' || c == '{' || c < ' ' || c == 0x7f; };
+        return name == trimmed(name) && std::none_of(name.begin(), name.end(), ends_name) && !(section == "uidgid" && name.starts_with("x-"));
+    }
+
     void line(const std::string& section, const std::string& name, const std::string& value, const std::string& indent) {
         const std::string text = indent + name + ": " + value, full = section.empty() ? name : section + "." + name;
+        if (text.find_first_of("\r\n") != text.npos) {
+            out_.remarks.push_back(full.substr(0, full.find_first_of("\r\n")) + " has more than one line and is left out");
+            return;
+        }
+        if (!fits_corosync(section, name)) {
+            out_.remarks.push_back(full + " cannot stand under this name in Corosync's syntax and is left out");
+            return;
+        }
         if (text.size() > kCorosyncLineMax) out_.remarks.push_back(full + " makes a line longer than Corosync reads");
         if (value.find('{') != value.npos) out_.remarks.push_back(full + ": Corosync takes { for the beginning of a section");
         if (value != trimmed(value)) out_.remarks.push_back(full + ": the blanks around its value are lost");
@@ -286,9 +237,9 @@ private:
         out_.text += indent + "}\n" + (depth == 0 ? "\n" : "");
     }
 
-    const Document& in_;
+    Converted out_;   // first: making in_ adds remarks
+    const Document in_;
     const Encryption encryption_;
-    Converted out_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 # motet-config. Its parts are a library of their own so that the tests can have them without main().
 noinst_LTLIBRARIES += supervisor/reader/libreader.la
 supervisor_reader_libreader_la_SOURCES = supervisor/reader/compile.cpp supervisor/reader/compile.h \
+	supervisor/reader/canonical.cpp supervisor/reader/canonical.h \
 	supervisor/reader/convert.cpp supervisor/reader/convert.h supervisor/reader/defaults.cpp supervisor/reader/defaults.h \
 	supervisor/reader/machine.cpp supervisor/reader/machine.h supervisor/reader/text.cpp supervisor/reader/text.h \
 	supervisor/reader/yaml_causes.cpp supervisor/reader/yaml_causes.h supervisor/reader/corosync_file.cpp supervisor/reader/document.cpp supervisor/reader/document.h \

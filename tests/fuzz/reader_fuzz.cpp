@@ -7,6 +7,7 @@
 #include "supervisor/reader/compile.h"
 #include "supervisor/reader/convert.h"
 #include "tests/fuzz/driver.h"
+#include "tests/unit/supervisor/reader/in_force.h"
 #include "workers/confdb/fill.h"
 #include "workers/quorum/settings.h"
 
@@ -57,12 +58,25 @@ void use(const config::Snapshot& snapshot) {
     confdb::fill(store, snapshot, settings->self().id);
 }
 
-void convert(const std::string& name, const std::string& text, bool yaml) {
+const char* file_name(bool yaml) { return yaml ? "/etc/motet/motet.yaml" : "/etc/corosync/corosync.conf"; }
+
+// `good`: what the file puts into force, if it is valid.
+void convert(Input input, const std::optional<config::Snapshot>& good) {
+    const std::string name = input.main.name;
     Problems problems;
-    const Document document = parse(name, text, yaml ? Syntax::yaml : Syntax::corosync, problems);
+    const Document document = parse(name, input.main.text, syntax_by_name(name), problems);
     if (!problems.ok() || document.parts.empty()) return;
-    const Converted converted = yaml ? to_corosync(document, name) : to_yaml(document, name);
-    if (yaml) return;
+    const Converted converted = document.yaml ? to_corosync(document, name) : to_yaml(document, name);
+    if (good && converted.remarks.empty()) {
+        // Nothing changes without a word.
+        input.main = {file_name(!document.yaml), converted.text};
+        FixedNames names;
+        const config::Snapshot other = compile(input, names, problems);
+        MOTET_ASSERT(problems.ok(), "%s in\n%s", problems.lines().back().c_str(), converted.text.c_str());
+        MOTET_ASSERT(in_force(other) == in_force(*good), "other settings are in force with\n%s", converted.text.c_str());
+        return;
+    }
+    if (document.yaml) return;
     // What is written for YAML's reader is YAML.
     Problems more;
     (void)parse_yaml("converted.yaml", converted.text, more);
@@ -74,33 +88,33 @@ void convert(const std::string& name, const std::string& text, bool yaml) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size < 1) return 0;
-    const bool yaml = data[0] != 'c';
-    const std::string name = yaml ? "/etc/motet/motet.yaml" : "/etc/corosync/corosync.conf";
     std::string_view text = as_text({data + 1, size - 1});
     Input input;
-    input.main = {name, take_file(text)};
+    input.main = {file_name(data[0] != 'c'), take_file(text)};
     input.host = {"alpha.example.net", {"127.0.0.1", "192.0.2.1"}};
     const std::string second = take_file(text);
     if (!text.empty())
         input.uidgid.push_back(
             {"/etc/motet/uidgid.d/one" + std::string(text.size() % 2 == 0 ? ".yaml" : ""), std::string(text)});
     FixedNames names;
+    std::optional<config::Snapshot> good;
     try {
         Problems problems;
         config::Snapshot running = compile(input, names, problems);
         (void)problems.lines();
-        if (problems.ok()) use(running);
-        if (problems.ok() && !second.empty()) {
-            input.main.text = second;
-            input.running = std::move(running);
+        if (problems.ok()) use(good.emplace(std::move(running)));
+        if (good && !second.empty()) {
+            Input reload = input;
+            reload.main.text = second;
+            reload.running = good;
             Problems more;
-            const config::Snapshot fresh = compile(input, names, more);
+            const config::Snapshot fresh = compile(reload, names, more);
             (void)more.lines();
             if (more.ok()) use(fresh);
         }
     } catch (const std::exception&) {
         // motet-config says "could not be parsed" then
     }
-    convert(name, input.main.text, yaml);
+    convert(std::move(input), good);
     return 0;
 }

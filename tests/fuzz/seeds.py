@@ -14,6 +14,13 @@ NUMBERS = ("yes", "no", "18446744073709551615", "4294967295", "2147483648", "kne
 SEQUENCES = ("cpg", "quorum", "sam", "confdb", "store", "ring", "server", "rdma", "control", "pages", "http", "restore")
 HEAD = "allow_unencrypted: yes\ntotem:\n  version: 2\n  cluster_name: demo\n  transport: udpu\n"
 NODES = "nodelist:\n  - nodeid: 1\n    name: alpha\n    ring0_addr: 192.0.2.1\n  - nodeid: 2\n    name: beta\n    ring0_addr: 192.0.2.2\n"
+# What no example has: sections and names that come twice, under old names, or with dots.
+REPEATED = (
+    "totem {;version: 2;interface {;member {;memberaddr: a;memberaddr: b;};};};totem.interface {;linknumber: 00;mcastport: 7;};"
+    "nodelist {;node {;nodeid: 1;ring0_addr: 192.0.2.1;};};uidgid {;uid: 1;uid: 2;};quorum.device.heuristics {;exec_a: b;};"
+    "logging {;logging_daemon {;name: corosync;subsys: CPG;debug: on;};logger_subsys {;subsys: CPG;};};x-a: 1;"
+).replace(";", "\n")
+DOTTED = 'x-a: "b"\nquorum.device.heuristics:\n  "exec_a": "b"\nuidgid:\n  - uid: 1\n'
 LINES = {
     "totem.version": "2",
     "totem.transport": "udpu",
@@ -54,6 +61,8 @@ class Seeds:
             lean = b"\n".join(lines) + b"\n"
             self.put("reader", file.name, kind + lean)
             self.put("reader", file.name + ".reload", kind + lean + b"\x01" + lean.replace(b"cluster_name", b"token: 4000\n  cluster_name"))
+        self.put("reader", "repeated", b"c" + REPEATED.encode())
+        self.put("reader", "dotted", b"y" + (HEAD + NODES + DOTTED).encode())
         faults = (self.src / "tests/unit/supervisor/reader/broken.txt").read_text().splitlines()
         pairs = [line.split(" | ") for line in faults if " | " in line and not line.startswith("#")]
         for i, fault in enumerate(self.random.sample(pairs, min(60, len(pairs)))):

@@ -11,6 +11,7 @@
 #include "libs/config/schema.h"
 #include "supervisor/reader/compile.h"
 #include "tests/unit/needs_knet.h"
+#include "tests/unit/supervisor/reader/in_force.h"
 
 namespace motet::reader {
 namespace {
@@ -192,20 +193,6 @@ private:
     std::uint64_t random_;
 };
 
-// What is in force, without what follows from the file's name, and with the defaults that both files may or may not write.
-std::map<std::string, std::string> in_force(const config::Snapshot& snapshot) {
-    std::map<std::string, std::string> out;
-    const config::TotemSettings totem = config::derive(snapshot);
-    for (const auto& [key, value] : snapshot.entries()) {
-        const config::Key* known = config::find_key(key);
-        const bool of_syntax = key == "motet.file" || key == "motet.syntax" || key == "allow_unencrypted" || key == "totem.keyfile" || key == "totem.crypto_cipher" || key == "totem.crypto_hash";
-        if (!of_syntax && !(known != nullptr && value == known->fallback)) out[key] = value;
-    }
-    out["in force"] = std::string(config::name(totem.transport)) + " " + totem.knet.crypto.cipher + " " + totem.knet.crypto.hash + (totem.encrypted ? " encrypted" : " clear") +
-                      (totem.needs_key() ? " key" : "") + " token " + std::to_string(totem.token.ms());
-    return out;
-}
-
 TEST(Convert, EveryValidConfigurationMeansTheSameThereAndBack) {
     MOTET_NEEDS_KNET();
     std::set<std::string> drawn;
@@ -241,6 +228,56 @@ TEST(Convert, SectionsThatCorosyncMergesBecomeOneAndTheLastValueCounts) {
     EXPECT_NE(yaml.text.find("  token: 2000\n"), std::string::npos) << yaml.text;
     EXPECT_EQ(yaml.text.find("1000"), std::string::npos) << yaml.text;
     EXPECT_NE(yaml.text.find("nodelist:\n  - nodeid: 1\n  - nodeid: 2\n"), std::string::npos) << yaml.text;
+}
+
+const std::string kSmallConf = "totem {\n version: 2\n transport: udpu\n}\nnodelist {\n node {\n  nodeid: 1\n  ring0_addr: 192.0.2.1\n }\n}\n";
+
+void expect_same_in_force(const std::string& from, const std::string& text) {
+    const Converted other = converted(from, text);
+    EXPECT_EQ(other.remarks, std::vector<std::string>{});
+    EXPECT_EQ(in_force(snapshot_of(from, text)), in_force(snapshot_of(from == "motet.yaml" ? "corosync.conf" : "motet.yaml", other.text))) << other.text;
+}
+
+TEST(Convert, EveryUserAndGroupKeepsItsAccess) {
+    expect_same_in_force("corosync.conf", kSmallConf + "uidgid {\n uid: hacluster\n gid: 5\n uid: 7\n gid: 8\n gid: 9\n}\n");
+}
+
+TEST(Convert, SectionsOfOneLinkBecomeOneItemWithAllMembers) {
+    expect_same_in_force("corosync.conf", kSmallConf + "totem {\n interface {\n  linknumber: 00\n  mcastport: 5500\n }\n"
+                                                       " interface {\n  member {\n   memberaddr: 192.0.2.1\n   memberaddr: 192.0.2.2\n  }\n }\n}\n");
+}
+
+TEST(Convert, SectionsWithDotsInTheirNamesAreNested) {
+    expect_same_in_force("corosync.conf", kSmallConf + "totem.interface {\n mcastport: 5500\n}\nnodelist.node {\n nodeid: 2\n ring0_addr: 192.0.2.2\n}\n");
+    expect_same_in_force("motet.yaml", kYaml + "resources.system.memory_used:\n  max: 90\nquorum.device:\n  timeout: 7000\n");
+}
+
+TEST(Convert, LoggingDaemonBecomesLogging) {
+    expect_same_in_force("corosync.conf", kSmallConf + "logging {\n logging_daemon {\n  name: corosync\n  debug: on\n }\n debug: off\n"
+                                                       " logger_subsys {\n  subsys: CPG\n  debug: on\n }\n"
+                                                       " logging_daemon {\n  name: corosync\n  subsys: CPG\n  debug: trace\n }\n}\n");
+}
+
+TEST(Convert, AnotherSectionInTheNodelistIsNoNode) {
+    const Converted yaml = converted("corosync.conf", kSmallConf + "nodelist {\n old_node {\n  nodeid: 2\n  ring0_addr: 192.0.2.2\n }\n}\n");
+    EXPECT_EQ(yaml.text, converted("corosync.conf", kSmallConf).text);
+    EXPECT_EQ(yaml.remarks, std::vector<std::string>{"section nodelist.old_node means nothing to Motet and is left out"});
+}
+
+TEST(Convert, AnOwnKeyAtTheTopDoesNotHideTheSyntax) { expect_same_in_force("motet.yaml", "x-rack: \"#7\"\n" + kYaml); }
+
+TEST(Convert, WhatCorosyncsSyntaxCannotHoldIsToldAndLeftOut) {
+    for (const char* more : {"    x-why: backup\n", "x-a:b: 1\n", "x-note: |\n  one\n  two: 2\n"}) {
+        const Converted conf = converted("motet.yaml", kYaml + more);
+        EXPECT_EQ(conf.text, converted("motet.yaml", kYaml).text);
+        EXPECT_EQ(conf.remarks.size(), 1u) << more;
+    }
+}
+
+TEST(Convert, ANameInTwoCodePagesIsWrittenOnce) {
+    const Converted yaml = converted("corosync.conf", kSmallConf + "x-\xc3\xbc: 1\nx-\xfc: 2\n");
+    EXPECT_EQ(yaml.text, converted("corosync.conf", kSmallConf + "x-\xc3\xbc: 1\n").text);
+    EXPECT_EQ(yaml.remarks.size(), 1u);
 }
 
 TEST(Convert, WhatMeansNothingIsToldAndKeptAsanOwnKeyOrLeftOut) {
