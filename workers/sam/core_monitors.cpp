@@ -105,7 +105,7 @@ Verdict Monitors::verdict() const {
 std::optional<double> memory_used_of(std::string_view meminfo) {
     const std::optional<double> total = field_of(meminfo, "MemTotal:"), available = field_of(meminfo, "MemAvailable:");
     if (!total || !available || *total <= 0 || *available < 0 || *available > *total) return std::nullopt;
-    return 100.0 * (*total - *available) / *total;
+    return std::min(100.0, 100.0 * (*total - *available) / *total);   // a huge total can be rounded to more
 }
 
 std::optional<double> load_15min_of(std::string_view loadavg) {

@@ -60,6 +60,7 @@ TEST(SamMonitors, AChangedLimitJudgesTheValueAtHand) {
 
 TEST(SamMonitors, TheKernelsFilesAreReadAndNothingElseIsBelieved) {
     EXPECT_NEAR(*memory_used_of("MemTotal:       1000 kB\nMemFree:  10 kB\nMemAvailable:    250 kB\n"), 75.0, 1e-9);
+    EXPECT_EQ(*memory_used_of("MemTotal: 394475459909543 kB\nMemAvailable: 0 kB\n"), 100.0);
     EXPECT_NEAR(*load_15min_of("0.10 0.20 3.25 1/200 4711\n"), 3.25, 1e-9);
     for (const char* text : {"", "MemTotal: 1000 kB", "MemTotal: 0 kB\nMemAvailable: 0 kB", "MemTotal: 10 kB\nMemAvailable: 20 kB", "MemTotal: x\nMemAvailable: 1"})
         EXPECT_FALSE(memory_used_of(text)) << text;
