@@ -280,6 +280,17 @@ TEST(Convert, ANameInTwoCodePagesIsWrittenOnce) {
     EXPECT_EQ(yaml.remarks.size(), 1u);
 }
 
+TEST(Convert, AKnownNameThatBecomesUtf8IsTold) {
+    const Converted yaml = converted("corosync.conf", "quorum.device.heuristics {\n exec_\xfc: /bin/true\n}\n");
+    ASSERT_EQ(yaml.remarks.size(), 1u);
+    EXPECT_TRUE(yaml.remarks[0].starts_with("quorum.device.heuristics.exec_\xc3\xbc (line 2)")) << yaml.remarks[0];
+}
+
+TEST(Convert, ACarriageReturnInAValueDoesNotEndTheLine) {
+    const Converted yaml = converted("corosync.conf", kSmallConf + "x-a: b\rc\n");
+    EXPECT_NE(yaml.text.find("x-a: \"b\\rc\"\n"), std::string::npos) << yaml.text;
+}
+
 TEST(Convert, WhatMeansNothingIsToldAndKeptAsanOwnKeyOrLeftOut) {
     const Converted yaml = converted("corosync.conf", "totem {\n version: 2\n frobnicate: 1\n}\nfoo {\n bar: 1\n}\nnodelist {\n node {\n  standby: on\n }\n}\n");
     EXPECT_NE(yaml.text.find("  x-frobnicate: 1\n"), std::string::npos) << yaml.text;
