@@ -127,7 +127,7 @@ private:
         std::set<std::string> names;
         for (const Setting& s : in_.parts[part].settings) {
             if (names.insert(in_utf8(s.name)).second) settings.push_back(s);
-            else out_.remarks.push_back(in_utf8(s.name) + " (line " + std::to_string(s.at.line) + ") stands there in another code page too and is left out");
+            else out_.remarks.push_back(in_utf8(s.name) + " (line " + std::to_string(s.at.line) + ") is left out: an earlier line has the same name in another encoding; rename one of them");
         }
         for (const Setting& s : settings) setting(section, s, indent, names);
         if (section == "totem")
@@ -210,7 +210,7 @@ private:
             return;
         }
         if (!fits_corosync(section, name)) {
-            out_.remarks.push_back(full + " cannot stand under this name in Corosync's syntax and is left out");
+            out_.remarks.push_back(full + " is left out: Corosync's syntax does not allow this name here");
             return;
         }
         if (text.size() > kCorosyncLineMax) out_.remarks.push_back(full + " makes a line longer than Corosync reads");
