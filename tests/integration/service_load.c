@@ -9,6 +9,7 @@
  * longest wait in milliseconds; 0 if all was well, else a line that says what was not.
  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdint.h>
@@ -95,7 +96,8 @@ static void look_at_connections(int supervisor)
 		struct pollfd p = { fds[i], POLLIN, 0 };
 		struct ucred peer;
 		socklen_t size = sizeof peer;
-		if (poll(&p, 1, 0) < 0 || (p.revents & (POLLHUP | POLLERR | POLLNVAL)))
+		/* Even a poll that does not wait is interrupted by the SIGTERM that ends this program. */
+		if ((poll(&p, 1, 0) < 0 && errno != EINTR) || (p.revents & (POLLHUP | POLLERR | POLLNVAL)))
 			printf("%s: the connection has hung up\n", names[i]), exit(1);
 		if (getsockopt(fds[i], SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || peer.uid != geteuid() || peer.pid != supervisor)
 			printf("%s: the peer is process %d of user %u\n", names[i], (int)peer.pid, peer.uid), exit(1);
