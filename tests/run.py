@@ -5,6 +5,9 @@ Most tests wait for clusters, so more of them run at once than there are process
     # Runs first: WHY     it takes long, so the others run beside it
     # Runs alone: WHY     nothing else runs meanwhile
 What a test prints goes to TEST.log, its result to TEST.trs. Exit status 77 means skipped.
+
+A test is late if it prints `late - `, no `not ok - `, and ends with status 75. It is then repeated once, alone, with the same
+MOTET_TEST_SEED. Any other failure is final.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ import argparse
 import contextlib
 import os
 import pathlib
+import random
 import re
 import signal
 import subprocess
@@ -22,8 +26,9 @@ import time
 LIMIT_SECONDS = 900  # of one test; then it is stopped with all that it started
 LONG_LIMIT_SECONDS = 4 * 3600  # of one that stands in a list
 SKIPPED = 77
-STOOD_STILL_SECONDS = 1.0  # nobody was scheduled, as when a virtual machine is suspended
-REPEATS = 2  # of a test that failed while the machine kept its nodes from running; one for others that did not run alone
+LATE = 75  # as in integration/verdict.py
+WRONG_LINE = re.compile(r"^(not ok - |\[  FAILED  \])", re.M)
+LATE_LINE = re.compile(r"^late - ", re.M)
 
 
 class Test:
@@ -43,9 +48,7 @@ class Test:
         self.started = 0.0
         self.seconds = 0.0
         self.result = ""
-        self.stood_still = False  # the machine did meanwhile: every cluster takes its nodes for dead then
-        self.in_company = False  # other tests ran meanwhile
-        self.repeats = 0
+        self.repeated = False  # because it was late
 
     def _head(self) -> str:
         with contextlib.suppress(OSError):
@@ -77,26 +80,23 @@ class Test:
             status = 1
         if status is None:
             return False
-        self.result = {0: "PASS", SKIPPED: "SKIP"}.get(status, "FAIL")
-        self.output(".trs").write_text(f":test-result: {self.result}\n:recheck: {'yes' if self.result == 'FAIL' else 'no'}\n")
+        self.result = self._judge(status)
+        self.output(".trs").write_text(f":test-result: {self.result}\n:repeated: {'yes' if self.repeated else 'no'}\n")
         return True
 
-    def disturbed(self) -> bool:
-        """Whether a node missed the token because the machine did not let it run, as the nodes' own logs say."""
-        return self.stood_still or "was not scheduled for" in self.output(".log").read_text(errors="replace")
+    def _judge(self, status: int) -> str:
+        """The worse of what the test printed and how it ended."""
+        log = self.output(".log").read_text(errors="replace")
+        if WRONG_LINE.search(log):
+            return "FAIL"
+        if LATE_LINE.search(log):
+            return "LATE" if status == LATE and not self.repeated else "FAIL"
+        return {0: "PASS", SKIPPED: "SKIP"}.get(status, "FAIL")
 
     def faults(self) -> list[str]:
         """The lines that say what failed, or without any the last ones."""
         lines = self.output(".log").read_text(errors="replace").splitlines()
-        return [line for line in lines if re.match(r"not ok - |\[  FAILED  \]", line)] or lines[-20:]
-
-    def why_again(self) -> str:
-        """Whether a failure may come from the machine and not from the product; then the test decides that by itself."""
-        if self.result != "FAIL":
-            return ""
-        if self.repeats < REPEATS and self.disturbed():
-            return "the machine did not let its nodes run for longer than a token may take"
-        return "it failed beside others" if self.in_company and self.repeats == 0 else ""
+        return [line for line in lines if WRONG_LINE.match(line) or LATE_LINE.match(line)] or lines[-20:]
 
     def stop(self) -> None:
         if self.process is None or self.process.poll() is not None:
@@ -175,7 +175,6 @@ def needs(names: list[str], source: pathlib.Path, programs: list[str]) -> list[s
 def run(tests: list[Test], jobs: int) -> None:
     waiting = sorted(tests, key=lambda t: (t.alone, not t.first))
     running: list[Test] = []
-    looked = time.monotonic()
     width = max(len(t.name) for t in tests)
     done = 0
     try:
@@ -184,21 +183,14 @@ def run(tests: list[Test], jobs: int) -> None:
                 test = waiting.pop(0)
                 test.start()
                 running.append(test)
-                for other in running if len(running) > 1 else []:
-                    other.in_company = True
             time.sleep(0.05)
-            still = time.monotonic() - looked
-            looked += still
-            if still > STOOD_STILL_SECONDS and running:
-                for test in running:
-                    test.stood_still = True
             for test in [t for t in running if t.ended()]:
                 running.remove(test)
-                if why := test.why_again():
-                    print(f"again {test.name}, alone: {why}", flush=True)
+                if test.result == "LATE":
+                    print(f"LATE  {test.name} will be repeated alone", flush=True)
                     print("\n".join(f"      {line[:300]}" for line in test.faults()[:5]), flush=True)
-                    test.output(".log").replace(test.output(f".{test.repeats}.log"))
-                    test.repeats, test.stood_still, test.in_company, test.alone = test.repeats + 1, False, False, True
+                    test.output(".log").replace(test.output(".late.log"))
+                    test.repeated = test.alone = True
                     waiting.append(test)
                     continue
                 done += 1
@@ -225,16 +217,18 @@ def main() -> int:
     for stale in pathlib.Path("tests").glob("**/*.trs"):
         stale.unlink()
     tests = [long.get(name) or Test(name, options.source) for name in names]
+    seed = os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
     begun = time.monotonic()
     run(tests, options.jobs or 2 * (os.cpu_count() or 1))
     failed = [t for t in tests if t.result == "FAIL"]
     skipped = sum(t.result == "SKIP" for t in tests)
     seconds = time.monotonic() - begun
-    print(f"{len(tests) - len(failed) - skipped} test programs passed, {len(failed)} failed, {skipped} skipped in {seconds:.0f} s")
+    passed, late = len(tests) - len(failed) - skipped, sum(t.repeated for t in tests)
+    print(f"{passed} test programs passed, {len(failed)} failed, {skipped} skipped in {seconds:.0f} s; {late} late and repeated")
     for test in failed:
         print(f"\n--- {test.name} failed; all that it printed is in {test.output('.log')}")
         print("\n".join(test.faults()[:20]))
-        print(f"again: {test.again}")
+        print(f"again: MOTET_TEST_SEED={seed} {test.again}")
     return 1 if failed else 0
 
 

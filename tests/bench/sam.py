@@ -52,10 +52,8 @@ def start(node, area, count):
     while len(apps) < count:
         batch = [App(node, area.dir, f"app{len(apps) + i}", interval_ms=INTERVAL_MS) for i in range(min(BATCH, count - len(apps)))]
         apps += batch
-        if not wait_for("a batch of instances", lambda b=batch: all(a.started() >= 1 for a in b), 60):
-            sys.exit(f"sam.py: {sum(a.started() >= 1 for a in batch)} of {len(batch)} applications started:\n{node.log()[-1500:]}")
-    if not wait_for("all standbys", lambda: settled(node, count), 120):
-        sys.exit(f"sam.py: not all of {count} applications are watched:\n{node.log()[-1500:]}")
+        wait_for("a batch of instances", lambda b=batch: all(a.started() >= 1 for a in b), 60)
+    wait_for(f"standbys of all {count} applications", lambda: settled(node, count), 120)
     return apps
 
 

@@ -99,7 +99,7 @@ def main() -> int:
     parser.add_argument("targets", nargs="*", help="cpg_fuzz, for example; all by default")
     options = parser.parse_args()
     if not can_fuzz():
-        print("clang++ with libFuzzer is not here")
+        print("skip - fuzz.py: clang++ with libFuzzer is not here")
         return SKIP
     out: Path = options.build.resolve()
     targets: list[str] = options.targets or (IN_TESTS if options.seconds == 0 else [])

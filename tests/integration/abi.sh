@@ -169,7 +169,7 @@ exported() {
 
 check() { # library soname expected
     if ! command -v objdump >/dev/null; then
-        echo "SKIP abi: objdump (binutils) is not installed"
+        echo "skip - abi: objdump (binutils) is not installed"
         exit 77
     fi
     soname=$(objdump -p "$1" | awk '$1 == "SONAME" { print $2 }')

@@ -20,9 +20,7 @@ def run(checks, name, p):
         if line.startswith("#"):
             print(line)
             continue
-        good = line.startswith("ok - ")
-        checks.bad += not good
-        print(f"{'ok' if good else 'not ok'} - {name}: {line.partition(' - ')[2]}" if " - " in line else f"# {line}")
+        checks.that(f"{name}: {line.partition(' - ')[2] or line}", line.startswith("ok - "))
     checks.that(f"{name}: the program ends in order", p.returncode == 0 and p.stdout.count("\n") > 100, (p.returncode, p.stderr[-300:]))
 
 

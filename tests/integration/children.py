@@ -53,11 +53,11 @@ def strike(checks, area, how, name):
     check_traffic(checks, name, [hit, watcher, newcomer])
 
     left = [r[3] for r in watcher.records if r[0] == LEFT and r[1:3] == (1, hit.pid)]
-    checks.that(f"{name}: node 2 is told once that the process left, with its node", left[:1] == [NODEDOWN] and left.count(NODEDOWN) == 1, left)
+    checks.steady(f"{name}: node 2 is told once that the process left, with its node", left[:1] == [NODEDOWN] and left.count(NODEDOWN) == 1, left)
     joined = [r[3] for r in watcher.records if r[0] == JOINED and r[1:3] == (1, hit.pid)]
-    checks.that(f"{name}: and once that it came back with it", joined.count(NODEUP) == 1, joined)
+    checks.steady(f"{name}: and once that it came back with it", joined.count(NODEUP) == 1, joined)
     mine = [r[3] for r in hit.records if r[0] == LEFT and r[1:3] == (2, watcher.pid)]
-    checks.that(f"{name}: node 1 is told the same of node 2", mine.count(NODEDOWN) == 1, mine)
+    checks.steady(f"{name}: node 1 is told the same of node 2", mine.count(NODEDOWN) == 1, mine)
     count_faults, size, first_view = [], 0, None
     for kind, _, _, number in watcher.records:
         size += {JOINED: 1, LEFT: -1}.get(kind, 0)

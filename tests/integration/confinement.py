@@ -98,8 +98,7 @@ def as_ordinary_user(checks, spaces):
             for path in (area.dir, node.state_dir):
                 os.chown(path, NOBODY, NOBODY)
         node.start()
-        if not checks.that(f"an ordinary user is served, namespaces {'allowed' if spaces else 'forbidden'}", node.wait_members(1, 30), node.log()[-1500:]):
-            return
+        checks.that(f"an ordinary user is served, namespaces {'allowed' if spaces else 'forbidden'}", node.wait_members(1, 30))
         for name, pid in children(node).items():
             check_process(checks, name, pid, node.daemon(), False, bounds=spaces)
         said = node.status()["supervisor"]["unenforced"]
@@ -118,16 +117,16 @@ def main():
     if os.geteuid() == 0:
         as_root(checks)
     else:
-        print("# SKIP the part as root: not started as root")
+        print("skip - the part as root: not started as root")
     for tool in ("setpriv", "unshare"):
         if shutil.which(tool) is None:
-            print(f"# SKIP as an ordinary user: {tool} is not installed")
+            print(f"skip - as an ordinary user: {tool} is not installed")
             checks.end()
     if subprocess.run([*(["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"] if os.geteuid() == 0 else []), "unshare", "-U", "true"],
                       stderr=subprocess.DEVNULL).returncode == 0:
         as_ordinary_user(checks, True)
     else:
-        print("# SKIP as an ordinary user with namespaces: this machine does not allow them")
+        print("skip - as an ordinary user with namespaces: this machine does not allow them")
     as_ordinary_user(checks, False)
     checks.end()
 

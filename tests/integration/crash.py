@@ -11,6 +11,7 @@ import statistics
 import sys
 import time
 
+import verdict
 from loopback import Loopback, Member, check_traffic
 from nodes import DELIVERED, Checks, GAP, LEFT, wait_for
 
@@ -37,9 +38,9 @@ def replaced(node, name, pid, seconds=20):
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         if node.pids().get(name) not in (None, pid):
-            return True
+            return
         time.sleep(0.003)
-    return False
+    raise verdict.Late(f"waited {seconds} s for a successor of {name}")
 
 
 def strike(area, victim, how, kills, pause, seed):
@@ -58,8 +59,7 @@ def strike(area, victim, how, kills, pause, seed):
         except ProcessLookupError:
             continue
         done.append((when, node.number))
-        if not replaced(node, victim, pid):
-            break
+        replaced(node, victim, pid)
     return done
 
 
@@ -87,8 +87,8 @@ def run(checks, name, args, how):
         # At the end they leave one after the other, when nothing is sent any more.
         last = {m: max((i for i, r in enumerate(m.records) if r[0] == DELIVERED), default=0) for m in members}
         left = [r for m in members for r in m.records[:last[m]] if r[0] == LEFT][:3]
-        checks.that(f"{name}: nobody is seen to leave", not left, left)
-        checks.that(f"{name}: no ring is formed", [node.ring() for node in area.nodes] == rings, ([node.ring() for node in area.nodes], rings))
+        checks.steady(f"{name}: nobody is seen to leave", not left, left)
+        checks.steady(f"{name}: no ring is formed", [node.ring() for node in area.nodes] == rings, ([node.ring() for node in area.nodes], rings))
         after = [{k: v for k, v in node.pids().items() if k != "motet-cpg"} for node in area.nodes]
         checks.that(f"{name}: every other process has stayed", after == others, (others, after))
         out = blackouts_ms(members, done)
@@ -110,7 +110,7 @@ def main():
     p.add_argument("--rate", type=float, default=3000)
     p.add_argument("--pause", type=float, default=0.25)
     p.add_argument("--signal", default="KILL")
-    p.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    p.add_argument("--seed", type=int, default=verdict.seed())
     args = p.parse_args()
     print(f"# seed {args.seed}")
     checks = Checks()

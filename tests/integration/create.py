@@ -9,8 +9,9 @@ import subprocess
 import sys
 import tempfile
 
+import verdict
 from loopback import Node, program
-from nodes import BUILD, Checks, need_namespaces, wait_for
+from nodes import BUILD, Checks, Record, need_namespaces, wait_for
 
 INSIDE = "MOTET_OWN_NETWORK"
 
@@ -31,6 +32,7 @@ def main() -> None:
         made = subprocess.run(command, env=env, capture_output=True, text=True)
         checks.that("the files are made", made.returncode == 0 and os.path.exists(f"{place}/authkey"), (made.stdout, made.stderr))
         nodes = [Node(place, number, f"{place}/motet.yaml") for number in (1, 2, 3)]
+        Record([node.log for node in nodes])
         for node in nodes:
             node.start()
         together = wait_for("one ring", lambda: all(node.members() == 3 for node in nodes), 30)
@@ -41,6 +43,7 @@ def main() -> None:
         quorate = wait_for("quorum", lambda: nodes[0].status()["membership"]["quorate"] is True, 10)
         checks.that("which is quorate", quorate, nodes[0].log()[-800:])
     finally:
+        verdict.before_teardown(sys.exc_info()[1])
         for node in nodes:
             node.kill()
         shutil.rmtree(place)

@@ -131,16 +131,16 @@ def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_s
     running = [m.begun() for m in running]
     time.sleep(1)
     sent, errors = throw(cluster, thrower, packets, seconds, ring)
-    checks.that(f"{name}: {sent} packets were thrown", sent > len(packets), errors[-300:])
+    checks.in_time(f"{name}: {sent} packets were thrown", sent > len(packets), errors[-300:])
     time.sleep(1)
     after = {n: status(cluster, n) for n in ring}
     if ring_stands:
         for n in ring:
-            checks.that(f"{name}: the ring of node {n} stands", after[n]["ring"] == before[n]["ring"] and after[n]["state"] == "operational",
+            checks.steady(f"{name}: the ring of node {n} stands", after[n]["ring"] == before[n]["ring"] and after[n]["state"] == "operational",
                         (before[n]["ring"], after[n]["ring"], after[n]["state"], cluster.log(n)[-400:]))
     for n in ring:
         grown = {k: after[n]["counters"][k] - before[n]["counters"][k] for k in DROPS if after[n]["counters"][k] != before[n]["counters"][k]}
-        checks.that(f"{name}: node {n} counts what it drops", sum(grown.get(k, 0) for k in rejected_by) > SURE * sent / len(ring), (grown, sent))
+        checks.in_time(f"{name}: node {n} counts what it drops", sum(grown.get(k, 0) for k in rejected_by) > SURE * sent / len(ring), (grown, sent))
         print(f"# {name}: node {n} of {sent // len(ring)} thrown: {grown}")
     check_traffic(checks, name, [m.finish() for m in running])
 

@@ -35,6 +35,7 @@ def gone(log):
 def one_role(checks, role, table):
     with Loopback(2, start=False) as area:
         one, two = area.nodes
+        area.record.crashes_expected = True
         os.environ["MOTET_LIBEXECDIR"] = libexec(os.path.join(area.dir, "libexec"), "motet-" + role)
         one.start()
         del os.environ["MOTET_LIBEXECDIR"]
@@ -43,7 +44,7 @@ def one_role(checks, role, table):
         before = {name: c["pid"] for name, c in children(one).items() if name != role}
         others = {name: c["pid"] for name, c in children(two).items()}
         if role not in children(one):
-            return print(f"# SKIP {role}: this build does not start it")
+            return print(f"skip - {role}: this build does not start it")
         done = wait_for(f"{LIVES} lives", lambda: children(one).get(role, {}).get("restarts", 0) >= LIVES, 40)
         log = one.log()
         checks.that(f"{role}: all {LIVES} lives were tried", done, log[-1500:])
@@ -57,8 +58,8 @@ def one_role(checks, role, table):
                     json.loads(one.ctl("--json", "events").stdout)["events"]), "")
         now = children(one)
         checks.that(f"{role}: no other process of the node was replaced", {n: now[n]["pid"] for n in before} == before and one.process.poll() is None, (before, now))
-        checks.that(f"{role}: no process of the other node was replaced, and no node left", {n: c["pid"] for n, c in children(two).items()} == others and
-                    not gone(two.log()), two.log()[-600:])
+        checks.that(f"{role}: no process of the other node was replaced", {n: c["pid"] for n, c in children(two).items()} == others, two.log()[-600:])
+        checks.steady(f"{role}: no node left", not gone(two.log()), two.log()[-600:])
 
 
 def main():

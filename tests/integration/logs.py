@@ -131,7 +131,7 @@ def system_log(checks: Checks) -> None:
         os.geteuid() != 0
         or subprocess.run(["unshare", "-m", "true"], stderr=subprocess.DEVNULL, check=False).returncode != 0
     ):
-        print("# SKIP the system log: needs root for a mount namespace")
+        print("skip - the system log: needs root for a mount namespace")
         return
     with Loopback(1, start=False) as area:
         server = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

@@ -6,10 +6,12 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
-from nodes import ACCEPTED, BUILD, DELIVERED, binary, holes, order_faults, read_log, wait_for
+import verdict
+from nodes import ACCEPTED, BUILD, DELIVERED, Record, binary, holes, order_faults, read_log, wait_for
 
 DAEMONS = ("motet", "motet-membership", "motet-cpg", "motet-confdb", "motet-sam")
 
@@ -84,6 +86,7 @@ class Node:
         self.run_dir, self.state_dir = os.path.join(directory, f"run{number}"), os.path.join(directory, f"state{number}")
         self.log_path = os.path.join(directory, f"node{number}.log")
         self.process = None
+        self.record = None   # of its Loopback
 
     def command(self, *more):
         return self.before + [program("motet"), "--config", self.config, "--runtime-dir", self.run_dir, "--state-dir", self.state_dir,
@@ -101,6 +104,8 @@ class Node:
 
     def client(self, name, *args, **options):
         """Starts a program of the build tree, or any with an absolute path, as a client of this node."""
+        if self.record:
+            self.record.client(name, args)
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, "env": self.env(), **options}
         return subprocess.Popen([*self.before, name if name.startswith("/") else binary(name), *map(str, args)], **options)
 
@@ -110,8 +115,8 @@ class Node:
             out, err = p.communicate(timeout=timeout)
         except subprocess.TimeoutExpired:
             p.kill()
-            out, err = p.communicate()
-            err += f"\nstopped after {timeout} s"
+            print(*p.communicate(), sep="\n", flush=True)
+            raise
         return subprocess.CompletedProcess(p.args, p.returncode, out, err)
 
     def members(self):
@@ -159,12 +164,9 @@ class Node:
             return ""
 
     def stop(self, seconds=10):
-        """TERM; the exit status, or None if it did not end."""
+        """TERM; the exit status."""
         self.process.send_signal(signal.SIGTERM)
-        try:
-            return self.process.wait(timeout=seconds)
-        except subprocess.TimeoutExpired:
-            return None
+        return self.process.wait(timeout=seconds)
 
     def kill(self):
         """Everything of this node at once."""
@@ -187,6 +189,14 @@ class Loopback:
         self.config = self.write("motet.yaml", config_text(self.addresses, self.port, extra=extra))
         self.nodes = [Node(self.dir, i, self.config, before, options) for i in range(1, count + 1)]
         self.starts = start
+        self.record = Record([node.log for node in self.nodes])
+        verdict.invariants.append(("no supervisor crashes", self.crashed))
+        for node in self.nodes:
+            node.record = self.record
+
+    def crashed(self):
+        faults = (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGABRT, signal.SIGSYS)
+        return [f"node {n.number}: signal {-n.process.returncode}" for n in self.nodes if n.process and -(n.process.poll() or 0) in faults]
 
     def write(self, name, text):
         path = os.path.join(self.dir, name)
@@ -200,17 +210,19 @@ class Loopback:
                 for node in self.nodes:
                     node.start()
                 for node in self.nodes:
-                    if not node.wait_members(len(self.nodes), 30):
-                        raise RuntimeError(f"node {node.number} is not ready:\n{node.log()[-2000:]}")
+                    node.wait_members(len(self.nodes), 30)
         except BaseException:
-            self.__exit__()
+            self.__exit__(*sys.exc_info())
             raise
         return self
 
-    def __exit__(self, *_):
-        for node in self.nodes:
-            node.kill()
-        shutil.rmtree(self.dir, ignore_errors=True)
+    def __exit__(self, _kind=None, error=None, _where=None):
+        try:
+            verdict.before_teardown(error)
+        finally:
+            for node in self.nodes:
+                node.kill()
+            shutil.rmtree(self.dir, ignore_errors=True)
 
 
 def wait_log(node, text, seconds=5, since=0):
@@ -234,7 +246,7 @@ class Member:
             self.out, self.err = self.process.communicate(timeout=self.limit)
         except subprocess.TimeoutExpired:
             self.process.kill()
-            self.out, self.err = self.process.communicate()
+            raise
         self.records = read_log(self.path)
         os.unlink(self.path)
         return self

@@ -11,6 +11,7 @@ import signal
 import sys
 import time
 
+import verdict
 from loopback import Loopback, Member, check_traffic
 from nodes import DELIVERED, GAP, JOINED, LEFT, VIEW, Checks, wait_for
 import quorumlib
@@ -46,8 +47,7 @@ def strike(area, args):
         os.kill(pid, getattr(signal, "SIG" + args.signal))
         if args.workers and chance.random() < 0.5:
             os.kill(pids["motet-cpg"], signal.SIGKILL)
-        if not wait_for("a new membership", lambda n=node, p=pid: n.pids().get(NAME) not in (None, p), 20):
-            break
+        wait_for("a new membership", lambda n=node, p=pid: n.pids().get(NAME) not in (None, p), 20)
         done[node] = done.get(node, 0) + 1
     return done
 
@@ -142,7 +142,7 @@ def main():
     p.add_argument("--pause", type=float, default=0.7)
     p.add_argument("--signal", default="KILL")
     p.add_argument("--workers", action="store_true", help="kill the cpg worker at the same moment now and then")
-    p.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    p.add_argument("--seed", type=int, default=verdict.seed())
     args = p.parse_args()
     print(f"# seed {args.seed}")
     checks = Checks()

@@ -49,12 +49,12 @@ def migrate(checks, crypto):
             check_complete(checks, name, stayed)
             for m in stayed:
                 left = [e for e in view_events(m, done[node - 1]) if e[0] == LEFT]
-                checks.that(f"{name}: node {m.number} is told once that the process there left, in order or with its node", len(left) == 1, left)
+                checks.steady(f"{name}: node {m.number} is told once that the process there left, in order or with its node", len(left) == 1, left)
                 others = [e for o in stayed if o is not m for e in view_events(m, o) if e[0] == LEFT and e[1] != PROCDOWN]
-                checks.that(f"{name}: node {m.number} never loses the other one that stays", not others, others)
+                checks.steady(f"{name}: node {m.number} never loses the other one that stays", not others, others)
             for n in stay:
                 if cluster.kinds[n - 1] == "c":
-                    checks.that(f"{name}: node {n} keeps quorum", cluster.log(n).count(NOT_PRIMARY) == lost[n], cluster.log(n)[-800:])
+                    checks.steady(f"{name}: node {n} keeps quorum", cluster.log(n).count(NOT_PRIMARY) == lost[n], cluster.log(n)[-800:])
             if checks.bad:
                 print(cluster.log_tails(20))
                 return

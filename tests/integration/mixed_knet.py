@@ -65,7 +65,7 @@ def run(checks, kinds, carrier, seconds, steps):
             for m in stayed:
                 told = [e for e in view_events(m, struck) if e not in ((JOINED, JOIN), (LEFT, PROCDOWN))]
                 wanted = [(LEFT, NODEDOWN)] if what == "kill" else [(LEFT, NODEDOWN), (JOINED, NODEUP)]
-                checks.that(f"{name}: node {m.number} is told that it left for NODEDOWN{'' if what == 'kill' else ' and came back with NODEUP'}",
+                checks.steady(f"{name}: node {m.number} is told that it left for NODEDOWN{'' if what == 'kill' else ' and came back with NODEUP'}",
                             told == wanted, view_events(m, struck))
             if checks.bad:
                 print(cluster.log_tails(20))

@@ -10,6 +10,8 @@ import time
 import nodes
 from nodes import Checks, Cluster, binary, holes, order_faults, read_log, wait_for
 
+PROCDOWN = 5   # cpg_reason_t
+
 
 def members(cluster, node):
     """Size of the ring as a client of this node sees it."""
@@ -64,7 +66,7 @@ def main():
     motet, corosync = kinds.index("m") + 1, kinds.rindex("c") + 1
     with Cluster(kinds, transport=sys.argv[3] if len(sys.argv) > 3 else "udpu", crypto=sys.argv[4] if len(sys.argv) > 4 else "none", token=1000) as cluster:
         n = cluster.n
-        checks.that("all nodes share one ring", all(members(cluster, i) == n for i in range(1, n + 1)),
+        checks.steady("all nodes share one ring", all(members(cluster, i) == n for i in range(1, n + 1)),
                     [members(cluster, i) for i in range(1, n + 1)])
         logs, ends = load(cluster, checks, "steady", seconds, rate)
         compare(checks, "steady", logs, ends)
@@ -72,7 +74,13 @@ def main():
         for i, records in logs.items():
             got = sum(1 for r in records if r[0] == nodes.DELIVERED)
             # Members that joined first see messages from before the last join; nobody may see fewer than from then on.
-            checks.that(f"steady: node {i} delivers nearly all of {sent}", got > 0.98 * sent, got)
+            checks.in_time(f"steady: node {i} delivers nearly all of {sent}", got > 0.98 * sent, got)
+            # That share depends on how soon all have joined. Who stayed with a sender to its end has its last message, however late.
+            ended = {r[1:3] for r in records if r[0] == nodes.LEFT and r[3] == PROCDOWN}
+            ended -= {r[1:3] for r in records if r[0] == nodes.LEFT and r[3] != PROCDOWN}
+            lasts = [[r[1:] for r in theirs if r[0] == nodes.ACCEPTED][-1:] for theirs in logs.values()]
+            lost = [m for last in lasts for m in last if m[:2] in ended and (nodes.DELIVERED, *m) not in records]
+            checks.that(f"steady: node {i} has the last message of those it saw leave", not lost, lost)
 
         for name, victim, how in (("motet-leaves", motet, "stop"), ("corosync-leaves", corosync, "stop"),
                                   ("motet-killed", motet, "kill9"), ("corosync-killed", corosync, "kill9")):
@@ -84,11 +92,11 @@ def main():
                 wait_for(f"ring with node {v} again", lambda: all(members(cluster, i) == n for i in range(1, n + 1)), 30)
             logs, ends = load(cluster, checks, name, 90, min(rate, 200), strike)
             compare(checks, name, logs, ends, gone=(victim,))
-            checks.that(f"{name}: the node is a member again", members(cluster, victim) == n, cluster.log_tails())
+            checks.steady(f"{name}: the node is a member again", members(cluster, victim) == n, cluster.log_tails())
             for i, records in logs.items():
                 if i != victim:
                     left = [r for r in records if r[0] == nodes.LEFT and r[1] == victim]
-                    checks.that(f"{name}: node {i} is told once that the process left", len(left) == 1, left)
+                    checks.steady(f"{name}: node {i} is told once that the process left", len(left) == 1, left)
         if checks.bad:
             print(cluster.log_tails())
     checks.end()

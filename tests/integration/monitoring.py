@@ -68,7 +68,7 @@ def check_units(checks: Checks, text: str) -> None:
 
 def check_with_promtool(checks: Checks, text: str) -> None:
     if shutil.which("promtool") is None:
-        print("promtool is not here (Debian's package prometheus): its checks are left out")
+        print("skip - promtool: not installed (Debian's package prometheus)")
         return
     answer = promtool("check", "rules", os.path.join(MONITORING, "alerts.yml"))
     checks.that("promtool takes the rules", answer.returncode == 0, answer.stdout)

@@ -1,13 +1,16 @@
 """Clusters of Motet and corosync nodes in namespaces of their own, for tests; everything ends with the test."""
 import contextlib
 import os
+import re
 import shutil
 import signal
 import struct
 import subprocess
 import sys
 import tempfile
-import time
+
+import verdict
+from verdict import Checks, Late, wait_for  # noqa: F401 (tests take them from here)
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(os.path.dirname(HERE))
@@ -67,19 +70,39 @@ def stop_sending(process):
                 os.kill(p, signal.SIGUSR1)
 
 
-class Checks:
-    """Collects named checks; prints one line each."""
+def crashes(log):
+    """The lines of a node's log in which one of Motet's processes ends by itself. Tests send KILL; the supervisor aborts what hangs."""
+    found, hung = [], set()
+    for line in log.splitlines():
+        if said := re.search(r"(motet-\w+) has (not moved|been silent) for ", line):
+            hung.add(said[1])
+        elif ended := re.search(r"(motet-(?:membership|cpg|confdb|quorum|sam|metrics)) \(pid \d+\) ended after \d+ ms: (.*)", line):
+            ordered = ("exit code 0", "killed by signal 9 ") + (("killed by signal 6 ",) if ended[1] in hung else ())
+            hung.discard(ended[1])
+            if not ended[2].startswith(ordered):
+                found.append(line)
+    return found
 
-    def __init__(self):
-        self.bad = 0
 
-    def that(self, name, condition, evidence=""):
-        print(f"{'ok' if condition else 'not ok'} - {name}{'' if condition else ': ' + str(evidence)}", flush=True)
-        self.bad += not condition
-        return condition
+class Record:
+    """What the nodes of a fixture and its ordercheck clients have written down, for verdict.py."""
 
-    def end(self):
-        sys.exit(self.bad > 0)
+    def __init__(self, logs):
+        self.logs, self.deliveries, self.crashes_expected = logs, [], False
+        verdict.at_setup(logs)
+        verdict.invariants += [("no process crashes", self.crashes), ("all deliver in one order and miss nothing", self.delivery_faults)]
+
+    def client(self, program, args):
+        if program.endswith("/ordercheck"):
+            self.deliveries.append(args[args.index("--log") + 1])
+
+    def crashes(self):
+        return [] if self.crashes_expected else [line for log in self.logs for line in crashes(log())]
+
+    def delivery_faults(self):
+        logs = {os.path.basename(path): read_log(path) for path in self.deliveries if os.path.isfile(path)}
+        return order_faults(logs) + [f"{name} misses {missing[:3]} of {sender}" for name, records in logs.items()
+                                     for sender in {r[1:3] for r in records if r[0] == DELIVERED} if (missing := holes(records, *sender))]
 
 
 class Cluster:
@@ -96,30 +119,33 @@ class Cluster:
         self.options = {"kinds": kinds, **options}
         self.clients = []
         self.entries = {}
+        self.record = Record([lambda n=n: self.log(n) for n in range(1, self.n + 1)])
 
     def sh(self, command, *args, timeout=60, check=True):
         p = subprocess.run([CLUSTER, command, self.id, *map(str, args)], env=self.env, text=True, timeout=timeout,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         if check and p.returncode != 0:
-            raise RuntimeError(f"{command} {args}: {p.stderr.strip()[-600:]}{self.log_tails()}")
+            failure = Late if re.search(r"node \d+ not ready", p.stderr) else RuntimeError
+            raise failure(f"{command} {args}: {p.stderr.strip()[-600:]}")
         return p.stdout
 
     def __enter__(self):
         try:
             self.sh("up", "mixed", self.n, *[f"{k}={v}" for k, v in self.options.items()], timeout=90)
         except BaseException:
-            self.__exit__()
+            self.__exit__(*sys.exc_info())
             raise
         return self
 
-    def __exit__(self, *_):
-        for p in self.clients:
-            if p.poll() is None:
-                p.kill()
-        subprocess.run([CLUSTER, "down", self.id], env=self.env, timeout=60, stderr=subprocess.DEVNULL)
-        for n in range(1, self.n + 1):      # tests/run.py repeats a failed test in which that happened
-            print("".join(f"node {n}: {line}\n" for line in self.log(n).splitlines() if "was not scheduled for" in line), end="", flush=True)
-        shutil.rmtree(self.dir, ignore_errors=True)
+    def __exit__(self, _kind=None, error=None, _where=None):
+        try:
+            verdict.before_teardown(error)
+        finally:
+            for p in self.clients:
+                if p.poll() is None:
+                    p.kill()
+            subprocess.run([CLUSTER, "down", self.id], env=self.env, timeout=60, stderr=subprocess.DEVNULL)
+            shutil.rmtree(self.dir, ignore_errors=True)
 
     def entry(self, node):
         """The words before a command that run it on a node."""
@@ -129,6 +155,7 @@ class Cluster:
 
     def client(self, node, program, *args):
         """Starts a program of the build tree on a node."""
+        self.record.client(program, args)
         p = subprocess.Popen([*self.entry(node), binary(program), *map(str, args)], env=self.env,
                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.clients.append(p)
@@ -207,13 +234,3 @@ def holes(records, node, pid):
                 missing.append((last, number))
             last = number
     return missing
-
-
-def wait_for(what, condition, seconds):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if condition():
-            return True
-        time.sleep(0.1)
-    print(f"# waited {seconds} s for {what}")
-    return False

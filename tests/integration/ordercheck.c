@@ -10,7 +10,8 @@
  *   kind 7 nothing was delivered for longer than 2 ms while it was sending (number: microseconds; nodeid: when it ended, in units of
  *   100 microseconds of CLOCK_MONOTONIC, which the pid's field continues above 32 bits).
  * It ends `linger` seconds after its last message, or up to 30 s later if that has not come back yet.
- * SIGUSR1 ends sending, SIGTERM the program.
+ * SIGUSR1 ends sending. SIGTERM ends the program: at once, or after SIGUSR1 when its last message has come back, with the same 30 s.
+ * So a message that is missing from the log was lost, not slow.
  * Reconnects are not tried: if the daemon goes away it exits with status 3.
  */
 #include <poll.h>
@@ -120,8 +121,9 @@ int main(int argc, char **argv)
 
 	uint32_t number = 0;
 	double due = now_s(), end = due + seconds;
-	while (!stopping) {
+	while (!stopping || quiet) {
 		double now = now_s();
+		if (stopping && linger > 0) linger = 0, end = now;
 		if (now >= end + linger + (back < number ? 30 : 0)) break;
 		if (quiet && end > now) end = now;
 		if (now < end && now >= due) {

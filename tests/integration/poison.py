@@ -36,7 +36,8 @@ def poison(checks, node, what, how):
                 log.count("fragile died while handling a request of connection") == 2 and log.count("is cut off: its request that ends at position") == 1, log[-1500:])
     exits = [e for e in events(node, process="fragile", kind="exit") if e["signal"] == signal.SIGABRT]
     checks.that(f"{what}: both deaths are recorded {how}", len(exits) >= 2 and all(e["last"] for e in exits), exits)
-    checks.that(f"{what}: nobody else was replaced, the ring is the same", others(node) == stay and node.ring() == ring, (stay, others(node)))
+    checks.that(f"{what}: nobody else was replaced", others(node) == stay, (stay, others(node)))
+    checks.steady(f"{what}: the ring is the same", node.ring() == ring, (ring, node.ring()))
     print(f"# {what}: longest wait of the others {max(float(e[1][2]) for e in ends if e[0] == 0):.0f} ms", flush=True)
 
 

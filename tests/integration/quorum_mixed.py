@@ -66,8 +66,7 @@ def same_everywhere(cluster, checks, name):
         if len(set(said.values())) > 1:
             print(f"# {name}: reports differ: {said}")
         return len(set(said.values())) == 1
-    wait_for("equal reports", same, 10)
-    checks.that(f"{name}: all nodes report the same", len(set(said.values())) == 1, said)
+    checks.that(f"{name}: all nodes report the same", wait_for("equal reports", same, 10))
 
 
 def short(cluster, checks, watches):

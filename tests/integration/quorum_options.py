@@ -188,11 +188,13 @@ def compare(checks, name, book):
             assert what == was, (what, was)
             theirs, whose = (ON_PURPOSE[name, what], "docs/quorum.md") if (name, what) in ON_PURPOSE else (theirs, "corosync")
             status = how(run)
-            same = wait_for("what corosync said", lambda: run.look() == theirs, PATIENCE)
+
+            def differences(ours):
+                return "".join(f"\nnode {n}: {ours.get(n)}\n    not {theirs[n]}" for n in theirs if ours.get(n) != theirs[n])
+            wait_for(f"what {whose} says ({name}: {what})", lambda: run.look() == theirs, PATIENCE, lambda: differences(run.look()))
             time.sleep(1)   # and stays so
             ours = run.look()
-            checks.that(f"{name}: {what}: all {len(theirs)} nodes say what {whose} says", same and ours == theirs,
-                        "".join(f"\nnode {n}: {ours.get(n)}\n    not {theirs[n]}" for n in theirs if ours.get(n) != theirs[n]))
+            checks.steady(f"{name}: {what}: all {len(theirs)} nodes say what {whose} says", ours == theirs, differences(ours))
             if expected_status is not None:
                 checks.that(f"{name}: {what}: with the same exit status {expected_status}", status == expected_status, status)
         if checks.bad:

@@ -3,7 +3,7 @@ import re
 import subprocess
 import time
 
-import nodes
+import verdict
 
 LINE = re.compile(r"(\w+) (?:(\d) )?(\d+\.\d+) \[([\d ]*)\](?: \[([\d ]*)\] \[([\d ]*)\])?$")
 
@@ -15,6 +15,7 @@ class Watch:
         self.node, self.path = node, cluster.file(f"watch-{name}-{node}")
         self.process = cluster.client(node, "tests/integration/quorum_watch", self.path)
         self.process.stdout.readline()
+        verdict.invariants.append((f"what node {node} is told of quorum fits together", lambda: faults([self], decisions_may_change=True)))
 
     def lines(self):
         try:
@@ -44,7 +45,17 @@ def settled(watches, members, quorate, seconds=40):
     def now():
         words = [w.last() for w in watches]
         return all(w is not None and w[3] == tuple(members) and w[1] == int(quorate) for w in words) and len({w[2] for w in words}) == 1
-    return nodes.wait_for(f"{'quorum' if quorate else 'no quorum'} of {members}", now, seconds)
+    try:
+        return verdict.wait_for(f"{'quorum' if quorate else 'no quorum'} of {members}", now, seconds, lambda: [w.lines()[-3:] for w in watches])
+    except verdict.Late:
+        # No slow machine explains these: the others may have been quorate by themselves all this time.
+        if not quorate and (keeping := [w.node for w in watches if (word := w.last()) and word[1]]):
+            verdict.wrong(f"who is outside the majority loses quorum within {seconds} s", keeping)
+        if gone := [w.node for w in watches if not w.alive()]:
+            verdict.wrong("no watcher loses its connection", gone)
+        if contradictions := faults(watches, decisions_may_change=True):
+            verdict.wrong("what the watchers heard fits together", contradictions)
+        raise
 
 
 def faults(watches, decisions_may_change=False):

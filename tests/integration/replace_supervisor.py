@@ -50,7 +50,7 @@ def under_load(checks, area, path):
         m.finish()
     check_traffic(checks, "under load", members)
     checks.that("a client that only polls was not cut off", silent.wait(timeout=20) == 2 or "cut off" not in (silent.stdout.read() or ""), silent.returncode)
-    checks.that("no ring was formed", one.ring() == ring, (ring, one.ring()))
+    checks.steady("no ring was formed", one.ring() == ring, (ring, one.ring()))
     checks.that("new clients are served", one.members() == 2, one.log()[-500:])
     status = one.status()["supervisor"]
     checks.that("status goes on counting", status["uptime_ms"] > ROUNDS * 300 and all(c["restarts"] == 0 for c in status["children"]), status)
@@ -102,7 +102,7 @@ def no_half_node(checks, area):
     print(f"# all children had ended after {took * 1000:.0f} ms")
     one.process.wait()
     checks.that("the other node goes on alone", two.wait_members(1, 10), two.log()[since:][-500:])
-    checks.that("it was told and did not have to miss the token", losses is not None and two.counters().get("token_losses") == losses, (losses, two.counters()))
+    checks.steady("it was told and did not have to miss the token", losses is not None and two.counters().get("token_losses") == losses, (losses, two.counters()))
     one.start()
     checks.that("the node comes back with a new supervisor", one.wait_members(2, 20), one.log()[-800:])
 

@@ -95,7 +95,9 @@ def first_process(area, outer):
     config = Config(area)
     config.set("resources:\n" + limit(100, "reboot"))
     node = area.nodes[0].start()
-    if not node.wait_members(1, 30):
+    try:
+        node.wait_members(1, 30)
+    except nodes.Late:
         os._exit(97)
     area.write("ready", "")
     config.set("resources:\n" + limit(0, "reboot"), node)
@@ -130,8 +132,10 @@ def reboots(checks):
         status = os.WEXITSTATUS(os.waitpid(outside, 0)[1])
         log = area.nodes[0].log()
         if status == 77:
-            print("# no user namespaces here: the reboot is not tested")
+            print("skip - reboot: no user namespaces here")
             return
+        if status == 97:
+            raise nodes.Late("waited 30 s for the node that is to reboot")
         checks.that("with recovery reboot the node ran", os.path.exists(os.path.join(area.dir, "ready")), (status, log[-1500:]))
         checks.that("said so", "its recovery is reboot" in log, log[-800:])
         checks.that("and rebooted: the namespace ended by SIGHUP", status == 128 + signal.SIGHUP, (status, log[-800:]))

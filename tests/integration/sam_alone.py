@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
+# Runs alone: its applications are rightly restarted when a busy machine delays their heartbeats.
 """libsam without a node: every call in every state, every way to die, side by side with another libsam.so.4 where one is
 installed. The program is the same binary each time."""
 import os
 import shutil
-import subprocess
 import tempfile
 import time
 
@@ -33,12 +33,7 @@ def results_of(directory, running):
     """{scenario: [lines of its trace, exit status]}"""
     results = {}
     for scenario, process in running.items():
-        try:
-            status = process.wait(timeout=40)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            status = "none, it had to be killed"
-        results[scenario] = [None, status]
+        results[scenario] = [None, process.wait(timeout=40)]
     time.sleep(1)   # an orphan writes its last lines
     for scenario in SCENARIOS:
         with open(os.path.join(directory, scenario)) as f:
@@ -87,7 +82,7 @@ def main():
         left = leftovers(os.path.join(area, "own", "leaks"))
         checks.that("what failed instances leaked is gone", not left, left)
         if other is None:
-            print("# no other libsam.so.4 here to compare with")
+            print("skip - comparison: Corosync's libsam.so.4 is not installed")
         else:
             others = results_of(other_dir, other_running)
             for scenario, (lines, status) in others.items():

@@ -2,6 +2,7 @@
 """Applications under libsam on a node: every kind of failure is recovered from, once each, while supervisors and the sam worker
 die and hang in between. MOTET_SAM_ROUNDS=200 is the long form: rounds go on until the worker was killed MOTET_SAM_WORKER_KILLS (100)
 times and supervisors MOTET_SAM_SUPERVISOR_KILLS (50), for half an hour at most."""
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -14,7 +15,7 @@ import time
 
 from loopback import Loopback, alive
 from lifeline import start_tied
-from nodes import Checks, binary, wait_for
+from nodes import Checks, Late, binary, wait_for
 
 ROUNDS = int(os.environ.get("MOTET_SAM_ROUNDS", "12"))
 SEED = int(os.environ.get("MOTET_SAM_SEED", "1"))
@@ -101,12 +102,10 @@ def die(checks, app, word):
     number, pid, _, _ = app.instances()[-1]
     before = app.started()
     app.do(word)
-    ok = wait_for(f"instance {number + 1} after {word}", lambda: app.started() > before, PATIENCE)
+    wait_for(f"instance {number + 1} after {word}", lambda: app.started() > before, PATIENCE, lambda: app.lines()[-12:])
     after = app.instances()
     problems = []
-    if not ok:
-        problems.append("it did not come back")
-    elif after[-1][0] != number + 1:
+    if after[-1][0] != number + 1:
         problems.append(f"instance {after[-1][0]} follows {number}")
     elif after[-1][3] != str(number):
         problems.append(f"it finds {after[-1][3]} instead of {number}")
@@ -125,12 +124,12 @@ def survives(checks, app, what, strike):
     instances, shown = app.instances(), app.shown()
     struck = time.monotonic()
     strike(shown)
-    back = wait_for(f"supervision after {what}", lambda: app.watched(other_than=shown["supervisor"] if "supervisor" in what else 0), PATIENCE)
+    wait_for(f"supervision after {what}", lambda: app.watched(other_than=shown["supervisor"] if "supervisor" in what else 0), PATIENCE)
     took = time.monotonic() - struck
     if "supervisor" in what and alive(shown["supervisor"]):
         checks.that(f"{what}: the one that was replaced is gone", False, app.shown())
-    if not back or app.instances() != instances:
-        checks.that(f"{what} goes by without a restart", False, (back, app.shown(), app.lines()[-6:], app.node.log()[-1500:]))
+    if app.instances() != instances:
+        checks.that(f"{what} goes by without a restart", False, (app.shown(), app.lines()[-6:], app.node.log()[-1500:]))
         return None
     return took
 
@@ -159,7 +158,7 @@ def rounds(checks, area):
         own = random.Random(rng.random() + index)
         share = ROUNDS // len(apps) + (index < ROUNDS % len(apps))
         for i in itertools.count():
-            if i >= share and enough():
+            if stop.is_set() or (i >= share and enough()):
                 return
             word = DEATHS[(index + i) % len(DEATHS)]
             well = die(checks, app, word)
@@ -184,14 +183,15 @@ def rounds(checks, area):
                 worker_kills[0] += 1
             seen = pid
 
-    threads = [threading.Thread(target=live, args=(i, app)) for i, app in enumerate(apps)]
-    killer = threading.Thread(target=chaos)
-    for t in (*threads, killer):
-        t.start()
-    for t in threads:
-        t.join()
-    stop.set()
-    killer.join()
+    # Futures, because what a plain thread raises is lost.
+    with concurrent.futures.ThreadPoolExecutor(len(apps) + 1) as pool:
+        killer = pool.submit(chaos)
+        try:
+            for life in concurrent.futures.as_completed([pool.submit(live, i, app) for i, app in enumerate(apps)]):
+                life.result()
+        finally:
+            stop.set()
+        killer.result()
     for word in DEATHS:
         checks.that(f"{word}: {planned[word]} of {planned[word]} recovered, none doubled", good[word] == planned[word] > 0, good)
     for app in apps:
@@ -267,19 +267,25 @@ def outlived(checks, area):
     reading, writing = os.pipe()
     test = os.fork()
     if test == 0:
-        app = App(node, area.dir, "outlived")
-        ready = wait_for("a standby", lambda: app.started() == 1 and app.watched(), PATIENCE)
-        os.write(writing, b"+" if ready else b"-")
-        time.sleep(PATIENCE)
-        os._exit(0)
+        try:
+            app = App(node, area.dir, "outlived")
+            wait_for("a standby", lambda: app.started() == 1 and app.watched(), PATIENCE)
+            os.write(writing, b"+")
+            time.sleep(PATIENCE)
+        except Late:
+            os.write(writing, b"-")
+        finally:
+            os._exit(0)   # never into the parent's fixtures
     os.close(writing)
-    ready = os.read(reading, 1) == b"+"
+    answer = os.read(reading, 1)
     os.close(reading)
     os.kill(test, signal.SIGKILL)
     os.waitpid(test, 0)
+    if answer == b"-":
+        raise Late(f"waited {PATIENCE} s for a standby")
     app = App.__new__(App)
     app.trace, app.lifeline = os.path.join(area.dir, "outlived"), None
-    checks.that("an application does not outlive the test that started it", ready and wait_for("its end", lambda: not app.processes(), 20), (app.processes(), app.lines()))
+    checks.that("an application does not outlive the test that started it", answer == b"+" and wait_for("its end", lambda: not app.processes(), 20), (app.processes(), app.lines()))
     app.kill()
 
 
@@ -298,7 +304,7 @@ def programs(checks, area):
             out, err = p.communicate(timeout=seconds)
         except subprocess.TimeoutExpired:
             p.kill()
-            out, err = "", "its output is still open"
+            raise
         return p.returncode, out, err
 
     for where, env in (("with the node", node.env()), ("without a node", dict(node.env(), MOTET_RUNTIME_DIR="/nonexistent"))):

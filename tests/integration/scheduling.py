@@ -80,7 +80,7 @@ def when_it_waits(checks):
 def main():
     checks = Checks()
     if os.geteuid() != 0:
-        print("needs root")
+        print("skip - scheduling.py: needs root")
         sys.exit(77)
     other, realtime = {os.SCHED_OTHER}, {os.SCHED_RR}
     as_configured(checks, "", "by default it is scheduled in the ordinary way with a high weight", (other, -10, 0))

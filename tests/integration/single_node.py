@@ -77,7 +77,8 @@ def answers(checks, node, what, command=("status",)):
     started = time.monotonic()
     p = node.ctl(*command, timeout=10)
     took = time.monotonic() - started
-    checks.that(f"motetctl {' '.join(command)} {what} answers within 3 s", p.returncode == 0 and took < 3, (p.returncode, round(took, 2), p.stderr))
+    checks.that(f"motetctl {' '.join(command)} {what} answers", p.returncode == 0, (p.returncode, round(took, 2), p.stderr))
+    checks.in_time("within 3 s", took < 3, (command, what, took))
     return p.stdout
 
 
@@ -124,8 +125,8 @@ def hanging(checks, node):
     try:
         p = node.ctl("status", timeout=10)
         took = time.monotonic() - started
-        checks.that("motetctl with the supervisor stopped says so within 3 s", p.returncode == 1 and took < 3 and len(p.stderr.strip().splitlines()) == 1,
-                    (p.returncode, round(took, 2), p.stderr))
+        checks.that("motetctl with the supervisor stopped says so", p.returncode == 1 and len(p.stderr.strip().splitlines()) == 1, (p.returncode, p.stderr))
+        checks.in_time("says so within 3 s", took < 3, took)
     finally:
         os.kill(node.daemon(), signal.SIGCONT)
     checks.that("the node is served after the supervisor's pause, by the same children", node.wait_members(1, 10), node.log()[-500:])
@@ -162,7 +163,8 @@ def second_start(checks, node):
     p = subprocess.run(node.command("--foreground"), text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=20)
     lines = [line for line in p.stderr.splitlines() if "error" in line]
     checks.that("a second motet on the same directory is status 3 with one line naming the first", p.returncode == 3 and len(lines) == 1 and
-                str(node.daemon()) in lines[0] and time.monotonic() - started < 5, (p.returncode, p.stderr))
+                str(node.daemon()) in lines[0], (p.returncode, p.stderr))
+    checks.in_time("the second one ends within 5 s", time.monotonic() - started < 5, time.monotonic() - started)
     checks.that("the first is unharmed", node.members() == 1, node.log()[-500:])
 
 
@@ -172,12 +174,9 @@ def stop(checks, node, name="TERM", number=signal.SIGTERM):
     client.stdout.readline()
     started = time.monotonic()
     node.process.send_signal(number)
-    try:
-        status = node.process.wait(timeout=15)
-    except subprocess.TimeoutExpired:
-        status = None
-    checks.that(f"{name} ends motet with status 0 within 6 s", status == 0 and time.monotonic() - started < 6,
-                (status, round(time.monotonic() - started, 1), node.log()[-800:]))
+    status = node.process.wait(timeout=15)
+    checks.in_time(f"{name} ends motet within 6 s", time.monotonic() - started < 6, time.monotonic() - started)
+    checks.that(f"{name} ends motet with status 0", status == 0, (status, node.log()[-800:]))
     checks.that(f"{name} leaves no process", not [p for p in pids if alive(p)], [p for p in pids if alive(p)])
     left = os.listdir(node.run_dir) if os.path.isdir(node.run_dir) else []
     checks.that(f"{name} leaves no socket and no pid file", not left, left)
@@ -200,11 +199,12 @@ def background(checks, area):
         if pid > 0:
             pids = loopback.tree(pid)
             os.kill(pid, signal.SIGTERM)
-            gone = wait_for("the end", lambda: not any(alive(x) for x in pids), 8)
-            checks.that("in the background: TERM ends all processes", gone, [x for x in pids if alive(x)])
-            for x in pids:
-                if alive(x):
-                    os.kill(x, signal.SIGKILL)
+            try:
+                checks.that("in the background: TERM ends all processes", wait_for("the end", lambda: not any(alive(x) for x in pids), 8))
+            finally:
+                for x in pids:
+                    if alive(x):
+                        os.kill(x, signal.SIGKILL)
 
 
 def crash_leftovers(checks, area):

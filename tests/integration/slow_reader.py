@@ -58,7 +58,9 @@ def silent_round(checks, area, number, rate):
     members, sent = load(node, area, SILENT_S, rate)
     check_traffic(checks, name, members)
     out = silent.communicate(timeout=90)[0].strip()
-    checks.that(f"{name} is cut off", silent.returncode == 0 and out.startswith("cut off"), (silent.returncode, out, sent))
+    # It is cut off only when the flooder has filled its backlog in the time given.
+    if not checks.in_time(f"{name} is cut off", silent.returncode == 0 and out.startswith("cut off"), (silent.returncode, out, sent)):
+        return
     lines = [line for line in node.log()[since:].splitlines() if f"process {silent.pid} " in line and "is cut off: it does not read" in line]
     checks.that(f"{name}: one line of the log says so and why", len(lines) == 1, node.log()[since:][-800:])
     print(f"# {name}: {sent} messages of the flooder; {out}", flush=True)

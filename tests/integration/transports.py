@@ -65,7 +65,7 @@ def kill_and_rejoin(checks, cluster, name):
     check_traffic(checks, f"{name}, kill and rejoin", done, gone=[done[victim - 1]])
     for m in done[:2]:
         left = [r for r in m.records if r[0] == LEFT and r[1] == victim]
-        checks.that(f"{name}: {m.name} is told once that the killed one left, for NODEDOWN", len(left) == 1 and left[0][3] == NODEDOWN, left)
+        checks.steady(f"{name}: {m.name} is told once that the killed one left, for NODEDOWN", len(left) == 1 and left[0][3] == NODEDOWN, left)
 
 
 def partition_and_heal(checks, cluster, name):
@@ -87,7 +87,7 @@ def partition_and_heal(checks, cluster, name):
         for o in others:
             events = [(r[0], r[3]) for r in m.records if r[0] in (LEFT, JOINED) and r[1:3] == (o.node.number, o.pid)]
             came = [e for e in events if e not in ((JOINED, JOIN), (LEFT, PROCDOWN))]
-            checks.that(f"{name}: {m.name} sees {o.name} leave with NODEDOWN and return with NODEUP", came == [(LEFT, NODEDOWN), (JOINED, NODEUP)], events)
+            checks.steady(f"{name}: {m.name} sees {o.name} leave with NODEDOWN and return with NODEUP", came == [(LEFT, NODEDOWN), (JOINED, NODEUP)], events)
         apart = False
         wrong = []
         for kind, who, pid, number in m.records:

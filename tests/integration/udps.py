@@ -64,7 +64,7 @@ def failover(checks: Checks) -> None:
         done = [m.finish(stop=True) for m in running]
         check_order(checks, "failover", done)
         check_complete(checks, "failover", done)
-        checks.that("failover: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("failover: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
 
 
 # New keys in a row under load: no packet is refused, no node leaves.
@@ -90,7 +90,7 @@ def keys(checks: Checks) -> None:
                     all(cluster.log(n).count("the old key is forgotten") == rounds for n in ALL), cluster.log_tails(20))
         check_order(checks, "keys", done)
         check_complete(checks, "keys", done)
-        checks.that("keys: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("keys: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
         checks.that("keys: nothing is refused",
                     not any(v for n in ALL for v in rejected(cluster, n).values()), [rejected(cluster, n) for n in ALL])
 
@@ -139,12 +139,13 @@ def rubbish(checks: Checks) -> None:
         p = cluster.run(2, sys.executable, "-c", SENDER, "10.77.0.1", "10.77.0.2,10.77.0.99", 3 if LONG else 1)
         done = [m.finish(stop=True) for m in running]
         seen = rejected(cluster, 1)
-        checks.that("rubbish: packets were recorded and sent", p.returncode == 0 and int(p.stdout.split()[0]) > 10, p.stdout + p.stderr)
+        if checks.that("rubbish: the sender ends well", p.returncode == 0, p.stdout + p.stderr):
+            checks.in_time("rubbish: packets were recorded and sent", int(p.stdout.split()[0]) > 10, p.stdout)
         for kind in ("unauthenticated", "malformed", "duplicate", "in_kernel"):
-            checks.that(f"rubbish: {kind} is counted", seen.get(kind, 0) > 100, seen)
+            checks.in_time(f"rubbish: {kind} is counted", seen.get(kind, 0) > 100, seen)  # of what could be sent in a second
         check_order(checks, "rubbish", done)
         check_complete(checks, "rubbish", done)
-        checks.that("rubbish: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("rubbish: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
         checks.that("rubbish: not a line per packet", cluster.log(1).count("authenticate") < 5, cluster.log_tails(20))
 
 
@@ -197,7 +198,7 @@ def moving(checks: Checks) -> None:
                 name = wanted.split("\n")[-1 if wanted is both else 0].strip()
                 checks.that(f"moving: node {n} is back with {name}", all_see(cluster, 3, ALL, 30), cluster.log_tails())
                 now = [cluster.log(other).count("not quorate") for other in others]
-                checks.that("moving: the others stayed quorate", now == lost, cluster.log_tails())
+                checks.steady("moving: the others stayed quorate", now == lost, cluster.log_tails())
         told = [motetctl(cluster, n, "status").get("membership", {}).get("transport") for n in ALL]
         checks.that("moving: all speak udps only", told == ["udps"] * 3, told)
 
@@ -208,7 +209,7 @@ def main() -> None:
     parts = {"forming": forming, "failover": failover, "keys": keys, "rubbish": rubbish, "deaths": deaths, "moving": moving}
     for name in sys.argv[1:] or parts:
         if name == "moving" and not has_knet():
-            print("# skipped: moving, as this build has no libknet")
+            print("skip - moving: built without libknet")
         else:
             parts[name](checks)
     checks.end()

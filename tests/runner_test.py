@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""tests/run.py and tests/summary.py on scripts that fail on purpose: wrong is never repeated, late once, and CI knows its skips."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+from dataclasses import dataclass
+
+TESTS = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(TESTS / "integration"))
+from verdict import Checks
+
+# Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
+PROLOGUE = """
+import os, struct, subprocess, sys, time
+import verdict
+from nodes import Record
+first = not os.path.exists("seeds")
+with open("seeds", "a") as file:
+    print(verdict.seed(), file=file)
+checks, log = verdict.Checks(), []
+record = Record([lambda: "\\n".join(log)])
+def delivered(*numbers):
+    with open("deliveries", "wb") as file:
+        file.write(b"".join(struct.pack("4I", 1, 1, 100, n) for n in numbers))
+    record.client("tests/integration/ordercheck", ("--log", "deliveries"))
+def wait():
+    verdict.wait_for("something", lambda: not first, 0)
+try:
+"""
+EPILOGUE = """
+finally:
+    verdict.before_teardown(sys.exc_info()[1])
+checks.end()
+"""
+STALL = "log.append('this process was not scheduled for 900 ms'); "
+ENDED = "log.append('motet-cpg (pid 7) ended after 5 ms: killed by signal {} (...)'); "
+HUNG = "log.append('motet-cpg has been silent for 2000 ms. It is replaced'); "
+
+# Each of these would pass in a second run.
+WRONG = {
+    "a broken order": "checks.that('all delivered in one order', not first)",
+    "a failed check with status 0": "first and print('not ok - all delivered in one order')",
+    "a failed unit test": "first and (print('[  FAILED  ] Ring.Orders'), sys.exit(1))",
+    "an exception": "assert not first",
+    "a crash": "first and os.kill(os.getpid(), 9)",
+    "the status of lateness without its line": "first and sys.exit(verdict.LATE)",
+    "a failed check before a wait": "checks.that('nothing is lost', not first); wait()",
+    "an exception after a late check": "checks.in_time('quick', not first); assert not first",
+    "a failed check while the machine stood still": STALL + "checks.that('nothing is lost', not first)",
+    "a lost member on a machine that ran": "checks.steady('the ring is the same', not first)",
+    "a wait in vain after a process crashed": ENDED.format(11) + "wait()",
+    "a wait in vain after a process aborted": ENDED.format(6) + "wait()",
+    "a wait in vain after a broken order": "delivered(1, 0); wait()",
+    "a wait in vain after a loss": "delivered(0, 2); wait()",
+    "a lost member and a crash while the machine stood still": STALL + ENDED.format(11) + "checks.steady('the same ring', not first)",
+}
+LATE = {
+    "a wait that ran out": "delivered(0, 1); wait()",
+    "a wait that is used as a check": "checks.that('it comes', verdict.wait_for('it', lambda: not first, 0))",
+    "a program that took too long": "first and subprocess.run(['sleep', '10'], timeout=0.01)",
+    "a check of time": "checks.in_time('quick', not first)",
+    "a lost member while the machine stood still": STALL + "checks.steady('the ring is the same', not first)",
+    "a wait in vain after a kill and a hang": ENDED.format(9) + HUNG + ENDED.format(6) + "wait()",
+}
+
+
+@dataclass
+class Run:
+    """What became of one script, beside another that passes."""
+
+    runner: subprocess.CompletedProcess[str]
+    summary: subprocess.CompletedProcess[str]
+    seeds: list[str]  # one for each time that it ran
+    alone: bool  # the other had ended when it was last started
+
+
+def run(body: str, skips: str = "") -> Run:
+    with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
+        place = pathlib.Path(directory)
+        (place / "tests").mkdir()
+        (place / "skips").write_text(skips)
+        scripts = {
+            "tests/one.py": f"#!{sys.executable}{PROLOGUE}{textwrap.indent(body, '    ')}{EPILOGUE}",
+            "tests/other.sh": "#!/bin/sh\nsleep 0.2\necho 'ok - fine' | tee ended\n",
+        }
+        for name, text in scripts.items():
+            (place / name).write_text(text)
+            (place / name).chmod(0o755)
+        env = dict(os.environ, PYTHONPATH=str(TESTS / "integration"), MOTET_TEST_SEED="")
+
+        def call(program: str, *words: str) -> subprocess.CompletedProcess[str]:
+            command = [sys.executable, str(TESTS / program), *words]
+            return subprocess.run(command, cwd=place, env=env, capture_output=True, text=True, timeout=60, check=False)
+
+        runner, summary = call("run.py", "--jobs", "2", *scripts), call("summary.py", "--skips", "skips")
+        alone = (place / "seeds").stat().st_mtime_ns >= (place / "ended").stat().st_mtime_ns
+        return Run(runner, summary, (place / "seeds").read_text().split(), alone)
+
+
+def told(done: Run, status: int, late: int) -> bool:
+    """Whether runner and summary both end so, and count so many late tests."""
+    *_, counted, last = done.summary.stdout.splitlines()
+    return (
+        done.runner.returncode == done.summary.returncode == status
+        and f"; {late} late and repeated\n" in done.runner.stdout
+        and counted == f"{late} late and repeated"
+        and last.endswith(f" passed, {status} failed")
+    )
+
+
+def main() -> None:
+    checks = Checks()
+    for name, body in WRONG.items():
+        done = run(body)
+        checks.that(f"{name} fails the run and is not repeated", told(done, 1, 0) and len(done.seeds) == 1, done)
+    for name, body in LATE.items():
+        done = run(body)
+        repeated = done.seeds == done.seeds[:1] * 2 and done.alone
+        checks.that(f"{name} is repeated alone with its seed, and counted", told(done, 0, 1) and repeated, done)
+    done = run("verdict.wait_for('what never comes', lambda: False, 0)")
+    checks.that("late twice fails the run", told(done, 1, 1) and len(done.seeds) == 2, done)
+
+    skip = "print('skip - promtool: not installed')"
+    for name, body, listed, status in (
+        ("a listed skip passes", skip, "one.py | promtool: | a reason", 0),
+        ("a skip that is listed for another test fails", skip, "two.py | promtool: | a reason", 1),
+        ("a skip of another text fails", skip, "one.py | qdevice: | a reason", 1),
+        ("a skip that is listed without a reason fails", skip, "one.py | promtool: |", 1),
+        ("a skipped unit test fails", "print('[  SKIPPED ] Guard.Six (0 ms)')", "", 1),
+        ("a skip by status alone fails", "sys.exit(77)", "", 1),
+    ):
+        done = run(body, listed)
+        checks.that(f"in CI {name}", done.runner.returncode == 0 and done.summary.returncode == status, done)
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
