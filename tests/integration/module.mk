@@ -66,6 +66,7 @@ integration_tests += tests/integration/hostile_worker.py
 integration_tests += tests/integration/poison.py
 integration_tests += tests/integration/worker_deaths.py
 integration_tests += tests/integration/pacemaker.py
+EXTRA_DIST += tests/integration/pacemaker_node.py
 integration_tests += tests/integration/metrics.py
 integration_tests += tests/integration/live_keys.py
 EXTRA_DIST += tests/integration/abi.sh tests/integration/cmap_api.expected tests/integration/cmapctl_cases.sh

@@ -6,86 +6,17 @@ node, which is what a cluster is while it is moved from one to the other. Skippe
 import os
 import shutil
 import signal
-import subprocess
-import time
-import xml.etree.ElementTree as xml
 
 import nodes
 from nodes import BUILD, Checks, Cluster, wait_for
+from pacemaker_node import DAEMONS, WORKERS, Pacemaker, need_pacemaker
 
 LIBRARIES = os.path.join(BUILD, "libs/client/.libs")
-DAEMONS = {"pacemakerd", "pacemaker-based", "pacemaker-fenced", "pacemaker-execd", "pacemaker-attrd", "pacemaker-schedulerd", "pacemaker-controld"}
 # Those that speak to the cluster themselves, each with its connection to cpg.
 SPEAKERS = {"pacemakerd", "pacemaker-based", "pacemaker-fenced", "pacemaker-attrd", "pacemaker-controld"}
-WORKERS = ("motet-cpg", "motet-confdb", "motet-quorum", "motet-sam")
 PATIENCE = 90
 
-# Each node has its own directories; the package has made users and programs.
-PREPARE = """
-for d in /var/lib/pacemaker /var/log/pacemaker; do mkdir -p $d; mount -t tmpfs tmpfs $d; chown hacluster:haclient $d; done
-for d in blackbox cib cores pengine; do mkdir /var/lib/pacemaker/$d; chown hacluster:haclient /var/lib/pacemaker/$d; done
-mkdir -p /run/crm /run/resource-agents; chown hacluster:haclient /run/crm
-"""
 DUMMY = '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="dummy-watch" name="monitor" interval="2s"/></operations></primitive>'
-
-
-class Pacemaker:
-    """One node's; ours below it is the cluster's business."""
-
-    def __init__(self, cluster, number):
-        self.cluster, self.number = cluster, number
-        self.name = f"n{number}"
-
-    def prepare(self):
-        p = self.cluster.run(self.number, "sh", "-ec", PREPARE)
-        if p.returncode != 0:
-            raise RuntimeError(p.stderr)
-
-    def start(self):
-        self.daemon = self.cluster.client(self.number, "/usr/sbin/pacemakerd")
-
-    def run(self, *command, timeout=30):
-        return self.cluster.run(self.number, *command, timeout=timeout)
-
-    def pids(self):
-        """{daemon: pid}, as seen from outside."""
-        own, found = self.namespace(), {}
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                if os.readlink(f"/proc/{pid}/ns/pid") == own:
-                    with open(f"/proc/{pid}/cmdline", "rb") as f:
-                        name = os.path.basename(f.read().split(b"\0")[0].decode(errors="replace"))
-                    if name in DAEMONS or name in WORKERS:
-                        found[name] = int(pid)
-            except OSError:
-                continue
-        return found
-
-    def namespace(self):
-        with open(os.path.join(self.cluster.env["BENCH_STATE"], self.cluster.id, f"n{self.number}", "init")) as f:
-            return os.readlink(f"/proc/{f.read().strip()}/ns/pid")
-
-    def daemons(self):
-        return {k: v for k, v in self.pids().items() if k in DAEMONS}
-
-    def status(self):
-        """What crm_mon says: (nodes online, quorum, {resource: node}); None while it says nothing."""
-        try:
-            p = self.run("crm_mon", "-1", "--output-as=xml", timeout=20)
-            top = xml.fromstring(p.stdout)
-        except (subprocess.TimeoutExpired, xml.ParseError):
-            return None
-        dc = top.find("summary/current_dc")
-        online = {n.get("name") for n in top.iterfind("nodes/node") if n.get("online") == "true" and n.get("pending") != "true"}
-        where = {r.get("id"): n.get("name") for r in top.iterfind("resources/resource") if r.get("role") == "Started" for n in r.iterfind("node")}
-        return online, dc is not None and dc.get("with_quorum") == "true", where
-
-    def log(self):
-        return self.run("cat", "/var/log/pacemaker/pacemaker.log").stdout
-
-    def kill(self):
-        """As if the power had failed: everything of the node at once."""
-        self.run("sh", "-c", "kill -9 -1")   # the shell's own: not every program of this name takes -1
 
 
 def agree(what, parts, online, quorum, resource=None, seconds=PATIENCE):
@@ -209,9 +140,7 @@ def mixed(checks):
 
 def main():
     nodes.need_namespaces()
-    for tool in ("pacemakerd", "crm_mon", "cibadmin", "crm_attribute", "crm_resource", "attrd_updater", "crm_standby"):
-        if shutil.which(tool) is None:
-            nodes.skip(f"{tool} is not installed (packages pacemaker and pacemaker-cli-utils)")
+    need_pacemaker()
     checks = Checks()
     motet(checks)
     if shutil.which("corosync") is None:
