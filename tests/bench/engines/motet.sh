@@ -1,5 +1,5 @@
 # Engine hooks: Motet from a build tree (MOTET_BUILD) on the same corosync.conf as the reference.
-# Options as for corosync, and transport=udps; crash=NAME narrows a kill to one process by name.
+# Options as for corosync, and transport=udps; crash=NAME narrows a kill to one process by name; hang_ms=N is motet's --hang-ms.
 engine_defaults() {
 	: "${OPT_transport:=udpu}"
 	case $OPT_transport in knet | udps | udpu | udp) ;; *) echo "motet: transport $OPT_transport is not in this build" >&2; return 1 ;; esac
@@ -27,7 +27,7 @@ engine_start_node() {
 	(
 		exec >>"$NODE_DIR/log" 2>&1 </dev/null
 		exec_in_node "$1" setsid "$MOTET_BUILD/motet" --foreground --config /etc/corosync/corosync.conf --node "$1" \
-			--state-dir /var/lib/motet --runtime-dir /run/motet
+			--state-dir /var/lib/motet --runtime-dir /run/motet ${OPT_hang_ms:+--hang-ms "$OPT_hang_ms"}
 	) &
 	start=$!
 	for i in $(seq 300); do
