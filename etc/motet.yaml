@@ -63,8 +63,8 @@ totem:
   # Time without a token after which the ring is formed anew; token_coefficient is added for every node after
   # the second, and the sum is at least 30. [ms]
   #token: 3000
-  # Added to token for every node after the second, in rings with Corosync nodes; Motet nodes among themselves
-  # do without, unless it is set. [ms]
+  # Added to token for every node after the second. With 0 a large cluster notices a silent node as soon as a
+  # small one. [ms]
   #token_coefficient: 650
   # Time after which an unanswered token is sent again; by default derived from token and
   # token_retransmits_before_loss_const. [ms, 30 or more]
@@ -77,8 +77,8 @@ totem:
   #join: 50
   # Upper bound of a random delay before a join message, for large clusters. [ms]
   #send_join: 0
-  # Time to agree on a membership before unresponsive nodes are left out; by default 1.2 times token, never
-  # less than join. [ms, 30 or more]
+  # Time to agree on a membership before unresponsive nodes are left out, so that a silent node is out after
+  # token + consensus; by default 1.2 times token, never less than join. [ms, 30 or more]
   #consensus:
   # Idle time after which a ring looks for other rings. [ms, 30 or more]
   #merge: 200

@@ -94,7 +94,6 @@ Status Process::open_transport() {
     if (key_ >= 0) ::close(std::exchange(key_, -1));
     if (!*opened) return opened->error();
     transport_ = std::move(**opened);
-    witness_ = dynamic_cast<transport::Witness*>(transport_.get());
     return Done{};
 }
 

@@ -35,18 +35,6 @@ public:
         if (nodes_.size() < kNodesMax) nodes_.push_back({from, now});
     }
 
-    // When `id` was last heard; zero: never.
-    Instant at(NodeId id) const {
-        for (const Node& node : nodes_)
-            if (node.id == id) return node.at;
-        return {};
-    }
-    // Everybody who was heard since.
-    void since(Instant when, std::vector<NodeId>& out) const {
-        for (const Node& node : nodes_)
-            if (node.at >= when && std::find(out.begin(), out.end(), node.id) == out.end()) out.push_back(node.id);
-    }
-
     // "2 (last heard 1043 ms before)" of those who left, and when the token was last here.
     std::string why_left(const std::vector<NodeId>& left, Instant now) const {
         std::string out;

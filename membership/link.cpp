@@ -50,6 +50,18 @@ void Link::sync_started() {
     push(feed::Delivery::sync_started, ByteView{});
 }
 
+void Link::lease_table(const wire::LeaseTable& table) {
+    scratch_.clear();
+    wire::encode_lease_table(table, scratch_);
+    push(feed::Delivery::leases, scratch_);
+}
+
+std::optional<wire::QuorumState> Link::take_quorum_state() {
+    const std::uint64_t word = submit_.page()->quorum.load(std::memory_order_acquire);
+    if (std::exchange(quorum_word_, word) == word) return std::nullopt;
+    return wire::QuorumState::of(word);
+}
+
 void Link::init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
                 std::span<const NodeId> continuing) {
     scratch_.clear();
@@ -111,6 +123,7 @@ void Link::note(feed::Delivery type, ByteView front, std::uint64_t own) {
             break;
         }
         case feed::Delivery::process:
+        case feed::Delivery::leases:
         case feed::Delivery::message: break;
     }
 }

@@ -6,6 +6,7 @@
 #pragma once
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 
 #include "libs/base/bytes.h"
@@ -29,10 +30,7 @@ public:
     ~Link() override;
 
     void sync_started() override;
-    void ring_lost() override {
-        told_syncing_ = false;
-        sync_started();
-    }
+    void lease_table(const wire::LeaseTable& table) override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
               std::span<const NodeId> continuing) override;
     void process(std::uint32_t service, sync::Round round) override;
@@ -44,6 +42,9 @@ public:
     bool has_room(std::size_t bytes) override;
     void numbered(std::uint64_t position) override;
     void own_next(std::uint64_t position) override { own_next_ = position; }
+
+    // Of the quorum worker: what it says now, if that is news.
+    std::optional<wire::QuorumState> take_quorum_state();
 
     // Another process has served this worker before.
     bool inherited() const { return inherited_; }
@@ -142,7 +143,7 @@ private:
     bool view_unpublished_ = false;         // a synchronisation has ended, which the worker cannot see yet
     std::deque<Waiting> backlog_;
     std::size_t backlog_bytes_ = 0;
-    std::uint64_t delivered_ = 0;
+    std::uint64_t delivered_ = 0, quorum_word_ = 0;
     std::uint64_t moved_to_ = 0;            // the worker's cursor when it last had moved on
     Instant moved_at_{}, congested_since_{};
     std::deque<Operation> operations_;

@@ -35,10 +35,12 @@ rdma_objects = membership/transport/rdma/libmotetrdma.la $(RDMA_LIBS)
 endif
 
 include membership/totem/module.mk
+include membership/detector/module.mk
 
 noinst_LTLIBRARIES += membership/sync/libsync.la membership/node/libnode.la
 membership_sync_libsync_la_SOURCES = membership/sync/sync.cpp membership/sync/sync.h
-membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h
+membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h membership/node/node_leases.cpp
+membership_node_libnode_la_LIBADD = membership/detector/libdetector.la
 
 pkglibexec_PROGRAMS += motet-membership
 motet_membership_SOURCES = membership/main.cpp membership/carrier.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/link.h \

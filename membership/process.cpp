@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <sys/mman.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,7 +21,6 @@
 #include "libs/config/host.h"
 #include "libs/config/services.h"
 #include "libs/sandbox/sandbox.h"
-#include "libs/wire/merge_detect.h"
 #include "membership/memory.h"
 
 namespace motet {
@@ -35,13 +35,13 @@ constexpr unsigned kLookEvery = 32;             // busy rounds between two looks
 constexpr Duration kStatusEvery = milliseconds(250);
 constexpr Duration kThrottleMax = milliseconds(100);   // longest pause of receiving for the sake of a slow worker
 constexpr Duration kFarewellMax = milliseconds(500);    // of an orderly end, for what is still to be sent
+constexpr Duration kWithdrawalMax = milliseconds(200);  // and for a quorum worker that is still there
 constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
 // A service's step of a synchronisation, for which the whole cluster waits: so long with nothing taken from its deliveries,
-// and altogether.
+// and altogether. The count of votes may wait for a quorum device on top of that.
 constexpr Duration kStepIdleMax = seconds(10), kStepMax = seconds(60);
 constexpr Duration kStepCountMax = milliseconds(500);   // counted between two looks: if we were stopped, the worker may have been too
 constexpr int kStartTimeoutMs = 30'000;
-constexpr Duration kPortClosed = DeathWatch::kPatience + DeathWatch::kAskAgain * 4;     // two refused questions, and the ways there
 constexpr std::size_t kPopulated = 1u << 20;    // of a delivery ring: more only comes into memory when it is used
 
 std::string list(std::span<const NodeId> nodes) {
@@ -130,8 +130,6 @@ Process::Ended Process::start(control::Message& message) {
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
-    // The others hear this process only when its links are up. Until they have asked twice, the closed port proves that the one before has ended.
-    if (message.header.a > 1 && settings_.nodes.size() > 1 && settings_.transport == config::Transport::knet) ::poll(nullptr, 0, static_cast<int>(kPortClosed.ms()));
     // The kernel denies RDMA devices to a process whose rights changed since it opened them: that transport comes last.
     const bool devices = settings_.transport == config::Transport::rdma;
     if (const Status ready = devices ? prepare_devices() : open_transport(); !ready) return {3, ready.error().text};
@@ -154,13 +152,14 @@ Process::Ended Process::start(control::Message& message) {
     for (const int fd : transport_->descriptors()) (void)!poller_->add(fd, kTagTransport);
     spin_ = loop::Spin(loop::spin_limit(snapshot->number_or("workers.spin_us", loop::kSpinDefaultUs)));
     node::Config config = node_config(settings_);
+    if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
+        return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
+    config.session |= 1;
     config.rounds_from = message.header.a << 32;     // rounds of an earlier process are in the workers' rings
     if (const auto services = config::foreign_services(*snapshot))
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
     if (const std::size_t most = transport_->frame_max(); most != 0) node_->limit_frames(most);
-    deaths_.emplace(settings_.self().id);
-    questions_.emplace(*poller_, kTagRefusal);
     return {-1, {}};
 }
 
@@ -175,26 +174,15 @@ Process::Ended Process::run() {
     now_ = loop::monotonic_now();
     publish_status();
     // The workers' links are on their way behind the start message; `go` ends them.
-    bool started = false;
+    while (!stop_ && !go_) {
+        if (!read_control()) return {0, {}};
+        // Over udps the nodes greet each other already; other transports keep what comes for the start.
+        for (const loop::Ready& ready : go_ ? poller_->look() : poller_->wait(loop::monotonic_now() + milliseconds(100)))
+            if (ready.tag == kTagTransport && settings_.transport == config::Transport::udps) transport_->receive([](ByteView) {});
+    }
+    if (!stop_) start_ring();
     while (!stop_) {
         now_ = loop::monotonic_now();
-        if (!started) {
-            if (!read_control()) break;
-            if (!stop_ && go_) {
-                started = true;
-                MOTET_LOG(notice, "node %u (%s) starts on %s%s, ring sequence %llu", settings_.self().id,
-                          settings_.self().name.c_str(), transport_->describe().c_str(),
-                          settings_.encrypted ? "" : ", UNENCRYPTED",
-                          static_cast<unsigned long long>(ring_file_->loaded()));
-                node_->start(now_);
-                transport_->flush();
-            } else {
-                // Over udps the nodes greet each other already; other transports keep what comes for the start.
-                for (const loop::Ready& ready : poller_->wait(now_ + milliseconds(100)))
-                    if (ready.tag == kTagTransport && settings_.transport == config::Transport::udps) transport_->receive([](ByteView) {});
-            }
-            continue;
-        }
         note_late_wakeup();
         if (round()) {
             // Among others the token comes through the poller; alone it comes through `looped_`.
@@ -205,14 +193,60 @@ Process::Ended Process::run() {
             sleep();
         }
     }
-    if (started) {
+    if (started_) {
         send_the_rest();
-        node_->leave();
+        withdraw_quorum(kWithdrawalMax);
+        node_->leave(now_);
         transport_->flush();
         MOTET_LOG(notice, "node %u has left ring %u.%llx", settings_.self().id, node_->totem().ring().rep,
                   static_cast<unsigned long long>(node_->totem().ring().seq));
     }
     return {0, {}};
+}
+
+// Nobody hears of this process, and no client gets a message from it, before the clients of quorum can read that the node has
+// none. If the worker does not answer, the leases that it knows of run out meanwhile.
+void Process::start_ring() {
+    now_ = loop::monotonic_now();
+    Link* const quorum = serving(sync::kQuorum);
+    if (quorum != nullptr) take_over(*quorum);
+    read_quorum_state();
+    withdraw_quorum(settings_.token + settings_.consensus);
+    if (stop_) return;
+    for (auto& [number, link] : links_)
+        if (!contains(link->services(), sync::kQuorum)) take_over(*link);
+    started_ = true;
+    MOTET_LOG(notice, "node %u (%s) starts on %s%s, ring sequence %llu; token %lld ms, consensus %lld ms", settings_.self().id,
+              settings_.self().name.c_str(), transport_->describe().c_str(), settings_.encrypted ? "" : ", UNENCRYPTED",
+              static_cast<unsigned long long>(ring_file_->loaded()), static_cast<long long>(settings_.token.ms()),
+              static_cast<long long>(settings_.consensus.ms()));
+    node_->start(now_);
+    transport_->flush();
+}
+
+void Process::take_over(Link& link) {
+    if (!link.inherited()) return;
+    const std::size_t again = link.take_over(settings_.self().id);
+    MOTET_LOG(notice, "%s goes on with this process: %zu messages of its own were still to be delivered", link.name(), again);
+}
+
+void Process::withdraw_quorum(Duration most) {
+    node_->withdraw(now_);
+    listen(false);
+    for (const Instant until = now_ + most; !node_->withdrawn() && now_ < until && (started_ || !stop_);) {
+        publish();
+        wake_workers();
+        handle(poller_->wait(std::min(until, now_ + kTellAgain)));
+        now_ = loop::monotonic_now();
+        read_quorum_state();
+        if (now_ >= status_due_) publish_status();
+    }
+    listen(true);
+}
+
+void Process::read_quorum_state() {
+    if (Link* const link = serving(sync::kQuorum))
+        if (const auto state = link->take_quorum_state()) node_->on_quorum_state(*state, now_);
 }
 
 // What services said last - that clients leave their groups, that this node leaves in order - goes out while there is a ring.
@@ -242,6 +276,7 @@ bool Process::round() {
     for (auto at = first; at != links_.end(); ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
     for (auto at = links_.begin(); at != first; ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
     change_keys();
+    read_quorum_state();
     if (!throttle) {
         for (std::size_t i = 0; i < kLoopedBatch && !looped_.empty(); ++i) {
             const Bytes frame = std::move(looped_.front());
@@ -269,9 +304,6 @@ bool Process::round() {
         node_->on_time(now_);
         worked = true;
     }
-    refused_ |= witness_ != nullptr && witness_->called();
-    // Behind everything that has come in: it may be a sign of life.
-    if ((refused_ || deaths_due_ <= now_) && !throttle && !socket_ready_) watch_for_deaths();
     const bool delivered = publish();
     worked |= delivered;
     // Where no other node waits for the token, a client that waits for its own message comes first.
@@ -285,7 +317,6 @@ bool Process::round() {
     if (!owed_.empty() && now_ >= owed_due_) tell_owed();
     worked |= forward_operations();
     if (now_ >= status_due_ || transport_->news()) publish_status();
-    if (now_ >= meeting_.due()) meet_new_peers();
     return worked;
 }
 
@@ -353,7 +384,7 @@ void Process::sleep() {
     }
     for (auto& [id, link] : links_)
         if (!link->arm(!token_will_come) && link->broken() == nullptr && !throttling_) return;
-    Instant until = std::min({node_->deadline(), status_due_, deaths_due_, meeting_.due()});
+    Instant until = std::min(node_->deadline(), status_due_);
     if (throttling_) until = std::min(until, now_ + milliseconds(2));
     if (!owed_.empty()) until = std::min(until, owed_due_);
     for (auto& [number, link] : links_)
@@ -383,7 +414,6 @@ void Process::note_late_wakeup() {
 void Process::handle(std::span<const loop::Ready> ready) {
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
-        if (r.tag == kTagRefusal) refused_ = true;
         if (r.tag == kTagControl && !read_control()) stop_ = orphaned_ = true;
         if (r.tag < kTagLink) continue;
         const auto it = links_.find(static_cast<std::uint32_t>(r.tag - kTagLink));
@@ -391,6 +421,8 @@ void Process::handle(std::span<const loop::Ready> ready) {
         it->second->drain_tokens();     // here, before the rings are armed again, never after
         // Reported for ever otherwise; what comes next is the supervisor's to say.
         if (r.hung_up) poller_->remove(it->second->socket());
+        // Without a supervisor nobody says it: the worker has ended, and its clients have lost their connections.
+        if (r.hung_up && contains(it->second->services(), sync::kQuorum)) node_->detach(it->second.get());
     }
 }
 
@@ -454,12 +486,8 @@ void Process::take_link(control::Message& message) {
                                        std::move(*submit));
     (void)!poller_->add(link->socket(), kTagLink + number);
     node_->attach(link->services(), link.get());
-    if (link->inherited()) {
-        const std::size_t again = link->take_over(settings_.self().id);
-        MOTET_LOG(notice, "%s goes on with this process: %zu messages of its own were still to be delivered", name.c_str(), again);
-    }
     links_[number] = std::move(link);
-    if (!go_) return;
+    if (!started_) return;
     MOTET_LOG(notice, "%s has a new worker: the ring is formed again to synchronise it", name.c_str());
     node_->resynchronise(now_);
 }
@@ -505,7 +533,8 @@ void Process::watch_synchronisation() {
     const std::uint64_t cursor = link->cursor();
     watched_for_ = watched_for_ + passed;
     watched_idle_ = cursor == std::exchange(watched_cursor_, cursor) ? watched_idle_ + passed : Duration{};
-    if (watched_idle_ > kStepIdleMax || watched_for_ > kStepMax) link->cut("it does not finish its part of a synchronisation");
+    const Duration device = awaited.service == sync::kVotequorum ? settings_.device_sync_timeout : Duration{};
+    if (watched_idle_ > kStepIdleMax + device || watched_for_ > kStepMax + device) link->cut("it does not finish its part of a synchronisation");
 }
 
 // Log lines may be lost, these must not be: nobody would replace a broken worker, or call the node ready.
@@ -548,8 +577,11 @@ void Process::tell_event(const std::string& text) {
 
 void Process::log_events() {
     if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
-        deaths_due_ = {};       // others are watched now
         MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
+    }
+    if (const std::string why = node_->take_departure(); !why.empty()) {
+        MOTET_LOG(warning, "%s", why.c_str());
+        tell_event(why);
     }
     for (const node::Event& e : node_->take_events()) {
         members_.note(e);
@@ -577,31 +609,9 @@ void Process::log_events() {
     }
 }
 
-// Says that this ring exists, as its representative does now and then when it rests.
-void Process::meet_new_peers() {
-    const totem::Totem& totem = node_->totem();
-    const std::span<const NodeId> members = totem.members();
-    if (!meeting_.on_time(members.size(), now_) || totem.state() != totem::State::operational || members.front() != settings_.self().id) return;
-    wire::MergeDetect here;
-    here.header.nodeid = here.system_from = settings_.self().id;
-    here.ring = totem.ring();
-    Bytes frame;
-    wire::encode_merge_detect(here, frame);
-    transport_->multicast(frame);
-    transport_->flush();
-}
-
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
     transport_->on_time(now_);
-    std::size_t reached = 0;
-    NodeId last = 0;
-    for (const transport::LinkState& link : transport_->links()) {      // those of one peer follow each other
-        if (!link.carries || link.peer == last) continue;
-        last = link.peer;
-        ++reached;
-    }
-    meeting_.reached(reached, now_);
     if (const std::size_t most = transport_->frame_max(); most != 0) node_->limit_frames(most);
     status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, now_), now_.ns);
     values_->begin();

@@ -13,12 +13,9 @@
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
-#include "membership/death_watch.h"
 #include "membership/give_way.h"
 #include "membership/heard.h"
 #include "membership/link.h"
-#include "membership/meeting.h"
-#include "membership/questions.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
 #include "membership/status.h"
@@ -27,7 +24,7 @@
 namespace motet {
 
 // Tags of the process's poller; a link has kTagLink + the number of its worker.
-inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagRefusal = 3, kTagLink = 16;
+inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagLink = 16;
 Result<config::Snapshot> read_snapshot(int fd);
 
 class Process final : public node::Transport {
@@ -58,6 +55,7 @@ private:
     Status open_transport();
     void take_key(control::Message& message);
     Ended wait_for_start();
+    void start_ring();
     bool round();
     void send_the_rest();
     bool publish();
@@ -66,7 +64,9 @@ private:
     bool unpublished() const;
     transport::Received receive();
     void handle(std::span<const loop::Ready> ready);
-    void watch_for_deaths();
+    void withdraw_quorum(Duration most);
+    void read_quorum_state();
+    void take_over(Link& link);
     bool throttled();
     void sleep();
     void note_late_wakeup();
@@ -89,14 +89,12 @@ private:
     void tell_event(const std::string& text);
     void log_events();
     void publish_status();
-    void meet_new_peers();
     void dump();
 
     Options options_;
     std::unique_ptr<loop::Poller> poller_;
     config::TotemSettings settings_;
     std::unique_ptr<transport::Transport> transport_;
-    transport::Witness* witness_ = nullptr;     // the same, if it is one
     std::unique_ptr<RingFile> ring_file_;
     std::unique_ptr<node::Node> node_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker
@@ -110,9 +108,6 @@ private:
     MemberLog members_;
     totem::State told_state_{};         // in a debug line
     Heard heard_;
-    std::optional<DeathWatch> deaths_;
-    std::optional<Questions> questions_;
-    Instant deaths_due_{};                // the watch wants to be asked again
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.
@@ -121,10 +116,9 @@ private:
     node::Node::Awaited watched_;           // the step of a synchronisation that is waited for, and how long already
     Duration watched_for_{}, watched_idle_{};
     std::uint64_t watched_cursor_ = 0;
-    bool throttling_ = false, listening_ = true, socket_ready_ = true, refused_ = false, ready_sent_ = false, go_ = false, stop_ = false,
+    bool throttling_ = false, listening_ = true, socket_ready_ = true, started_ = false, ready_sent_ = false, go_ = false, stop_ = false,
          store_failed_ = false, orphaned_ = false;     // orphaned: the supervisor has ended
     unsigned rounds_ = 0;
-    Meeting meeting_;
     std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};
     GiveWay way_;

@@ -56,7 +56,7 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     node_->reconfigure(node_config(settings_));
     status_due_ = now_;
     MOTET_LOG(notice, "%zu nodes, token %lld ms, consensus %lld ms from now on", settings_.nodes.size(),
-              static_cast<long long>(node_->totem().token_time().ms()), static_cast<long long>(node_->totem().consensus_time().ms()));
+              static_cast<long long>(settings_.token.ms()), static_cast<long long>(settings_.consensus.ms()));
     return Done{};
 }
 

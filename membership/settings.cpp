@@ -7,11 +7,9 @@ node::Config node_config(const config::TotemSettings& s) {
     c.totem.self = s.self().id;
     for (const config::NodeSettings& n : s.nodes) c.totem.nodes.push_back(n.id);
     c.totem.token = s.token;
-    c.totem.token_for_size = s.token_for_size;
     c.totem.token_retransmit = s.token_retransmit;
     c.totem.hold = s.hold;
     c.totem.consensus = s.consensus;
-    c.totem.consensus_for_size = s.consensus_for_size;
     c.totem.join = s.join;
     c.totem.send_join = s.send_join;
     c.totem.merge = s.merge;

@@ -120,8 +120,8 @@ void StatusValues::write(metrics::ValueWriter& out, const config::TotemSettings&
     out.u32("stats.srp.avg_backlog_calc", static_cast<std::uint32_t>(tokens_.backlog()));
     write_waits(out, "stats.srp.token_wait", c.token_waits);
     out.u8("stats.srp.motet_ring", totem.motet_ring());
-    out.u32("stats.srp.token_timeout", static_cast<std::uint32_t>(totem.token_time().ms()));
-    out.u32("stats.srp.consensus_timeout", static_cast<std::uint32_t>(totem.consensus_time().ms()));
+    out.u32("stats.srp.token_timeout", static_cast<std::uint32_t>(settings.token.ms()));
+    out.u32("stats.srp.consensus_timeout", static_cast<std::uint32_t>(settings.consensus.ms()));
     if (totem.state() == totem::State::operational) settled_gathers_ = c.gather_entered;
     const auto gathers = static_cast<std::uint32_t>(c.gather_entered - settled_gathers_);
     out.u32("stats.srp.continuous_gather", gathers);

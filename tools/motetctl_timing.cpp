@@ -12,6 +12,7 @@ constexpr std::int64_t kEnough = 100;       // waits for the token; fewer say no
 constexpr std::int64_t kMargin = 3;         // the longest wait may come three times as long
 constexpr std::int64_t kTokenMin_ms = 200;  // below that an ordinary machine's scheduler decides
 constexpr std::int64_t kMuch = 4;           // times the smallest token time: more than it needs
+constexpr std::int64_t kLeaseMargin_ms = 250;
 constexpr std::int64_t kDay_ms = 86'400'000;
 constexpr const char* kVerdicts[] = {"unknown", "short", "fits", "long"};
 
@@ -75,8 +76,8 @@ std::string measured_text(const Measured& m) {
 std::string advice_text(const Measured& m, const Advice& a) {
     std::string out =
         "\nIn force: token " + std::to_string(m.token_ms) + " ms, consensus " + std::to_string(m.consensus_ms) + " ms\n";
-    out += "  A node may pause for " + shown_ms(m.token_ms) + ", and nobody notices.\n";
-    if (m.all_motet) out += "  After a pause of up to " + shown_ms(m.consensus_ms) + " it is still a member.\n";
+    out += "  A pause or outage of up to " + shown_ms(std::min(m.token_ms, m.consensus_ms)) +
+           " costs no member and no quorum.\n";
     out += "  When a node is cut off, the others stand still for " + shown_ms(a.cut_off_ms) +
            (a.cut_off_max_ms > a.cut_off_ms ? " to " + shown_ms(a.cut_off_max_ms) : std::string()) + ".\n";
     const std::string smallest = std::to_string(a.smallest_ms) + " ms";
@@ -105,13 +106,12 @@ std::string advice_text(const Measured& m, const Advice& a) {
 
 Advice advise(const Measured& m) {
     Advice out;
-    // Beside Corosync nodes silence counts from the lost token on, among Motet nodes from its beginning; the token of an
-    // idle ring may have rested for a fifth of its time.
-    out.cut_off_ms = m.all_motet ? m.consensus_ms : m.token_ms + m.consensus_ms;
-    out.cut_off_max_ms = m.all_motet ? m.consensus_ms + m.token_ms / 5 : out.cut_off_ms;
+    // The others wait out the lease of the node, which is a quarter of a second longer.
+    out.cut_off_ms = m.token_ms + m.consensus_ms;
+    out.cut_off_max_ms = out.cut_off_ms + kLeaseMargin_ms + out.cut_off_ms / 500;
     if (m.token.count < kEnough || m.token_ms <= 0) return out;
     out.smallest_ms = std::max(kTokenMin_ms, rounded_up((m.token.longest * kMargin + 999) / 1000));
-    out.smallest_cut_off_ms = out.smallest_ms * (m.all_motet ? 12 : 22) / 10;
+    out.smallest_cut_off_ms = out.smallest_ms * 22 / 10;
     out.verdict = m.token_ms < out.smallest_ms           ? Advice::Verdict::short_
                   : m.token_ms > out.smallest_ms * kMuch ? Advice::Verdict::long_
                                                          : Advice::Verdict::fits;

@@ -194,11 +194,12 @@ private:
         std::printf("Quorate:          %s\n", seen.quorate ? "Yes" : "No");
         votequorum_info info{};
         if (votequorum_ != 0) {
-            if (const cs_error_t e = votequorum_getinfo(votequorum_, 0, &info); e != CS_OK) {
+            if (const cs_error_t e = votequorum_getinfo(votequorum_, 0, &info); e == CS_OK) {
+                show_votes(info);
+            } else if (e != CS_ERR_TRY_AGAIN) {   // so it says between the loss of quorum and the next ring
                 std::fprintf(stderr, "votequorum_getinfo FAILED: %s\n", cs_strerror(e));
                 return kFailure;
             }
-            show_votes(info);
         }
         if (votequorum_ == 0 && type_ == QUORUM_FREE) return seen.quorate ? kOk : kNotQuorate;
         show_members();

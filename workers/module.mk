@@ -5,7 +5,7 @@ workers_cpg_libcore_la_SOURCES = workers/cpg/core.cpp workers/cpg/core_groups.cp
 
 noinst_LTLIBRARIES += workers/quorum/libcore.la
 workers_quorum_libcore_la_SOURCES = workers/quorum/core.cpp workers/quorum/core_clients.cpp workers/quorum/core_device.cpp \
-	workers/quorum/core_report.cpp workers/quorum/core_save.cpp workers/quorum/core_votes.cpp workers/quorum/core_votes_sync.cpp \
+	workers/quorum/core_leases.cpp workers/quorum/core_report.cpp workers/quorum/core_save.cpp workers/quorum/core_votes.cpp workers/quorum/core_votes_sync.cpp \
 	workers/quorum/core.h workers/quorum/core_settings.h workers/quorum/core_votes.h
 
 # What every worker is made of besides its own service.

@@ -49,10 +49,6 @@ void derive_timers(const Snapshot& in, std::size_t nodes, TotemSettings& out) {
     std::uint64_t token = timer("totem.token", 3000);
     const std::uint64_t for_size = nodes > 2 ? (nodes - 2) * std::min(in.number_or("totem.token_coefficient", 650), kTimerMax) : 0;
     token += for_size;
-    if (!in.get("totem.token_coefficient")) {
-        out.token_for_size = ms(for_size);
-        if (in.number_or("totem.consensus", 0) == 0) out.consensus_for_size = ms(for_size * 12 / 10);
-    }
     const std::uint64_t sends = bounded(in, "totem.token_retransmits_before_loss_const", 4, 1000);
     const std::uint64_t retransmit = timer("totem.token_retransmit", token * 5 / (sends * 5 + 1));   // token / (sends + 0.2)
     const std::uint64_t idle = retransmit * 8 >= 100 ? (retransmit * 8 - 100) / 10 : 0;                   // 0.8 retransmit - 10
@@ -61,6 +57,7 @@ void derive_timers(const Snapshot& in, std::size_t nodes, TotemSettings& out) {
     out.token_retransmit = ms(retransmit);
     out.hold = ms(timer("totem.hold", idle));
     out.consensus = ms(timer("totem.consensus", token * 12 / 10));
+    if (!in.get_or("quorum.device.model", "").empty()) out.device_sync_timeout = ms(bounded(in, "quorum.device.sync_timeout", 30000, UINT32_MAX));
     out.join = ms(timer("totem.join", 50));
     out.send_join = ms(timer("totem.send_join", 0));
     out.merge = ms(timer("totem.merge", 200));

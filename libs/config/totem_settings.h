@@ -97,9 +97,7 @@ struct TotemSettings {
     LinkSettings link0;
 
     Duration token;                       // effective: coefficient included
-    // Parts of token and consensus that only the number of nodes adds, which rings of Motet nodes do without; 0 where the file sets
-    // totem.token_coefficient, so that whoever asks for it gets it.
-    Duration token_for_size, consensus_for_size;
+    Duration device_sync_timeout;         // how long a ring may wait for the quorum device; 0: there is none
     Duration token_retransmit, hold, consensus, join, send_join, merge, downcheck, max_network_delay;
     std::uint32_t token_warning = 75;     // percent of token, 0: off
     std::uint32_t token_retransmits_before_loss_const = 4;

@@ -23,6 +23,7 @@ enum class Delivery : std::uint16_t {
     activate = 5,       // u32 service, u64 round
     abort = 6,          // u32 service, u64 round
     complete = 7,       // u32 rep, u64 ring seq, u8 all_members_are_motet
+    leases = 8,         // wire::LeaseTable; to the worker that serves quorum only
 };
 
 // Operations of the submit ring (ring record field `type`). Every payload starts with SubmitHeader.

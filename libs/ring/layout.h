@@ -68,7 +68,9 @@ struct alignas(64) SegmentPage {
     // 0x228 membership, of one worker's submit ring: behind the last message that other nodes may have, written before they can;
     // behind the last operation that the supervisor was told.
     Word numbered, operated;
-    unsigned char rest[kPage - 0x238];
+    // 0x238 the quorum worker, for membership: what its clients can read (wire::QuorumState)
+    Word quorum;
+    unsigned char rest[kPage - 0x240];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);

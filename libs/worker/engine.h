@@ -17,6 +17,7 @@
 #include "libs/control/control.h"
 #include "libs/feed/feed.h"
 #include "libs/metrics/values.h"
+#include "libs/wire/leases.h"
 
 namespace motet::worker {
 
@@ -81,6 +82,12 @@ public:
     // Called when `deadline()` has passed, and now and then besides.
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}
+
+    // Of the worker that serves quorum. Once expires() has passed, on_time() comes before every other input. Membership gets
+    // quorum_state() when the events that belong to it are with the clients.
+    virtual void on_leases(const wire::LeaseTable&) {}
+    virtual Instant expires() const { return kNever; }
+    virtual wire::QuorumState quorum_state() const { return {}; }
 
     virtual bool synchronised() const = 0;  // false: clients are told to wait before sending
     virtual std::string status_json() = 0;  // bounded; asked at most five times a second

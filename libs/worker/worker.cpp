@@ -80,6 +80,7 @@ bool Worker::round() {
     if (resumable()) started_.journal->beat(true);
     std::size_t work = deliver();
     work += uplink_.flush() ? 1 : 0;
+    expire();
     work += clients_.serve();
     publish();
     work += clients_.reap() ? 1 : 0;
@@ -99,6 +100,7 @@ std::size_t Worker::deliver() {
     const Instant until = loop::coarse_now() + kDeliveringMax;
     std::size_t n = 0, bytes = 0;
     for (ring::Record record; n < most && bytes < most_bytes && (n == 0 || loop::coarse_now() < until); ++n) {
+        expire();
         const ring::Pull pulled = delivery_.next(record);
         if (pulled == ring::Pull::empty) break;
         if (pulled == ring::Pull::violation) fatal(name_ + ": the delivery ring holds impossible cursors or records", true);
@@ -173,6 +175,13 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
                 broken();
             }
             break;
+        case feed::Delivery::leases: {
+            Reader in(payload);
+            const auto table = wire::decode_lease_table(in);
+            if (!table) broken();
+            engine_->on_leases(*table);
+            break;
+        }
         default: broken();
     }
     clients_.set_flow(ring::kFlowSync, !engine_->synchronised());
@@ -183,12 +192,30 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
 void Worker::publish() {
     publish_submits();
     clients_.publish();
+    publish_quorum_state();
     if (delivery_.release()) {
         const char token = 's';
         ::send(started_.link, &token, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
         delivery_.space_served();
     }
     uplink_.settle();
+}
+
+void Worker::publish_quorum_state() {
+    const std::uint64_t word = engine_->quorum_state().word();
+    ring::Word& shared = started_.submit.page()->quorum;
+    if (word == 0 || word == shared.load(std::memory_order_relaxed)) return;
+    shared.store(word, std::memory_order_release);
+    status_dirty_ = true;
+    const char token = 'w';
+    ::send(started_.link, &token, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+// A process that has stood still must not answer, or decide, by a lease that has run out meanwhile.
+void Worker::expire() {
+    const Instant expires = engine_->expires();
+    if (expires == kNever) return;
+    if (const Instant now = loop::monotonic_now(); expires <= now) tell_time(now);
 }
 
 void Worker::publish_submits() {

@@ -69,6 +69,8 @@ private:
     void apply(std::uint16_t type, ByteView payload);
     void publish();
     void publish_submits();
+    void publish_quorum_state();
+    void expire();
     void sleep();
     void handle(std::span<const loop::Ready> ready);
     bool on_time(Instant now);  // true: the engine was called

@@ -27,6 +27,11 @@ std::vector<std::uint32_t> ascending(ServiceSet set) {
     return ids;
 }
 
+detector::Config detector_config(const Config& config) {
+    const totem::Config& t = config.totem;
+    return {t.self, t.nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge};
+}
+
 }  // namespace
 
 void Service::own_message(NodeId self, ByteView header, ByteView rest) {
@@ -41,6 +46,7 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
       transport_(transport),
       totem_(config.totem, stored_ring_sequence),
       sync_(config.totem.self, ascending(synchronised_), config.rounds_from),
+      heartbeats_(detector_config(config), config.session, config.rounds_from + 1, *this),
       services_(wire::kServicesMax, nullptr),
       told_(wire::kServicesMax, 0) {}
 
@@ -79,6 +85,8 @@ void Node::give(std::uint32_t service, Service* to) {
     services_[service] = to;
     told_[service] = 0;
     if (awaited_.service == service) awaited_ = {};
+    // A worker that is new here has no clients that know of any quorum, nor has one that is gone.
+    if (service == sync::kQuorum) heartbeats_.on_quorum_state({.epoch = heartbeats_.epoch()});
 }
 
 bool Node::attached(std::uint32_t service, sync::Round round) const {
@@ -86,28 +94,49 @@ bool Node::attached(std::uint32_t service, sync::Round round) const {
 }
 
 void Node::start(Instant now) {
+    now_ = now;
+    started_ = true;
     totem_.start(now, *this);
     after_step(now);
 }
 
-void Node::resynchronise(Instant now) { start(now); }
+// Before the start there is nothing to form again.
+void Node::resynchronise(Instant now) {
+    if (started_) start(now);
+}
 
 void Node::on_frame(ByteView frame, Instant now) {
-    totem_.on_frame(frame, now, *this);
+    now_ = now;
+    notice_stall();
+    if (wire::is_heartbeat(frame)) {
+        on_heartbeat(frame);
+    } else {
+        note_kind(frame);
+        totem_.on_frame(frame, now, *this);
+    }
     after_step(now);
 }
 
 void Node::on_time(Instant now) {
+    now_ = now;
+    notice_stall();
     totem_.on_time(now, *this);
+    follow_totem();
+    if (started_ && heartbeats_.deadline() <= now) {
+        heartbeats_.on_time(now);
+        detect_failures();
+    }
     after_step(now);
 }
 
-Instant Node::deadline() const { return totem_.deadline(); }
-void Node::leave() { totem_.leave(*this); }
+Instant Node::deadline() const {
+    const Instant held = held_.service == kNobody ? kNever : held_until();
+    return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), held > now_ ? held : kNever}) : kNever;
+}
 
-void Node::gone(NodeId node, Instant proved, Instant now) {
-    totem_.gone(node, proved, now, *this);
-    after_step(now);
+void Node::leave(Instant now) {
+    heartbeats_.farewell(now);
+    totem_.leave(*this);
 }
 
 // Which services take part in a synchronisation is fixed for the life of the process: peers count on it.
@@ -117,6 +146,7 @@ void Node::reconfigure(const Config& config) {
     config_.expected_votes = config.expected_votes;
     config_.config_version = config.config_version;
     totem_.reconfigure(config.totem);
+    heartbeats_.reconfigure(detector_config(config_));
 }
 std::size_t Node::room() const { return totem_.room(totem::Stream::normal); }
 
@@ -180,6 +210,7 @@ Submitted Node::submit_sync(ServiceSet own, sync::Round round, ByteView body, In
 }
 
 void Node::sync_done(std::uint32_t service, sync::Round round, Instant now) {
+    now_ = now;
     if (awaited_ == Awaited{service, round}) awaited_ = {};
     sync_.service_done(service, round, *this);
     after_step(now);
@@ -187,17 +218,11 @@ void Node::sync_done(std::uint32_t service, sync::Round round, Instant now) {
 
 // --- from Totem
 
-void Node::multicast(ByteView frame) { transport_.multicast(frame); }
-void Node::unicast(NodeId to, ByteView frame) { transport_.unicast(to, frame); }
 void Node::loop_back(ByteView frame) { transport_.loop_back(frame); }
 bool Node::store_ring_sequence(std::uint64_t seq) {
     if (transport_.store_ring_sequence(seq)) return true;
-    // Services must not go on as if the last ring still stood.
-    if (std::exchange(ringless_, true)) return false;
-    if (sync_.waiting())
-        for (const Holder& h : holders_) h.service->ring_lost();
-    else
-        sync_.without_ring(*this);
+    // Clients must not go on as if the last ring still stood.
+    if (!ringless_) withdraw(now_);
     return false;
 }
 
@@ -243,6 +268,7 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     ringless_ = false;
     processing_ = kNobody;
     awaited_ = {};
+    held_ = {};
     deferred_.clear();      // of a round that is over
     sync_.regular(ring, members, *this);
 }
@@ -261,6 +287,11 @@ void Node::service_init(std::uint32_t service, sync::Round round, RingId ring, s
 }
 
 void Node::service_process(std::uint32_t service, sync::Round round) {
+    if (service == sync::kCmap || service == sync::kMotet) return hold_step(service, round);
+    begin_step(service, round);
+}
+
+void Node::begin_step(std::uint32_t service, sync::Round round) {
     processing_ = service;
     awaited_ = {};
     if (attached(service, round)) {
@@ -316,6 +347,9 @@ void Node::sync_complete(RingId ring, bool all_members_are_motet) {
 // ---
 
 void Node::after_step(Instant now) {
+    now_ = now;
+    follow_totem();
+    release_step();
     // Carrying one out may add another (a done step sends its barrier). What finds no room stays in front, in order.
     while (!deferred_.empty()) {
         Deferred& d = deferred_.front();

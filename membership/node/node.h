@@ -1,15 +1,17 @@
-// One node without its shell: Totem, synchronisation and the routing of messages to services, still pure. The
+// One node without its shell: Totem, heartbeats, synchronisation and the routing of messages to services, still pure. The
 // membership process puts sockets and rings around it; the simulator puts virtual time around it.
 #pragma once
 #include <cstdint>
 #include <deque>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "membership/detector/heartbeats.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
 
@@ -21,8 +23,8 @@ class Service {
 public:
     virtual ~Service() = default;
     virtual void sync_started() = 0;
-    // The ring has been left while its synchronisation was under way, and no other can be entered: sync_started() once more.
-    virtual void ring_lost() { sync_started(); }
+    // Only to the one who serves quorum; it answers through Node::on_quorum_state().
+    virtual void lease_table(const wire::LeaseTable&) {}
     virtual void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
                       std::span<const NodeId> continuing) = 0;
     virtual void process(std::uint32_t service, sync::Round round) = 0;
@@ -59,6 +61,7 @@ struct Config {
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
     sync::Round rounds_from = 0;        // rounds are numbered from here: they must not be those of an earlier process
+    std::uint64_t session = 1;          // tells this process from all others of the node, also across a reboot; not 0
 };
 
 struct Event {                           // for the log and status; kept by the shell
@@ -73,7 +76,7 @@ enum class Submitted {
     refused,    // not a message of that service
 };
 
-class Node final : private totem::Output, private sync::Output {
+class Node final : private totem::Output, private sync::Output, private detector::Output {
 public:
     Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& transport);
     ~Node() override;
@@ -89,18 +92,18 @@ public:
         sync::Round round = 0;
         friend bool operator==(const Awaited&, const Awaited&) = default;
     };
-    Awaited awaited() const { return awaited_; }
+    Awaited awaited() const;
+    // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
+    void withdraw(Instant now);
+    bool withdrawn() const { return heartbeats_.confirmed(); }
+    // Also, before withdraw(), with what the worker has told a predecessor.
+    void on_quorum_state(const wire::QuorumState& state, Instant now);
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
     void on_time(Instant now);
     Instant deadline() const;
-    void leave();
-    // The transport has proof, obtained at `proved`, that the process behind another member has ended: the others go on at once
-    // instead of waiting for timeouts. Every survivor may say so, or one; whatever came in before the proof must have been handed in.
-    // Void for a node that has been heard since, that has just come (the proof is of its predecessor) or that is no member; one that
-    // is alive after all merges again. Say it again while the proof lasts, some ten times a second at most.
-    void gone(NodeId node, Instant now) { gone(node, now, now); }
-    void gone(NodeId node, Instant proved, Instant now);
+    // The others go on at once if the node has withdrawn(), and otherwise when its leases have run out.
+    void leave(Instant now);
     // Other timers, limits and nodes from now on; this node and the largest frame stay what they are.
     void reconfigure(const Config& config);
     // A new ring of the same members, so that a replaced worker is synchronised again.
@@ -117,8 +120,11 @@ public:
     void limit_frames(std::size_t bytes) { totem_.limit_frames(bytes); }
     std::size_t room() const;
 
+    // Why this node has left its ring of its own accord since the last call, for the log; mostly empty.
+    std::string take_departure() { return std::exchange(departure_, {}); }
     const totem::Totem& totem() const { return totem_; }
     const sync::Sync& sync() const { return sync_; }
+    const detector::Heartbeats& heartbeats() const { return heartbeats_; }
     std::uint64_t unknown_messages() const { return unknown_messages_; }
     std::vector<Event> take_events();   // at most kEventsMax are kept between calls; older ones are dropped
     static constexpr std::size_t kEventsMax = 64;
@@ -133,6 +139,10 @@ private:
     void transitional(RingId ring, std::span<const NodeId> members, std::span<const NodeId> left) override;
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
+    bool may_merge(NodeId node) override { return heartbeats_.merge_policy().may_merge(node); }
+    bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
+    bool steps_aside(std::span<const NodeId> suspects) override;
+    void lease_table(const wire::LeaseTable& table) override;
 
     void send_sync(ByteView message) override;
     void service_init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
@@ -143,6 +153,17 @@ private:
     void sync_started() override;
     void sync_complete(RingId ring, bool all_members_are_motet) override;
 
+    // node_leases.cpp
+    void on_heartbeat(ByteView frame);
+    void note_kind(ByteView frame);
+    void detect_failures();
+    void notice_stall();
+    void follow_totem();
+    void hold_step(std::uint32_t service, sync::Round round);
+    Instant held_until() const;
+    void release_step();
+
+    void begin_step(std::uint32_t service, sync::Round round);
     void give(std::uint32_t service, Service* to);
     bool attached(std::uint32_t service, sync::Round round) const;
     void announce_resident(std::uint32_t service);
@@ -154,6 +175,12 @@ private:
     Transport& transport_;
     totem::Totem totem_;
     sync::Sync sync_;
+    detector::Heartbeats heartbeats_;
+    Instant now_{};                         // of the present call
+    std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
+    // The step of the synchronisation that waits for leases or for the quorum worker, and since when.
+    Awaited held_;
+    Instant held_since_{};
     std::vector<Service*> services_;        // by id; null: nobody serves it here
     struct Holder {
         Service* service;
@@ -166,6 +193,7 @@ private:
     bool deliver_alone(std::uint32_t service, ByteView header, ByteView rest, const Service* by, std::uint64_t position);
     Service* owner(std::uint16_t owner) const;
     std::vector<Event> events_;
+    std::string departure_;
     std::uint64_t unknown_messages_ = 0;
     // What came up inside a step of Totem or of the synchronisation and must wait until that step is over.
     struct Deferred {
@@ -180,7 +208,8 @@ private:
     Awaited awaited_;
     totem::Verdict verdict_ = totem::Verdict::none;
     bool first_ = true;                     // no ring with others yet
-    bool ringless_ = false;                 // the next ring's sequence could not be stored
+    bool started_ = false;
+    bool ringless_ = false;                 // from withdraw() until the next ring
 };
 
 }  // namespace motet::node

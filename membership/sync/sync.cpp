@@ -199,6 +199,10 @@ bool Sync::all_motet() const {
     return !members_.empty() && std::all_of(members_.begin(), members_.end(), [](const Member& m) { return m.motet; });
 }
 
+bool Sync::is_motet(NodeId member) const {
+    return std::any_of(members_.begin(), members_.end(), [member](const Member& m) { return m.node == member && m.motet; });
+}
+
 std::string Sync::describe() const {
     if (!begun_) return "waiting for the first ring";
     if (complete()) return "complete";

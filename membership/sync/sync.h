@@ -12,8 +12,9 @@
 namespace motet::sync {
 
 // Service ids of Corosync that take part in synchronisation, and ours. A node that lists kMotet in its service
-// build restarts cut messages after a ring change; only if all members do, everybody drops half-assembled ones.
-inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 40;
+// build restarts cut messages after a ring change; only if all members do, everybody drops half-assembled ones. It also
+// takes part in heartbeats. Older releases list 40 instead, and would go on too early without a node that they took for their like.
+inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 31;
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.
 using Round = std::uint64_t;
@@ -45,9 +46,6 @@ public:
 
     void transitional(RingId ring, std::span<const NodeId> members, Output& out);
     void regular(RingId ring, std::span<const NodeId> members, Output& out);
-    // The ring has been left and none can be entered: clients must wait already.
-    void without_ring(Output& out) { stop_clients(out); }
-    bool waiting() const { return stopped_; }
     // A message of group "sync" after the group prefix. Malformed or stale ones are counted and dropped.
     void deliver(NodeId from, ByteView body, bool foreign_order, Output& out);
     // The service has queued all its messages of this step.
@@ -59,6 +57,7 @@ public:
     std::string describe() const;
     // Nodes whose service build of the present or last completed ring lists kMotet.
     bool all_motet() const;
+    bool is_motet(NodeId member) const;
 
 private:
     enum class Phase : std::uint8_t { idle, build, process, barrier };

@@ -46,7 +46,6 @@ void Core::enter_commit(wire::CommitToken& token) {
         return send_leave(token.ring.seq);
     }
     ++counters_.commit_entered;
-    note_unanswered();
     if (!saved_) {
         saved_ = true;
         old_ring_ = ring_;
@@ -79,15 +78,12 @@ void Core::enter_commit(wire::CommitToken& token) {
     stop(Timer::join);
     stop(Timer::join_delay);
     stop(Timer::consensus);
-    stop(Timer::silence);
     ring_ = token.ring;
     ring_seq_seen_ = std::max(ring_seq_seen_, ring_.seq);
     state_ = State::commit;
     flow_.reset();
     quick_ = false;
-    // A member that cannot be reached is found out sooner in GATHER; but slow nodes may need the whole time.
-    commit_wait_ = std::min(config_.token, std::max({commit_wait_ * 2, attention() * 2, late_rotations() / 2}));
-    restart(Timer::token, commit_wait_);
+    restart(Timer::token, config_.token);
     send_commit_token(token, next_);
 }
 
@@ -149,6 +145,7 @@ void Core::start_ring() {
     wire::encode_token(token, kept_token_);
     ++counters_.tokens_sent;
     out_->unicast(next_, kept_token_);
+    restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, config_.token_retransmit);
 }
 

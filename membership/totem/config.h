@@ -17,8 +17,6 @@ struct Config {
     Duration token_retransmit = milliseconds(714);
     Duration hold = milliseconds(561);
     Duration consensus = milliseconds(3600);
-    // How much of `token` and `consensus` is there for the number of nodes only. Motet nodes among themselves do without it.
-    Duration token_for_size{}, consensus_for_size{};
     Duration join = milliseconds(50);
     Duration send_join{};                   // upper bound of a random delay before a join; 0: none
     Duration merge = milliseconds(200);

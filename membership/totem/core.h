@@ -15,7 +15,6 @@
 #include "membership/totem/assembly.h"
 #include "membership/totem/flow.h"
 #include "membership/totem/frame_pool.h"
-#include "membership/totem/hearing.h"
 #include "membership/totem/node_set.h"
 #include "membership/totem/packing.h"
 #include "membership/totem/sort_queue.h"
@@ -44,25 +43,22 @@ public:
     std::size_t room(Stream stream) const;
     bool backlog_critical() const;
     bool all_sent() const { return normal_queue_.empty() && sync_queue_.empty(); }
-    void gone(NodeId node, Instant proved, Instant now, Output& out);
+    void give_up(std::span<const NodeId> nodes, Instant now, Output& out);
+    void step_aside(Instant now, Output& out);
+    void invite(NodeId node, Instant now, Output& out);
     void leave(Output& out);
     void reconfigure(const Config& config);
     void limit_frames(std::size_t bytes);
     State state() const { return state_; }
     RingId ring() const { return operational_ring_; }
     std::span<const NodeId> members() const { return memb_; }
+    std::vector<NodeId> live_members() const;
     bool waiting_for_sync() const { return wta_receive_; }
     const Counters& counters() const { return counters_; }
     bool motet_ring() const { return motet_ring_; }
-    // The times of the present ring, or of the one that was lost.
-    Duration token() const { return motet_ring_ ? motet_token() : config_.token; }
-    Duration consensus() const {
-        return token() + config_.consensus - config_.token - (motet_ring_ ? config_.consensus_for_size - config_.token_for_size : Duration{});
-    }
     std::string describe() const;
 
 private:
-    struct Peer;
     // What one node sent, per stream.
     struct Sender {
         NodeId node = 0;
@@ -79,7 +75,7 @@ private:
     void stop(Timer timer) { timers_.stop(timer); }
     void multicast_and_loop_back(ByteView frame);
 
-    // ring.cpp: one visit of the token, steps 4.1 to 4.13
+    // ring.cpp: one visit of the token
     void on_token(ByteView frame);
     void count_idle(std::uint32_t seq);
     void note_sender(NodeId from, bool safe);
@@ -97,13 +93,8 @@ private:
     bool keep_token();
     bool quick() const { return quick_ && config_.quick_rest && state_ == State::operational && memb_.size() > 1; }
     void send_merge_detect();
+    void encode_merge_detect();
     void token_lost();
-    // The same on every member, however late its timers run: the others wait for a resting or lost token no longer than that.
-    Duration paced(Duration time) const {
-        const Duration own = motet_ring_ ? config_.token - config_.token_for_size : config_.token;
-        return {static_cast<std::int64_t>(static_cast<double>(time.ns) * (static_cast<double>(own.ns) / static_cast<double>(config_.token.ns)))};
-    }
-    void expect_token(Duration rest);
     bool representative() const { return !memb_now().empty() && memb_now().front() == config_.self; }
 
     // delivery.cpp
@@ -121,45 +112,18 @@ private:
     void enter_gather();
     void on_join(ByteView frame);
     void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
-    bool strangers_knocked();
-    void hear_knocks();
+    bool calm() const;
+    void give_up_all();
     void send_join();
     void send_leave(std::uint64_t ring_seq);
     bool plausible(std::uint64_t ring_seq) const;
     void delay_join();
     void consensus_expired();
     bool agreed() const;
-    bool left_behind() const;
     NodeId lowest() const;
     bool process_was_paused();
-    void sign_of_life(const wire::Header& header);
     void seen_in_ring(NodeId node, std::uint64_t seq);
     bool out_of_date(NodeId node, std::uint64_t seq) const;
-    bool in_other_ring(NodeId node) const;
-
-    // apart.cpp: nodes that cannot share a ring although somebody hears both
-    void tell_hearing(bool all);
-    void on_statement(NodeId from, RingId ring);
-    bool welcome(NodeId from, bool invites = false);
-    bool split_by_dispute(NodeId accuser, const NodeSet& accused);
-    bool has_left(NodeId member) const;
-    Hearing::Set choose(Hearing::Set there, Hearing::Set mine);
-    void split(Hearing::Set keep);
-    void silence_over();
-    void give_up_strangers();
-    bool may_be_waited_for(const Peer& stranger) const;
-    void note_unanswered();
-    bool hears_nothing(NodeId node);
-    Duration attention() const;
-    Duration late_rotations() const;
-    Duration motet_token() const;
-    void note_late(Duration late);
-    Hearing::Set unheard();
-    bool silent(NodeId node);
-    Duration undisturbed() const;
-    bool calm() const;
-    // A process that has formed no other ring than its first one, of itself.
-    bool young() const { return memb_.size() <= 1 && counters_.operational_entered <= 1; }
 
     // commit.cpp
     void on_commit_token(ByteView frame);
@@ -171,7 +135,6 @@ private:
 
     // recovery.cpp
     void enter_recovery(wire::CommitToken& token);
-    bool all_motet() const;
     void restore_snapshot();
     void queue_old_frames(const wire::CommitToken& token);
     bool carries_old_frame(const Frame& carrier, wire::Mcast& old) const;
@@ -211,20 +174,8 @@ private:
     // that it comes, and ask for it if it does not come within this time.
     static constexpr std::uint32_t kIdleDoubt = 1, kSoleDoubt = 3;
     static constexpr Duration kDoubtful = milliseconds(1);
-    // While configured nodes are missing in the ring, its members say so often whom they do not hear, and at once when that changes,
-    // but not more often than this.
-    static constexpr Duration kHearing = milliseconds(500), kHearingAgain = milliseconds(5);
     // Between two joins of a node, for each node that it considers: more than a join costs its receivers.
     static constexpr Duration kJoinPause = microseconds(20);
-    // Where processes wait long for a processor, nodes answer late. What this one sees of it in its own timers the others are granted: they
-    // get kLateFor times as much to be heard in. A pause for another reason counts as kLateMost.
-    static constexpr Duration kLateMost = milliseconds(100);
-    static constexpr std::int64_t kLateFor = 16, kLateRotations = 4, kLateWeight = 4;
-    // So often strangers may break up a ring that then forms anew without them; after that it is left in peace for a while, twice as long each
-    // time, at most for so many times `join`.
-    static constexpr unsigned kAgain = 2, kUndisturbedMost = 32;
-    // Who has not answered does not hear this node. It takes so long until it says so itself.
-    static constexpr Duration kUnanswered = kHearing * 6;
 
     // The members of the ring that `ring_` names: in RECOVERY they are not announced yet.
     const std::vector<NodeId>& memb_now() const { return state_ == State::recovery ? new_memb_ : memb_; }
@@ -255,36 +206,13 @@ private:
     std::vector<NodeId> memb_, new_memb_, trans_;
     NodeId next_ = 0;                   // next member of the ring
     bool failed_to_recv_ = false;
-    struct Peer {
+    struct Seen {
         std::uint64_t seq = 0;          // the highest ring sequence it was seen with, and when; a node's sequence only grows
-        Instant seq_at{};
-        std::uint64_t ring_seq = 0;     // of the last other ring from which it sent something
-        Instant sent_at{};              // the last frame that it had sent itself, not another one for it
-        Instant speaks_since{};         // the first one since the present GATHER, or ring, began
-        Instant arrived_at{};           // its last join as one that is new here: a stranger, or a member's successor
-        Instant joined_at{};            // its last join
-        Instant asked_at{};             // when it was given up without having joined,
-        Instant unanswered_at{};        // and when that happened although it was heard
+        Instant at{};
     };
-    std::map<NodeId, Peer> peers_;      // at most kNodesMax
-    Peer* peer(NodeId node);            // null: there is no room for one more
-    NodeSet knocked_;                   // who has knocked while the first ring of this process was being formed
-    struct Knock {
-        NodeId from = 0;
-        NodeSet proc, failed;
-    };
-    std::vector<Knock> knocks_;         // and with which joins
-    Hearing hearing_;
-    Instant listening_since_{};         // the present GATHER, or ring
-    Duration late_{};                   // so much after their time timers run lately, on average
+    std::map<NodeId, Seen> seen_;       // at most kNodesMax
     Instant join_sent_at_{};
-    Instant formed_at_{};               // the present ring,
-    Duration stood_{};                  // how long the last one did
-    unsigned again_ = 0;                // which has had the same members so often before, each time for a moment only
-    Duration commit_wait_{};            // how long the present COMMIT may take; twice as long the next time
-    Instant told_at_{};                 // the last statement about hearing
-    Hearing::Set told_deaf_ = 0;
-    Hearing::Set apart_ = 0;            // heard, but not to be had in one ring with the others
+    Instant formed_at_{};               // of the present ring
     bool settled_ = false;              // operational, and the token has been round since: so are all members
 
     // Frames. The regular queue's are those of `operational_ring_`.
@@ -302,7 +230,7 @@ private:
     bool holding_ = false;              // and this node has not sent the token on
     bool quick_ = false;                // all members are Motet and rest the token after kQuickRest rotations
     bool motet_ring_ = false;           // all members of the last synchronised ring are Motet
-    Instant token_from_{};              // from when on silence counts: the last visit, or the latest moment at which the token left
+    Instant token_from_{};              // for the statistics: from when on the token is waited for, a rest left out
     Instant last_visit_{};
     Instant holds_until_{}, keeps_until_{};     // the latest moment to send it on: after its visit, after messages sent since then
     Duration keeps_for_ = kSoleKeeps / 2;

@@ -53,19 +53,12 @@ void Core::on_mcast(ByteView bytes) {
 void Core::on_foreign(NodeId from, RingId ring) {
     ++counters_.dropped_foreign_ring;
     seen_in_ring(from, ring.seq);
-    if (Peer* const p = peer(from)) p->ring_seq = ring.seq;
     // After a pause of this process the others may be waiting for it. What they say is to be heard before anybody's other ring.
     if (state_ == State::operational && process_was_paused()) return;
     // A member of this ring, formed or forming, that is in a later one already: nothing will come of this one any more.
     if (state_ != State::gather && ring.seq > ring_.seq && contains(state_ == State::operational ? memb_ : new_memb_, from)) return enter_gather();
-    if (state_ == State::operational) {
-        // A late frame of a ring its sender has left together with us is no sign of another ring.
-        if (ring.seq < ring_.seq && contains(memb_, from)) return;
-        if (!calm() || hears_nothing(from) || !welcome(from)) return;
-    } else if (state_ != State::gather || proc_.contains(from)) {
-        return;
-    }
-    if (proc_.add(from)) enter_gather();
+    const bool open = state_ == State::gather || (state_ == State::operational && calm());
+    if (open && !proc_.contains(from) && out_->may_merge(from) && proc_.add(from)) enter_gather();
 }
 
 FramePtr Core::copy_frame(const wire::Mcast& mcast, ByteView bytes) {

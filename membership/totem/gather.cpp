@@ -1,7 +1,6 @@
 // GATHER: who is there. Joins are exchanged until all that are not given up propose the same membership; then
 // the lowest of them makes the commit token.
 #include <algorithm>
-#include <utility>
 
 #include "libs/wire/join.h"
 #include "membership/totem/core.h"
@@ -21,13 +20,8 @@ bool to_set(const List& list, NodeSet& set) {
 
 void Core::enter_gather() {
     if (state_ == State::recovery) restore_snapshot();
-    if (state_ == State::operational) stood_ = now_ - formed_at_;
     ++counters_.gather_entered;
-    if (std::exchange(state_, State::gather) != State::gather) {
-        listening_since_ = now_;
-        // Asking takes its time, however long the silence has lasted.
-        if (motet_ring_) restart(Timer::silence, std::max(token_from_ + consensus() - now_, attention() * 2));
-    }
+    state_ = State::gather;
     discard_token_ = true;
     originated_ = held_ = holding_ = false;
     proc_.add(config_.self);
@@ -35,10 +29,8 @@ void Core::enter_gather() {
     consensus_.add(config_.self);
     for (const Timer timer : {Timer::token, Timer::token_retransmit, Timer::merge, Timer::hold, Timer::rest, Timer::heartbeat}) stop(timer);
     restart(Timer::join, config_.join);
-    restart(Timer::hearing, Duration{config_.join.ns / 2});
     restart(Timer::consensus, config_.consensus);
     delay_join();
-    hear_knocks();
 }
 
 void Core::delay_join() {
@@ -56,7 +48,6 @@ void Core::delay_join() {
 
 void Core::send_join() {
     if (state_ != State::gather || !can_store()) return;
-    if (told_at_ < listening_since_) tell_hearing(true);  // by this the others know early what kind of node it is
     wire::Join join;
     join.header.nodeid = join.system_from = config_.self;
     join.ring_seq = ring_.seq;
@@ -66,7 +57,6 @@ void Core::send_join() {
     wire::encode_join(join, scratch_);
     ++counters_.joins_sent;
     join_sent_at_ = now_;
-    hearing_.spoke(config_.self, now_);
     multicast_and_loop_back(scratch_);
 }
 
@@ -104,59 +94,48 @@ bool Core::process_was_paused() {
     return now_ < joins_dropped_until_;
 }
 
-// A message keeps its sender's name when another member sends it again, so it says nothing of its sender now.
-void Core::sign_of_life(const wire::Header& header) {
-    const NodeId from = header.nodeid;
-    if (header.type == wire::FrameType::mcast || from == 0 || from == config_.self) return;
-    if (config_.block_unlisted && !std::binary_search(listed_.begin(), listed_.end(), from)) return;
-    if (Peer* const p = peer(from)) {
-        if (p->sent_at < listening_since_) p->speaks_since = now_;
-        p->sent_at = now_;
-    }
-    hearing_.heard(from, now_);
-    if (header.type == wire::FrameType::join || header.type == wire::FrameType::merge_detect || header.type == wire::FrameType::hold_cancel)
-        hearing_.spoke(from, now_);
-}
-
-// What follows is what a leave does: a join that gives the node up, which every member takes over.
-void Core::gone(NodeId node, Instant proved, Instant now, Output& out) {
+// What follows is what a leave does: a join that gives the nodes up, which every member takes over.
+void Core::give_up(std::span<const NodeId> nodes, Instant now, Output& out) {
     begin(now, out);
-    if (!started_ || node == config_.self) return;
-    // A proof that comes late is of the process before.
-    const auto known = peers_.find(node);
-    if (known != peers_.end() && (known->second.sent_at > proved || proved - known->second.arrived_at <= kJustCome)) return;
-    const bool forming = state_ == State::commit || state_ == State::recovery;
-    const bool awaited = state_ == State::gather ? proc_.contains(node) && !failed_.contains(node)
-                                                 : contains(forming ? new_memb_ : memb_, node);
-    if (!awaited) return;
-    ++counters_.deaths_proved;
-    failed_.add(node);
+    for (const NodeId node : nodes) failed_.add(node);
     enter_gather();
 }
 
-Core::Peer* Core::peer(NodeId node) {
-    if (peers_.size() >= kNodesMax && !peers_.contains(node)) return nullptr;
-    return &peers_[node];
+void Core::step_aside(Instant now, Output& out) {
+    begin(now, out);
+    give_up_all();
 }
 
+// Who finds itself given up in a join gives up its sender, and takes over nothing else of it.
+void Core::give_up_all() {
+    for (const NodeId node : proc_) {
+        if (node != config_.self) failed_.add(node);
+    }
+    enter_gather();
+}
+
+std::vector<NodeId> Core::live_members() const {
+    if (state_ == State::commit || state_ == State::recovery) return new_memb_;
+    std::vector<NodeId> live = memb_;
+    std::erase_if(live, [this](NodeId node) { return failed_.contains(node); });
+    return live;
+}
+
+// Whether strangers may break this ring up. Not before every member is operational: one that is torn out of RECOVERY goes on giving up
+// those it gave up before, and two rings that keep tearing each other apart like that never become one. And not before the services have
+// synchronised, or those of a node that is left alone never learn that it is; but they may hang.
+bool Core::calm() const { return settled_ && (!wta_receive_ || now_ - formed_at_ > config_.token); }
+
 void Core::seen_in_ring(NodeId node, std::uint64_t seq) {
-    Peer* const p = peer(node);
-    if (p == nullptr || (seq < p->seq && now_ - p->seq_at <= config_.join * 2)) return;
-    p->seq = seq;
-    p->seq_at = now_;
+    if (seen_.size() >= kNodesMax && !seen_.contains(node)) return;
+    if (!out_of_date(node, seq)) seen_[node] = {seq, now_};
 }
 
 // A join that the network held back while its sender went on to another ring. What it gives up may be right here: heeded, it
 // would split the cluster once more. The bound in time is for a node that lost its stored sequence.
 bool Core::out_of_date(NodeId node, std::uint64_t seq) const {
-    const auto seen = peers_.find(node);
-    return seen != peers_.end() && seq < seen->second.seq && now_ - seen->second.seq_at <= config_.join * 2;
-}
-
-// The first frames of its ring may have overtaken the join that says with whom it went there.
-bool Core::in_other_ring(NodeId node) const {
-    const auto seen = peers_.find(node);
-    return seen != peers_.end() && seen->second.seq > ring_.seq && seen->second.joined_at < seen->second.seq_at;
+    const auto seen = seen_.find(node);
+    return seen != seen_.end() && seq < seen->second.seq && now_ - seen->second.at <= config_.join * 2;
 }
 
 bool Core::plausible(std::uint64_t ring_seq) const {
@@ -174,21 +153,12 @@ void Core::on_join(ByteView frame) {
     const NodeId from = join->system_from;
     if (!listed(from)) return;
     ++counters_.joins_received;
-    if (process_was_paused()) {
-        ++counters_.dropped_state;
-        return;
-    }
-    const bool left_out = state_ == State::gather && failed.contains(config_.self) && in_other_ring(from);
-    if (out_of_date(from, join->ring_seq) && !left_out) {
+    if (process_was_paused() || out_of_date(from, join->ring_seq)) {
         ++counters_.dropped_state;
         return;
     }
     seen_in_ring(from, join->ring_seq);
-    if (Peer* const p = peer(from)) p->joined_at = now_;
     ring_seq_seen_ = std::max(ring_seq_seen_, join->ring_seq);
-    // A member knows all members; whoever does not is another process with its name.
-    if (from != config_.self && !join->leave() && (!contains(memb_, from) || !proc.contains(config_.self)))
-        if (Peer* const p = peer(from)) p->arrived_at = now_;
 
     const auto gives_up_one_of = [&failed](const std::vector<NodeId>& nodes) {
         return std::any_of(nodes.begin(), nodes.end(), [&failed](NodeId node) { return failed.contains(node); });
@@ -196,12 +166,11 @@ void Core::on_join(ByteView frame) {
     bool heed = true;
     switch (state_) {
         case State::operational:
-            // Joins that predate this ring, or speak of a partition that is over, would break it up for ever;
-            // for strangers see on_foreign().
+            // Joins that predate this ring, or speak of a partition that is over, would break it up for ever.
             heed = from != config_.self && !failed.contains(config_.self) &&
-                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : calm() && welcome(from, proc.contains(config_.self)));
+                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : calm() && out_->may_merge(from));
             break;
-        case State::gather: break;
+        case State::gather: heed = proc_.contains(from) || out_->may_merge(from); break;
         case State::commit:
             // Lists only grow. Who gives up a member of the proposed ring, or has learned of one more node, did so after it had agreed, and
             // will not take the commit token.
@@ -211,17 +180,6 @@ void Core::on_join(ByteView frame) {
     }
     if (!heed) {
         ++counters_.dropped_state;
-        const bool alone = operational_ring_.seq == 0 || (memb_.size() == 1 && !settled_ && counters_.operational_entered == 1);
-        if (!alone || from == config_.self) return;
-        knocked_.add(from);
-        std::erase_if(knocks_, [from](const Knock& knock) { return knock.from == from; });
-        if (join->leave() || knocks_.size() >= kNodesMax) return;
-        if (failed.contains(config_.self)) {    // speaks of the process before
-            proc.clear();
-            proc.add(from);
-            failed.clear();
-        }
-        knocks_.push_back({from, proc, failed});
         return;
     }
     const State before = state_;
@@ -242,8 +200,6 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
                 failed_.clear();
                 return create_commit_token();
             }
-            // After a ring that came to nothing: perhaps its members cannot be had together.
-            if (commit_wait_.ns > 0 && split_by_dispute(config_.self, {})) return;
             if (lowest() == config_.self) create_commit_token();
             return;
         }
@@ -253,21 +209,11 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             ++counters_.dropped_malformed;  // more than kNodesMax nodes between us
             return;
         }
-        if (!leave && !failed.contains(config_.self) && split_by_dispute(from, failed)) return;
         NodeSet given_up = failed_;
-        if (failed.contains(config_.self)) {
-            // A young process is not meant: the others speak of the one before it.
-            if (!leave && young()) return;
-            given_up.add(from);
-        } else if (contains(memb_, from) && !has_left(from)) {
-            for (const NodeId node : failed) given_up.add(node);
-        } else if (leave) {
-            given_up.add(from);  // for itself it may speak
-        } else {
-            // Where two others have given each other up, they wait for this one to choose, and it would wait for them.
-            const bool overdue = now_ - listening_since_ >= attention() * 3;
+        if (failed.contains(config_.self) || leave) given_up.add(from);
+        if (!failed.contains(config_.self) && contains(memb_, from)) {
             for (const NodeId node : failed) {
-                if ((silent(node) || overdue) && !contains(memb_, node)) given_up.add(node);
+                if (out_->believes(from, node)) given_up.add(node);
             }
         }
         // A stranger's failed list is ignored. Answering it with a new join although nothing changed would make two such
@@ -283,44 +229,9 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
     if (state_ == State::operational) enter_gather();
 }
 
-// Whoever knocked while the first ring was being formed would do so again only after a join interval. Some have become members
-// meanwhile, and what they said then is out of date.
-bool Core::strangers_knocked() {
-    bool any = false;
-    for (const NodeId node : std::exchange(knocked_, {})) any |= !contains(memb_, node) && proc_.add(node);
-    std::erase_if(knocks_, [this](const Knock& knock) { return contains(memb_, knock.from); });
-    return any;
-}
-
-// Those who knocked wait for this node, and would repeat what they have said only after a join interval.
-void Core::hear_knocks() {
-    for (const Knock& knock : std::exchange(knocks_, {})) {
-        if (state_ != State::gather) return;
-        process_join(knock.from, false, knock.proc, knock.failed);
-    }
-}
-
 bool Core::agreed() const {
     return std::all_of(proc_.begin(), proc_.end(),
                        [this](NodeId node) { return failed_.contains(node) || consensus_.contains(node); });
-}
-
-// This node has given up a living one, and all that it still waits for have formed a ring with that one. They can no longer agree with
-// it, and its joins would only break up their ring again and again: it gives them up too, and merges with them later.
-bool Core::left_behind() const {
-    if (state_ != State::gather || now_ - listening_since_ < attention() * 3) return false;
-    const auto went_on = [this](NodeId node) {
-        const auto known = peers_.find(node);
-        return known != peers_.end() && known->second.seq_at > std::max(known->second.joined_at, listening_since_);
-    };
-    if (std::none_of(failed_.begin(), failed_.end(), went_on)) return false;
-    bool any = false;
-    for (const NodeId node : proc_) {
-        if (failed_.contains(node) || consensus_.contains(node)) continue;
-        if (!went_on(node)) return false;
-        any = true;
-    }
-    return any;
 }
 
 NodeId Core::lowest() const {
@@ -339,10 +250,12 @@ void Core::consensus_expired() {
         consensus_.add(config_.self);
         return restart(Timer::token, config_.token);
     }
-    if (split_by_dispute(config_.self, {})) return;
+    std::vector<NodeId> late;
     for (const NodeId node : proc_) {
-        if (!consensus_.contains(node)) failed_.add(node);
+        if (!consensus_.contains(node) && !failed_.contains(node)) late.push_back(node);
     }
+    if (out_->steps_aside(late)) return give_up_all();
+    for (const NodeId node : late) failed_.add(node);
     enter_gather();
 }
 

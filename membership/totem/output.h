@@ -52,6 +52,14 @@ public:
     // Stores the ring sequence durably before the call returns. False: it could not be stored, which is fatal
     // for this node (uniqueness of ring ids depends on it); the core goes to no new ring and asks again later.
     virtual bool store_ring_sequence(std::uint64_t seq) = 0;
+
+    // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
+    // Whether a node outside the ring is to be heard.
+    virtual bool may_merge(NodeId) { return true; }
+    // Whether to take over that one member has given up another.
+    virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
+    // These nodes have not agreed in time. True: this node leaves all others instead of giving them up.
+    virtual bool steps_aside(std::span<const NodeId>) { return false; }
 };
 
 }  // namespace motet::totem

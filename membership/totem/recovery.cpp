@@ -17,13 +17,6 @@ std::vector<NodeId> without(std::span<const NodeId> nodes, std::span<const NodeI
 
 }  // namespace
 
-// Who comes from a ring of Motet nodes is one, and nobody else speaks of its hearing.
-bool Core::all_motet() const {
-    return std::all_of(new_memb_.begin(), new_memb_.end(), [this](NodeId node) {
-        return (motet_ring_ && contains(trans_, node)) || node == config_.self || hearing_.said(Hearing::Kind::deaf, node, now_);
-    });
-}
-
 void Core::enter_recovery(wire::CommitToken& token) {
     ++counters_.recovery_entered;
     state_ = State::recovery;
@@ -48,7 +41,7 @@ void Core::enter_recovery(wire::CommitToken& token) {
     aru_count_ = unchanged_ = rf_count_ = rotation_ = sole_for_ = 0;
     rf_set_ = held_ = holding_ = nobody_holds_ = false;
     last_seq_ = last_aru_ = ring_start_;
-    restart(Timer::token, all_motet() ? motet_token() : config_.token);
+    restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, config_.token_retransmit);
 }
 
@@ -156,14 +149,8 @@ void Core::enter_operational() {
     const NodeSet complete = complete_now();
 
     const std::vector<NodeId> left = without(memb_, trans_), joined = without(new_memb_, trans_);
-    // Strangers that came to nothing again and again get time to find each other before they are heeded once more.
-    again_ = memb_ == new_memb_ && stood_ < seconds(1) + undisturbed() ? again_ + 1 : 0;
     formed_at_ = now_;
-    // Also of those that this node has not heard itself: what proves a death before that is about the process before.
-    for (const NodeId node : joined)
-        if (Peer* const p = peer(node)) p->arrived_at = now_;
     memb_ = new_memb_;
-    hearing_.in_one_ring(hearing_.set_of(memb_));
     operational_ring_ = ring_;
     deliver_old_ring();  // up to the first gap, or to a safe message nobody may deliver yet as regular
     out_->transitional(ring_, trans_, left);
@@ -178,7 +165,6 @@ void Core::enter_operational() {
     wta_send_ = wta_receive_ = true;
     // The last barrier of the old ring may just have been delivered, here only: its verdict is not the new ring's.
     quick_ = false;
-    motet_ring_ = all_motet();
     flow_.widen(false);
     // Not before the last message of the old ring: one of a node that left may have waited for it.
     std::erase_if(senders_, [this](const Sender& sender) { return !contains(trans_, sender.node); });
@@ -197,10 +183,6 @@ void Core::enter_operational() {
     stable_ = last_aru_ = ring_start_;
     state_ = State::operational;
     settled_ = false;
-    commit_wait_ = {};
-    listening_since_ = now_;
-    apart_ &= ~hearing_.set_of(memb_);
-    if ((hearing_.everybody() & ~hearing_.set_of(memb_)) != 0) restart(Timer::hearing, kHearing); else stop(Timer::hearing);
     saved_ = false;
     received_flg_ = true;
     complete_.clear();

@@ -37,7 +37,7 @@ void Core::on_token(ByteView frame) {
     const std::uint32_t aru_before = last_aru_;
     last_aru_ = token.aru;
     const bool recovering = state_ == State::recovery;
-    if (!recovering && !std::exchange(settled_, true) && strangers_knocked()) return enter_gather();
+    if (!recovering) settled_ = true;
     if (!recovering) free_stable(token.aru, aru_before);
     SortQueue& store = recovering ? recovery_ : regular_;
 
@@ -99,7 +99,7 @@ void Core::count_idle(std::uint32_t seq) {
         nobody_holds_ = false;
         if (sole_for_ < kSoleHolds) ++sole_for_;
     }
-    passes_ = unchanged_ > 0 && now_ - last_visit_ < paced(config_.hold) / 2 ? passes_ + 1 : 0;
+    passes_ = unchanged_ > 0 && now_ - last_visit_ < config_.hold / 2 ? passes_ + 1 : 0;
     last_visit_ = now_;
     last_seq_ = seq;
     // Alone there is nobody to wait for, only the visit that a cancelled hold begins with. In RECOVERY `memb_` is still the old ring.
@@ -207,29 +207,23 @@ void Core::pass_on(wire::Token& token, bool forward) {
         send_kept_token();
     } else {
         holding_ = true;
-        holds_until_ = now_ + paced(config_.hold);
+        holds_until_ = now_ + config_.hold;
         keeps_until_ = {};
-        restart(Timer::hold, paced(config_.hold));
+        restart(Timer::hold, config_.hold);
     }
-    expect_token(held_ && forward ? paced(config_.hold) : Duration{});
-    restart(Timer::token_retransmit, paced(config_.token_retransmit));
+    token_from_ = held_ && forward ? now_ + config_.hold : now_;
+    restart(Timer::token, config_.token);
+    restart(Timer::token_retransmit, config_.token_retransmit);
     const Duration heartbeat = config_.token_retransmit * config_.heartbeat_failures_allowed + config_.max_network_delay;
     if (config_.heartbeat_failures_allowed > 0 && heartbeat < config_.token) {
         if (forward) restart(Timer::heartbeat, heartbeat); else stop(Timer::heartbeat);
     }
 }
 
-// A pause as long as the token time, of whichever member, must not break the ring: where the token may rest elsewhere for `rest`, or
-// has rested here until now, that does not count.
-void Core::expect_token(Duration rest) {
-    token_from_ = now_ + (motet_ring_ ? rest : Duration{});
-    restart(Timer::token, token_from_ + token() - now_);
-}
-
 void Core::send_kept_token() {
     if (std::exchange(holding_, false)) {
         counters_.token_kept = counters_.token_kept + (now_ - counters_.token_received_at);
-        if (motet_ring_ && state_ == State::operational) expect_token({});
+        token_from_ = now_;
     }
     ++(state_ == State::commit ? counters_.commits_sent : counters_.tokens_sent);
     out_->unicast(next_, kept_token_);
@@ -272,7 +266,7 @@ void Core::resume_visit() {
     if (!keeps || !keep_token()) {
         if (keeps_until_ != Instant{}) held_ = false;   // it comes back by itself, and need not be asked for
         send_kept_token();
-        restart(Timer::token_retransmit, paced(config_.token_retransmit));
+        restart(Timer::token_retransmit, config_.token_retransmit);
     }
     deliver_ready();
 }
@@ -299,13 +293,25 @@ bool Core::keep_token() {
 
 void Core::send_merge_detect() {
     if (state_ != State::operational || !representative()) return;
+    encode_merge_detect();
+    multicast_and_loop_back(scratch_);
+}
+
+void Core::invite(NodeId node, Instant now, Output& out) {
+    begin(now, out);
+    if (!started_ || state_ != State::operational || !calm()) return;
+    encode_merge_detect();
+    wire::patch_target(scratch_, node);
+    out_->unicast(node, scratch_);
+}
+
+void Core::encode_merge_detect() {
     wire::MergeDetect detect;
     detect.header.nodeid = detect.system_from = config_.self;
     detect.ring = ring_;
     scratch_.clear();
     wire::encode_merge_detect(detect, scratch_);
     ++counters_.merge_detects_sent;
-    multicast_and_loop_back(scratch_);
 }
 
 void Core::token_lost() {

@@ -9,8 +9,8 @@
 
 namespace motet::totem {
 
-enum class Timer : std::uint8_t { token, token_retransmit, hold, merge, join, join_delay, consensus, pause, heartbeat, rest, hearing, silence };
-inline constexpr std::size_t kTimers = 12;
+enum class Timer : std::uint8_t { token, token_retransmit, hold, merge, join, join_delay, consensus, pause, heartbeat, rest };
+inline constexpr std::size_t kTimers = 10;
 
 class Timers {
 public:
@@ -19,6 +19,7 @@ public:
     void start(Timer timer, Instant now, Duration after) { at(timer) = now + std::max(after, microseconds(1)); }
     void stop(Timer timer) { at(timer) = kNever; }
     bool running(Timer timer) const { return due_[static_cast<std::size_t>(timer)] != kNever; }
+    bool due(Timer timer, Instant now) const { return due_[static_cast<std::size_t>(timer)] <= now; }
     Instant next() const { return *std::min_element(due_.begin(), due_.end()); }
     // Stops and names the earliest timer that is due; false if none is.
     bool take_due(Instant now, Timer& timer) {

@@ -55,7 +55,6 @@ Core::Core(const Config& config, std::uint64_t stored_ring_sequence, std::uint32
       sync_queue_(body_max_) {
     listed_.push_back(config.self);
     std::sort(listed_.begin(), listed_.end());
-    hearing_.configure(config.self, config.nodes);
     regular_.reset(ring_start + 1);
     recovery_.reset(ring_start + 1);
 }
@@ -75,7 +74,6 @@ void Core::reconfigure(const Config& config) {
     listed_ = config.nodes;
     listed_.push_back(config_.self);
     std::sort(listed_.begin(), listed_.end());
-    hearing_.configure(config_.self, config.nodes);
     // Wider windows come with the next ring, when all members are known to have them; narrower ones at once.
     if (!config_.adaptive_window) flow_.widen(false);
 }
@@ -85,8 +83,7 @@ void Core::begin(Instant now, Output& out) {
     out_ = &out;
     // After a pause of this process the others may be forming a ring already. An old token in the socket, or one that rested here, must
     // not hide that: they would wait for a word from this node in vain.
-    const Duration rest = holding_ ? paced(config_.hold) : Duration{};
-    if (started_ && motet_ring_ && state_ == State::operational && token_from_ + rest + token() <= now_) token_lost();
+    if (state_ == State::operational && timers_.due(Timer::token, now)) token_lost();
 }
 
 void Core::start(Instant now, Output& out) {
@@ -110,7 +107,6 @@ void Core::on_frame(ByteView frame, Instant now, Output& out) {
         ++counters_.dropped_state;
         return;
     }
-    sign_of_life(*header);
     switch (header->type) {
         case wire::FrameType::orf_token: return on_token(frame);
         case wire::FrameType::mcast: return on_mcast(frame);
@@ -126,7 +122,6 @@ void Core::on_time(Instant now, Output& out) {
     begin(now, out);
     if (!started_) return;
     process_was_paused();
-    if (const Instant due = timers_.next(); due <= now) note_late(now - due);
     // Each timer at most once or so per call: one that is due again at once waits for the next call.
     Timer timer;
     for (std::size_t i = 0; i < 2 * kTimers && timers_.take_due(now, timer); ++i) run(timer);
@@ -140,19 +135,14 @@ void Core::run(Timer timer) {
             if (state_ == State::gather) return;
             ++counters_.tokens_retransmitted;
             send_kept_token();
-            return restart(Timer::token_retransmit, state_ == State::commit ? config_.join : paced(config_.token_retransmit));
+            return restart(Timer::token_retransmit, state_ == State::commit ? config_.join : config_.token_retransmit);
         case Timer::hold:
             if (holding_ && quick()) resume_visit();
             else if (holding_) send_kept_token();
             return;
         case Timer::rest: return doubt_over();
-        case Timer::hearing:
-            tell_hearing(true);
-            return give_up_strangers();
-        case Timer::silence: return silence_over();
         case Timer::merge: return send_merge_detect();
         case Timer::join:
-            if (left_behind()) return consensus_expired();
             delay_join();
             return restart(Timer::join, config_.join);
         case Timer::join_delay: return send_join();
@@ -183,7 +173,6 @@ void Core::on_hold_cancel(ByteView frame) {
         return;
     }
     if (!listed(cancel->header.nodeid)) return;
-    if (Hearing::is_statement(cancel->ring)) return on_statement(cancel->header.nodeid, cancel->ring);
     if (cancel->ring != ring_) {
         ++counters_.dropped_foreign_ring;
         return;
@@ -241,18 +230,19 @@ void Totem::count_delivered_alone() { core_->count_delivered_alone(); }
 std::size_t Totem::room(Stream stream) const { return core_->room(stream); }
 bool Totem::backlog_critical() const { return core_->backlog_critical(); }
 bool Totem::all_sent() const { return core_->all_sent(); }
-void Totem::gone(NodeId node, Instant proved, Instant now, Output& out) { core_->gone(node, proved, now, out); }
+void Totem::give_up(std::span<const NodeId> nodes, Instant now, Output& out) { core_->give_up(nodes, now, out); }
+void Totem::step_aside(Instant now, Output& out) { core_->step_aside(now, out); }
+void Totem::invite(NodeId node, Instant now, Output& out) { core_->invite(node, now, out); }
 void Totem::leave(Output& out) { core_->leave(out); }
 void Totem::reconfigure(const Config& config) { core_->reconfigure(config); }
 void Totem::limit_frames(std::size_t bytes) { core_->limit_frames(bytes); }
 State Totem::state() const { return core_->state(); }
 RingId Totem::ring() const { return core_->ring(); }
 std::span<const NodeId> Totem::members() const { return core_->members(); }
+std::vector<NodeId> Totem::live_members() const { return core_->live_members(); }
 bool Totem::waiting_for_sync() const { return core_->waiting_for_sync(); }
 const Counters& Totem::counters() const { return core_->counters(); }
 bool Totem::motet_ring() const { return core_->motet_ring(); }
-Duration Totem::token_time() const { return core_->token(); }
-Duration Totem::consensus_time() const { return core_->consensus(); }
 std::string Totem::describe() const { return core_->describe(); }
 
 }  // namespace motet::totem

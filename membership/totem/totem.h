@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
@@ -42,23 +43,19 @@ struct Counters {
     std::uint64_t gather_entered = 0, commit_entered = 0, recovery_entered = 0, operational_entered = 0;
     std::uint64_t consensus_timeouts = 0, messages_delivered = 0, messages_submitted = 0, fragments_dropped = 0;
     std::uint64_t fail_to_receive = 0;
-    std::uint64_t deaths_proved = 0;         // that changed a ring, or one that was forming
     std::uint64_t tokens_sent = 0, commits_sent = 0, merge_detects_sent = 0, hold_cancels_received = 0;
     std::uint64_t token_losses_in[4] = {};   // by State
     Instant token_received_at{};             // the last one that counted
     // Over all tokens received: how long they rested here, and how many frames waited here when they came.
     Duration token_kept{};
     std::uint64_t token_backlog = 0;
-    Waits token_waits;                       // from when silence counts until the token came; what a token time has to cover
+    Waits token_waits;                       // for the token, without the times in which it rests; what a token time has to cover
     // Frames that were dropped, by reason.
     std::uint64_t dropped_malformed = 0, dropped_unlisted = 0, dropped_foreign_ring = 0, dropped_duplicate = 0;
     std::uint64_t dropped_out_of_window = 0, dropped_state = 0;
 };
 
 class Core;  // the implementation, core.h
-
-// The proof of a death may name a moment so long after it. Who came less than that before it may be the successor.
-inline constexpr Duration kJustCome = milliseconds(100);
 
 class Totem {
 public:
@@ -84,10 +81,12 @@ public:
     bool backlog_critical() const;              // three quarters of the normal queue are in use
     bool all_sent() const;                      // nothing that was submitted waits for the token
 
-    // The transport has proof that the process behind this member has ended: the ring is formed anew without it, at once. Void if
-    // something that the node itself sent has come in since `proved`, or if it came here less than kJustCome before.
-    // Who is alive after all merges again like any other node.
-    void gone(NodeId node, Instant proved, Instant now, Output& out);
+    // These live members are given up now, as if they had not agreed in time.
+    void give_up(std::span<const NodeId> nodes, Instant now, Output& out);
+    // This node gives up all others and forms a ring of its own.
+    void step_aside(Instant now, Output& out);
+    // Sends a merge detect to a node outside the ring now, if the ring stands.
+    void invite(NodeId node, Instant now, Output& out);
 
     // Orderly departure: one leave message. Nothing may be called afterwards.
     void leave(Output& out);
@@ -102,6 +101,8 @@ public:
     State state() const;
     RingId ring() const;                        // of the last operational ring
     std::span<const NodeId> members() const;
+    // The members of the ring that is being committed, or else those of the last one that are not given up; ascending.
+    std::vector<NodeId> live_members() const;
     bool waiting_for_sync() const;
     // The token is on its way and will come by itself: a submission can wait for it. False on an idle or forming ring.
     bool token_rotates() const;
@@ -112,8 +113,6 @@ public:
     void count_delivered_alone();
     const Counters& counters() const;
     bool motet_ring() const;                    // all its members are Motet, the last one's if there is none
-    Duration token_time() const;                // those in force in it
-    Duration consensus_time() const;
     std::string describe() const;               // one line for logs and the state dump
 
 private:

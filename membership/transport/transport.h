@@ -85,13 +85,6 @@ struct Crypto {
     bool on() const { return cipher != "none" || hash != "none"; }
 };
 
-// Where the kernel of a peer's machine can be asked whether a process still has the peer's port. The process drops the question without a
-// line in its log, whatever it is (a Corosync node too); of a port that nobody has the kernel refuses it.
-struct Door {
-    Address own, peer;
-    Bytes question;                       // may be empty
-};
-
 class Transport {
 public:
     virtual ~Transport() = default;
@@ -117,9 +110,6 @@ public:
     virtual std::span<const LinkState> links() const { return {}; }
     virtual Rejected rejected() const { return {}; }
     virtual std::vector<HandleStatistic> handle_statistics() const { return {}; }
-
-    // One for each link to this peer; none where there is no such port.
-    virtual std::vector<Door> doors(NodeId) const { return {}; }
 
     // A change of key, cipher or hash in three steps, each of which every node must have made before any node makes the next:
     // from the first to the third packets under the old and the new one are accepted, from the second on the new one is sent with.

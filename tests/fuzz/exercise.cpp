@@ -8,6 +8,7 @@
 #include "libs/wire/commit_token.h"
 #include "libs/wire/cpg.h"
 #include "libs/wire/group.h"
+#include "libs/wire/heartbeat.h"
 #include "libs/wire/hold_cancel.h"
 #include "libs/wire/join.h"
 #include "libs/wire/mcast.h"
@@ -111,6 +112,7 @@ void exercise_frame(ByteView frame) {
     round_trip(decode_join(frame), decode_join, encode_join);
     round_trip(decode_commit_token(frame), decode_commit_token, encode_commit_token);
     round_trip(decode_hold_cancel(frame), decode_hold_cancel, encode_hold_cancel);
+    round_trip(decode_heartbeat(frame), decode_heartbeat, encode_heartbeat);
 
     const Decoded<Mcast> mcast = decode_mcast(frame);
     round_trip(mcast, decode_mcast, encode_mcast);

@@ -121,6 +121,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
             for (const int fd : message.fds) close(fd);
         } else if (choice == 10) {
             rig.tell([](worker::Engine& e, Ear&) { e.on_stopping(); });
+        } else if (choice == 31) {
+            wire::LeaseTable table{1 + draw.below(4U), draw.one_in(8), {}};
+            for (NodeId node = 1; node <= 4; ++node)
+                if (!draw.one_in(4)) table.entries.push_back({node, Instant{} + seconds(draw.u8())});
+            rig.tell([&](worker::Engine& e, Ear&) { e.on_leases(table); });
         } else if (choice < 21) {
             request(rig);
         } else {

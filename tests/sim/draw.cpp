@@ -249,16 +249,9 @@ private:
         }
     }
 
-    // Proofs of deaths, right and wrong ones, disks that fail, and paths that lose long frames. These have their own chance.
+    // Disks that fail, and paths that lose long frames. These have their own chance.
     void machines() {
         const auto node = [&] { return static_cast<std::uint32_t>(more_.between(1, plan_.nodes)); };
-        std::vector<std::pair<std::int64_t, std::uint32_t>> accused;
-        for (const Step& s : plan_.steps)
-            if (s.act == Act::crash && more_.percent(70)) accused.emplace_back(s.at_us, s.node);
-        if (more_.percent(15)) accused.emplace_back(more_.between(0, length_us_), node());
-        for (const auto& [at_us, dead] : accused)
-            for (std::uint32_t by = 1; by <= plan_.nodes; ++by)
-                if (by != dead && more_.percent(70)) add(at_us + more_.between(20, more_.percent(80) ? 3000 : 60000), Act::proof, by).other = dead;
         if (more_.percent(20)) {
             const std::uint32_t broken = node();
             const std::int64_t at_us = more_.between(0, length_us_);
@@ -282,7 +275,7 @@ private:
         s.when_node = static_cast<std::uint32_t>(last_.between(1, plan_.nodes));
     }
 
-    // Membership processes that die while their worker and its clients go on. Their kernel tells some of the others.
+    // Membership processes that die while their worker and its clients go on.
     void successors() {
         for (std::uint64_t n = 1 + last_.below(4); n > 0; --n) {
             const auto node = static_cast<std::uint32_t>(last_.between(1, plan_.nodes));
@@ -290,9 +283,6 @@ private:
             Step& s = add(at_us, Act::replace_membership, node);
             s.a = static_cast<std::uint64_t>(last_.percent(70) ? last_.between(1000, 60000) : last_.between(60000, 1500000));
             aim_late(s);
-            if (s.when != When::always) continue;
-            for (std::uint32_t by = 1; by <= plan_.nodes; ++by)
-                if (by != node && last_.percent(50)) add(at_us + last_.between(20, 3000), Act::proof, by).other = node;
         }
     }
 
@@ -314,6 +304,6 @@ private:
 
 }  // namespace
 
-Plan draw_plan(std::uint64_t seed) { return Drawing(seed).draw(); }
+Plan draw_plan(std::uint64_t seed) { return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw(); }
 
 }  // namespace motet::sim

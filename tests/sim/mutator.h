@@ -5,6 +5,8 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
+#include "libs/wire/heartbeat.h"
+#include "libs/wire/leases.h"
 #include "tests/sim/observer.h"
 
 namespace motet::sim {
@@ -32,6 +34,10 @@ public:
     virtual bool fed(NodeId, FeedRecord&) { return true; }
     // What really goes to Totem for a message of a client.
     virtual Guarantee submitted(NodeId, Guarantee guarantee) { return guarantee; }
+    // What a quorum worker is told of its leases.
+    virtual void leases(wire::LeaseTable&) {}
+    // What arrives instead of a heartbeat.
+    virtual void heartbeat(wire::Heartbeat&) {}
     // A node that uses a new key, and only that, before the others have it.
     virtual bool switches_at_once(NodeId) { return false; }
 };

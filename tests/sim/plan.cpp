@@ -13,9 +13,9 @@ struct Word {
     const char* name;
     Act act;
 };
-constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause},
+constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss},
-                          {"slow", Act::slow}, {"proof", Act::proof}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"join", Act::join}, {"leave", Act::leave},
+                          {"slow", Act::slow}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending"};
 
@@ -54,7 +54,8 @@ struct Setting {
     const char* name;
     std::uint32_t Plan::* field;
 };
-constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::clients_per_node}, {"token", &Plan::token_ms}, {"netmtu", &Plan::netmtu},
+constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::clients_per_node}, {"token", &Plan::token_ms}, {"coefficient", &Plan::coefficient_ms},
+                                 {"heavy", &Plan::heavy}, {"tie-breaker", &Plan::tie_breaker}, {"by-list", &Plan::by_list}, {"netmtu", &Plan::netmtu},
                                  {"window", &Plan::window}, {"max-messages", &Plan::max_messages}, {"miss-count", &Plan::miss_count},
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us}};
 struct LinkSetting {
@@ -95,13 +96,13 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
             s.components.back().push_back(static_cast<std::uint32_t>(node));
         }
         break;
-    case Act::pause: case Act::slow: case Act::replace_membership: {
+    case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: {
         std::int64_t us = 0;
         if (!next(node) || i >= words.size() || !millis(words[i++], us)) return false;
         s.a = static_cast<std::uint64_t>(us);
         break;
     }
-    case Act::cut: case Act::mend: case Act::proof:
+    case Act::cut: case Act::mend:
         if (!next(node) || !next(other)) return false;
         break;
     case Act::loss: case Act::mtu:
@@ -169,6 +170,13 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
         }
         return true;
     }
+    if (words[0] == "keep") {
+        for (std::size_t i = 2; i < words.size(); ++i) {
+            if (!number(words[i], value)) return false;
+            plan.keep.push_back(static_cast<std::uint32_t>(value));
+        }
+        return words.size() > 2 && millis(words[1], plan.keep_from_us);
+    }
     if (words[0] == "reuse-pids") return plan.reuse_pids = true;
     if (words[0] == "cancel-hold") return plan.cancel_hold = true;
     if (words[0] == "link" && words.size() == 2 && words[1] == "unordered") {
@@ -185,6 +193,7 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
     }
     if (words.size() != 2) return false;
     if (words[0] == "seed") return number(words[1], plan.seed);
+    if (words[0] == "steady") return millis(words[1], plan.steady_from_us);
     if (words[0] == "end") return millis(words[1], plan.end_us);
     for (const Setting& s : kSettings)
         if (words[0] == s.name) {
@@ -196,6 +205,10 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
 }
 
 }  // namespace
+
+std::uint32_t Plan::votes_of(const std::vector<std::uint32_t>& some) const {
+    return static_cast<std::uint32_t>(some.size() + std::count(some.begin(), some.end(), heavy));
+}
 
 std::string to_text(const Step& s) {
     std::ostringstream out;
@@ -210,8 +223,8 @@ std::string to_text(const Step& s) {
             for (const std::uint32_t n : s.components[i]) out << ' ' << n;
         }
         break;
-    case Act::pause: case Act::slow: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
-    case Act::cut: case Act::mend: case Act::proof: out << ' ' << s.node << ' ' << s.other; break;
+    case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
+    case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::loss: case Act::mtu: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;
@@ -241,6 +254,12 @@ std::string to_text(const Plan& plan) {
         for (const std::uint32_t n : plan.late) out << ' ' << n;
         out << '\n';
     }
+    if (!plan.keep.empty()) {
+        out << "keep " << millis(plan.keep_from_us);
+        for (const std::uint32_t n : plan.keep) out << ' ' << n;
+        out << '\n';
+    }
+    if (plan.steady_from_us != 0) out << "steady " << millis(plan.steady_from_us) << '\n';
     for (const Step& s : plan.steps) out << to_text(s) << '\n';
     out << "end " << millis(plan.end_us) << '\n';
     for (const Expectation& e : plan.expect) out << "expect " << e.figure << (e.at_least ? " >= " : " == ") << e.value << '\n';
@@ -258,6 +277,7 @@ Result<Plan> parse_plan(std::string_view text) {
         if (!words.empty() && !parse_line(words, plan)) return error("line %d: '%s' is not a statement of a scenario", at, line.c_str());
     }
     if (plan.nodes < 1 || plan.nodes > 64 || plan.clients_per_node > 16) return error("1 to 64 nodes with up to 16 clients each");
+    if (std::any_of(plan.keep.begin(), plan.keep.end(), [&](std::uint32_t n) { return n < 1 || n > plan.nodes; })) return error("keep names a node that is not there");
     if (plan.token_ms < 100) return error("a token timeout below 100 ms leaves no room for the other timers");
     std::stable_sort(plan.steps.begin(), plan.steps.end(), [](const Step& a, const Step& b) { return a.at_us < b.at_us; });
     if (plan.end_us == 0) plan.end_us = (plan.steps.empty() ? 0 : plan.steps.back().at_us) + 1000000;

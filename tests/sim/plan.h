@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libs/base/result.h"
+#include "libs/base/time.h"
 
 namespace motet::sim {
 
@@ -15,13 +16,13 @@ enum class Act : std::uint8_t {
     crash,           // node: power off
     leave_ring,      // node: stop in order
     pause,           // node, a: for so many microseconds
+    hang,            // node, a: only its membership process pauses
     partition,       // components
     heal,            // all links and partitions
     cut, mend,       // node -> other, one way
     deaf, hear,      // node: no multicasts reach it, tokens do
     loss,            // node -> other (0: all), a: per million
     slow,            // node, a: longest worker delay in microseconds; 0: quick again
-    proof,           // node learns that the process of `other` has ended, which may be wrong
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
@@ -63,7 +64,9 @@ struct Plan {
     std::string name;
     std::uint32_t nodes = 3;                 // ids 1..nodes
     std::uint32_t clients_per_node = 2;      // slots 1..n
-    std::uint32_t token_ms = 300;
+    std::uint32_t token_ms = 300, coefficient_ms = 0;
+    std::uint32_t heavy = 0;                 // the node that has two votes
+    std::uint32_t tie_breaker = 0, by_list = 0;   // 1: auto_tie_breaker; the provider `majority`
     std::uint32_t netmtu = 1500, window = 50, max_messages = 17, miss_count = 5, fail_recv = 2500;
     bool cancel_hold = false;
     bool reuse_pids = false;                 // a client keeps its pid when it connects again
@@ -74,9 +77,21 @@ struct Plan {
     std::int64_t end_us = 0;                 // then everything is healed
     std::vector<Step> steps;                 // ascending at_us
     std::vector<Expectation> expect;
+    // Patience: from then on these nodes stay together and quorate.
+    std::vector<std::uint32_t> keep;
+    std::int64_t keep_from_us = 0;
+    // Progress: from then on one quorate ring of all nodes but one stands. 0: not promised.
+    std::int64_t steady_from_us = 0;
+
+    Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
+    Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
+    Duration timeout() const { return token() + consensus(); }
+    std::uint32_t votes_of(const std::vector<std::uint32_t>& some) const;
+    std::uint32_t votes_in_all() const { return nodes + (heavy != 0 ? 1 : 0); }
 };
 
 Plan draw_plan(std::uint64_t seed);
+Plan draw_lasting_fault(std::uint64_t seed);   // what draw_plan() gives for every third seed
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);
 Result<Plan> parse_plan(std::string_view text);

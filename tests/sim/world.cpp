@@ -10,7 +10,7 @@
 namespace motet::sim {
 
 World::World(const Plan& plan, History& history, Mutator* mutator, int trace)
-    : plan_(plan), history_(history), mutator_(mutator), trace_(trace), network_(plan, queue_), observer_(history), chance_(plan.seed, 2) {
+    : plan_(plan), history_(history), mutator_(mutator), trace_(trace), network_(plan, queue_), observer_(history), promises_(plan, history), chance_(plan.seed, 2) {
     for (NodeId id = 1; id <= plan.nodes; ++id) {
         nodes_.push_back(std::make_unique<SimNode>(*this, id, plan.seed));
         nodes_.back()->worker_delay_us_ = plan.worker_delay_us;
@@ -54,6 +54,7 @@ void World::run() {
 void World::run_until(Instant end) {
     constexpr std::uint64_t kEventsMax = 4000000;
     while (!over_ && !queue_.empty() && queue_.next() <= end) {
+        promises_.judge(queue_.next());
         dispatch(queue_.take());
         if (++history_.figures.events == kEventsMax) {
             history_.violate("E5", "more than %llu events after %lld ms: the cluster is busy with itself",
@@ -99,6 +100,19 @@ void World::dispatch(Event event) {
         if (more) schedule_worker(n);
         return;
     }
+    case Event::Kind::quorum: {
+        SimNode& n = at(event.node);
+        if (!n.quorum_ || event.generation != n.quorum_generation_) return;
+        n.quorum_at_ = kNever;
+        if (n.paused_ && !n.hangs_) return;
+        const bool was_quorate = n.quorum_->quorate();
+        n.quorum_->work(1 + static_cast<unsigned>(chance_.below(24)), queue_.now());
+        promises_.stands_still(n.id_, false);
+        if (n.quorum_->quorate() != was_quorate) trace("node %u: %s", n.id_, was_quorate ? "not quorate" : "quorate");
+        if (n.paused_) schedule_quorum(n);
+        else settle(n);
+        return;
+    }
     case Event::Kind::keys: {
         SimNode& n = at(event.node);
         if (!n.alive() || event.generation != n.lives_) return;
@@ -111,8 +125,9 @@ void World::dispatch(Event event) {
     case Event::Kind::boot: {
         SimNode& n = at(event.node);
         if (!n.alive() || !n.booting_ || event.generation != n.generation_) return;
-        n.booting_ = false;
-        n.node_->start(queue_.now());
+        n.withdrawing_ = true;
+        n.node_->on_quorum_state(n.quorum_->state(), queue_.now());
+        n.node_->withdraw(queue_.now());
         settle(n);
         return;
     }
@@ -130,7 +145,8 @@ void World::dispatch(Event event) {
         if (!n.alive() || event.generation != n.generation_) return;
         if (n.stopping_) {
             trace("node %u leaves the ring and stops", n.id_);
-            n.node_->leave();
+            n.node_->withdraw(queue_.now());
+            n.node_->leave(queue_.now());
             stop(n);
         } else resume(n);
         return;

@@ -16,6 +16,8 @@
 #include "tests/sim/network.h"
 #include "tests/sim/observer.h"
 #include "tests/sim/plan.h"
+#include "tests/sim/promises.h"
+#include "tests/sim/quorum_worker.h"
 #include "tests/sim/worker.h"
 
 namespace motet::sim {
@@ -55,12 +57,17 @@ private:
     NodeId id_;
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<Worker> worker_;
+    std::unique_ptr<QuorumWorker> quorum_;
     std::unique_ptr<Keys> keys_;
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
-    Instant timer_at_ = kNever;
+    Instant timer_at_ = kNever, quorum_at_ = kNever;
+    std::uint64_t quorum_generation_ = 0;
+    bool hangs_ = false;        // paused, but the quorum worker runs
+    RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
     bool booting_ = false;      // the membership process is there and has not begun
+    bool withdrawing_ = false;  // it begins when the quorum worker has confirmed that there is no quorum
     std::uint32_t worker_delay_us_ = 0;
     Prng keys_delay_;
     std::deque<Frame> inbox_;
@@ -84,6 +91,7 @@ private:
     static std::string describe_frame(ByteView bytes);
     void collect_events(SimNode& n);
     void schedule_worker(SimNode& n);
+    void schedule_quorum(SimNode& n);
     void pump(std::uint32_t client);
 
     std::unique_ptr<node::Node> make_node(SimNode& n);
@@ -123,6 +131,7 @@ private:
     EventQueue queue_;
     Network network_;
     Observer observer_;
+    Promises promises_;
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<Client> clients_;

@@ -9,6 +9,7 @@ namespace motet::sim {
 void World::finish() {
     if (over_) return;
     ended_ = true;
+    promises_.healed(Instant{} + microseconds(plan_.end_us));
     waiting_steps_.clear();
     network_.heal();
     trace("healed: the cluster must become one ring");
@@ -18,7 +19,7 @@ void World::finish() {
         if (n->alive() && n->paused_) resume(*n);
     }
     // D of the properties: ten token times and five seconds.
-    const Duration bound = milliseconds(plan_.token_ms * 10) + seconds(5);
+    const Duration bound = plan_.token() * 10 + seconds(5);
     const std::uint64_t gave_up_before = gave_up();
     const auto wait = [&](auto&& reached, const char* property, Duration most) {
         const Instant limit = queue_.now() + most;
@@ -116,6 +117,12 @@ bool World::converged(std::string* why) {
                    (n->worker_->drained() ? "" : ", submissions that find no room") + (n->worker_->synchronised() ? "" : ", is not synchronised");
         } else if (observer_.announced(n->id_) != core.totem().ring()) {
             *why = name + " has not announced its ring";
+        } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {
+                       return !each.second.member() || (each.second.link.good() && each.second.held.unbroken(queue_.now()));
+                   })) {
+            *why = name + " lacks a good link or a lease";
+        } else if (plan_.votes_of(live) * 2 > plan_.votes_in_all() && !n->quorum_->quorate()) {
+            *why = name + " is not quorate";
         } else {
             ring = core.totem().ring();
             continue;

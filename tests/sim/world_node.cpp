@@ -45,6 +45,12 @@ void SimNode::multicast(ByteView bytes) {
 }
 
 void SimNode::unicast(NodeId to, ByteView bytes) {
+    Bytes falsified;
+    if (auto beat = wire::decode_heartbeat(bytes); beat && world_.mutator_ != nullptr) {
+        world_.mutator_->heartbeat(*beat);
+        wire::encode_heartbeat(*beat, falsified);
+        bytes = falsified;
+    }
     const Frame frame = make_frame(bytes);
     if (to == id_) world_.network_.send_self(id_, generation_, frame);
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this)) world_.network_.send(id_, to, frame, false);
@@ -93,6 +99,7 @@ void SimNode::abort(std::uint32_t, sync::Round round) { feed({.kind = FeedRecord
 void SimNode::complete(RingId ring, bool all_motet) {
     FeedRecord r{.kind = FeedRecord::Kind::complete, .ring = ring};
     r.all_motet = all_motet;
+    complete_ = ring;
     feed(std::move(r));
 }
 void SimNode::message(NodeId from, ByteView body, bool foreign_order, bool of_predecessor) {
@@ -104,6 +111,7 @@ void SimNode::message(NodeId from, ByteView body, bool foreign_order, bool of_pr
     feed(std::move(r));
     if (const std::uint64_t own = std::exchange(own_next_, 0); own != 0 && worker_) worker_->delivered(own);
     world_.check_safe_held(*this, body);
+    world_.promises_.delivered(id_, complete_, world_.history_.ring_members[complete_]);
 }
 void SimNode::numbered(std::uint64_t position) {
     if (worker_) worker_->numbered(position);
@@ -114,6 +122,7 @@ void SimNode::numbered(std::uint64_t position) {
 void World::collect_events(SimNode& n) {
     for (const node::Event& e : n.node_->take_events()) {
         observer_.node_event(n.id_, e);
+        if (e.kind == node::Event::Kind::regular) promises_.ring_entered(n.id_, e.members, queue_.now());
         if (e.kind != node::Event::Kind::synchronised) n.transitional_ = e.kind == node::Event::Kind::transitional;
         if (!trace_) continue;
         std::string members;
@@ -129,6 +138,8 @@ std::string World::describe_frame(ByteView bytes) {
     if (!header) return "malformed frame";
     static const char* const names[] = {"token", "mcast", "merge detect", "join", "commit token", "hold cancel"};
     std::string s = names[static_cast<int>(header->type)];
+    if (const auto b = wire::decode_heartbeat(bytes))
+        s = (b->answer ? "answer " : "probe ") + std::to_string(b->probe.number) + (b->lease_ms != 0 ? " granting" : "") + (b->released ? " released" : "");
     if (const auto m = wire::decode_mcast(bytes); m && header->type == wire::FrameType::mcast)
         s += " " + std::to_string(m->seq) + " of ring " + text(m->ring) + (m->encapsulated() ? " (recovery)" : "");
     if (const auto j = wire::decode_join(bytes); j && header->type == wire::FrameType::join) {
@@ -146,6 +157,15 @@ void World::settle(SimNode& n) {
         if (n.worker_) n.worker_->submit_to(*n.node_, &n, queue_.now());
         n.keys_->submit_all(queue_.now());
     }
+    if (n.quorum_ && (!n.booting_ || n.withdrawing_)) n.quorum_->submit_to(*n.node_, queue_.now());
+    if (n.withdrawing_ && n.node_->withdrawn()) {
+        n.booting_ = n.withdrawing_ = false;
+        n.node_->start(queue_.now());
+    }
+    if (const std::string why = n.node_->take_departure(); !why.empty()) {
+        ++history_.figures.stepped_aside;
+        trace("node %u: %s", n.id_, why.c_str());
+    }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
         n.keys_scheduled_ = true;
         const std::uint64_t most_us = plan_.seed % 3 == 0 ? 20000 : 150000;
@@ -154,6 +174,7 @@ void World::settle(SimNode& n) {
     collect_events(n);
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;
+        if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
         trace("node %u: %s", n.id_, totem::name(state));
     }
     const Instant due = n.node_->deadline();
@@ -163,6 +184,7 @@ void World::settle(SimNode& n) {
         if (due != kNever) queue_.at(due, {Event::Kind::timer, n.id_, n.timer_generation_, nullptr});
     }
     schedule_worker(n);
+    schedule_quorum(n);
     for (std::size_t i = 0; i < waiting_steps_.size();) {
         const Step& step = plan_.steps[waiting_steps_[i]];
         if (step.when_node != n.id_ || !holds(step)) {
@@ -180,6 +202,16 @@ void World::schedule_worker(SimNode& n) {
     n.worker_scheduled_ = true;
     queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(1 + chance_.below(n.worker_delay_us_ + 1))),
               {Event::Kind::worker, n.id_, n.worker_generation_, nullptr});
+}
+
+// It is as late as the cpg worker of a node that is not slow.
+void World::schedule_quorum(SimNode& n) {
+    if (!n.quorum_) return;
+    const Instant due = n.quorum_->due(queue_.now());
+    const Duration late = microseconds(plan_.worker_delay_us + 1);
+    if (due == kNever || due + late >= n.quorum_at_ || (n.paused_ && !n.hangs_)) return;
+    n.quorum_at_ = due + Duration{1 + static_cast<std::int64_t>(chance_.below(static_cast<std::uint64_t>(late.ns)))};
+    queue_.at(n.quorum_at_, {Event::Kind::quorum, n.id_, ++n.quorum_generation_, nullptr});
 }
 
 bool World::holds(const Step& step) {
@@ -204,10 +236,10 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     totem::Config& t = config.totem;
     t.self = n.id_;
     for (NodeId id = 1; id <= plan_.nodes; ++id) t.nodes.push_back(id);
-    t.token = milliseconds(plan_.token_ms);
-    t.token_retransmit = milliseconds(plan_.token_ms * 10 / 42);
+    t.token = plan_.token();
+    t.token_retransmit = milliseconds(t.token.ms() * 10 / 42);
     t.hold = milliseconds(std::max<std::int64_t>(14, t.token_retransmit.ms() * 8 / 10 - 10));
-    t.consensus = milliseconds(plan_.token_ms * 12 / 10);
+    t.consensus = plan_.consensus();
     t.join = milliseconds(50);
     t.merge = milliseconds(200);
     t.fail_recv_const = plan_.fail_recv;
@@ -221,6 +253,8 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     t.random_seed = plan_.seed * 64 + n.id_;
     config.expected_votes = plan_.nodes;
     config.rounds_from = ++n.lives_ << 32;
+    config.session = n.lives_;
+    config.votes = plan_.votes_of({n.id_});
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;
@@ -231,6 +265,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
 
 void World::attach(SimNode& n) {
     n.node_->attach(service_set(sync::kCpg), &n);
+    n.node_->attach(QuorumWorker::kServices, n.quorum_.get());
     n.node_->attach(service_set(static_cast<std::uint32_t>(wire::Service::cfg)), n.keys_.get());
 }
 
@@ -242,11 +277,14 @@ void World::start(SimNode& n) {
     n.node_ = make_node(n);
     observer_.node_reset(n.id_);
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
+    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, plan_, promises_, mutator_);
+    n.quorum_at_ = kNever;
     std::vector<NodeId> all;
     for (NodeId id = 1; id <= plan_.nodes; ++id) all.push_back(id);
     n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, std::move(all), key_, mutator_);
     attach(n);
-    n.node_->start(queue_.now());
+    n.booting_ = n.withdrawing_ = true;
+    n.node_->withdraw(queue_.now());
     settle(n);
 }
 
@@ -261,17 +299,20 @@ void World::stop(SimNode& n) {
     n.node_.reset();
     n.worker_.reset();
     n.keys_.reset();
+    n.quorum_.reset();
+    promises_.notified(n.id_, {}, queue_.now());
+    promises_.forgot(n.id_, queue_.now());
     n.inbox_.clear();
     ++n.generation_;
     ++n.timer_generation_;
     ++n.worker_generation_;
-    n.paused_ = n.stopping_ = n.booting_ = false;
+    n.paused_ = n.hangs_ = n.stopping_ = n.booting_ = false;
 }
 
 void World::resume(SimNode& n) {
     if (!n.alive() || !n.paused_) return;
     trace("node %u runs on with %zu frames waiting", n.id_, n.inbox_.size());
-    n.paused_ = false;
+    n.paused_ = n.hangs_ = false;
     // Whether the timers or the sockets are looked at first after a pause is anybody's guess.
     const bool timers_first = chance_.percent(50);
     if (timers_first && n.node_->deadline() <= queue_.now()) n.node_->on_time(queue_.now());
@@ -291,6 +332,8 @@ void World::replace_membership(SimNode& n, Duration gap) {
     n.node_ = make_node(n);
     observer_.membership_reset(n.id_);
     n.transitional_ = true;
+    promises_.forgot(n.id_, queue_.now());
+    n.quorum_->take_over();
     const unsigned again = n.worker_->take_over();
     trace("node %u: the membership process is replaced; %u own messages are given again", n.id_, again);
     ++history_.figures.taken_over;
@@ -299,6 +342,7 @@ void World::replace_membership(SimNode& n, Duration gap) {
     n.keys_scheduled_ = false;
     attach(n);
     n.booting_ = true;
+    n.withdrawing_ = false;
     queue_.at(queue_.now() + gap, {Event::Kind::boot, n.id_, n.generation_, nullptr});
     settle(n);
 }
@@ -354,6 +398,11 @@ void World::take_step(const Step& step) {
         SimNode& n = at(step.node);
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
         n.stopping_ = true;
+        n.node_->detach(n.quorum_.get());
+        n.quorum_.reset();
+        promises_.notified(n.id_, {}, queue_.now());
+        n.node_->on_time(queue_.now());
+        settle(n);
         for (Client& c : clients_)
             if (c.node() == n.id_ && c.conn() != 0) {
                 n.worker_->disconnect(c.conn());
@@ -363,10 +412,12 @@ void World::take_step(const Step& step) {
         queue_.at(queue_.now() + milliseconds(20), {Event::Kind::resume, n.id_, n.generation_, nullptr});
         break;
     }
-    case Act::pause: {
+    case Act::pause: case Act::hang: {
         SimNode& n = at(step.node);
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
         n.paused_ = true;
+        n.hangs_ = step.act == Act::hang;
+        if (!n.hangs_) promises_.stands_still(n.id_, true);
         queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(step.a)), {Event::Kind::resume, n.id_, n.generation_, nullptr});
         break;
     }
@@ -381,14 +432,6 @@ void World::take_step(const Step& step) {
     case Act::hear: network_.set_deaf(step.node, false); break;
     case Act::loss: network_.set_loss(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::slow: at(step.node).worker_delay_us_ = step.a == 0 ? plan_.worker_delay_us : static_cast<std::uint32_t>(step.a); break;
-    case Act::proof: {
-        SimNode& n = at(step.node);
-        if (!n.alive() || n.paused_ || !in_range(step.other)) break;
-        ++history_.figures.proofs;
-        n.node_->gone(step.other, queue_.now());
-        settle(n);
-        break;
-    }
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;

@@ -71,6 +71,8 @@ struct Words {
     std::string why, change;
 };
 
+const Words kLapsed{"too few members have renewed their leases, or membership has stopped", "a new ring"};
+
 Words explain(const Votes& v) {
     const std::uint32_t total = v.total_votes(), needed = v.quorum();
     const std::string sum = count(total, "vote") + " of " + std::to_string(v.expected_votes()) + " present, " +
@@ -117,10 +119,11 @@ std::string Core::status_json() const {
                   " needed";
             change = here >= needed ? "the loss of " + count(here - needed + 1, "node") : count(needed - here, "more node");
         }
+        if (lapsed_) why = kLapsed.why, change = kLapsed.change;
         return t + ",\"why\":" + quoted(why) + ",\"change\":" + quoted(change) + "}";
     }
     const Settings& s = votes_.settings();
-    const Words words = explain(votes_);
+    const Words words = lapsed_ ? kLapsed : explain(votes_);
     t += ",\"why\":" + quoted(words.why) + ",\"change\":" + quoted(words.change);
     t += ",\"votes\":{\"expected\":" + std::to_string(votes_.expected_votes());
     t += ",\"total\":" + std::to_string(votes_.total_votes()) + ",\"quorum\":" + std::to_string(votes_.quorum());

@@ -75,6 +75,7 @@ std::uint32_t Votes::member_count() const {
 namespace {
 // What peers claim is bounded before it is added up: no claim may make many votes few.
 std::uint32_t bounded(std::uint32_t votes) { return std::min(votes, Votes::kExpectedMax); }
+bool among(std::span<const NodeId> nodes, NodeId id) { return std::find(nodes.begin(), nodes.end(), id) != nodes.end(); }
 }  // namespace
 
 std::uint32_t Votes::member_votes() const {
@@ -187,49 +188,43 @@ bool Votes::breaks_tie(std::uint32_t total) const {
         if (v.state == NodeState::member && v.id != settings_.self && (v.flags & wire_vq::kQuorate) == 0) return false;
     const std::size_t lost = settled_.size() > members_.size() ? settled_.size() - members_.size() : 0;
     if (lost >= quorum_) return false;
-    const auto among = [](const std::vector<NodeId>& nodes, NodeId id) {
-        return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
-    };
+    if (settings_.tie_breaker != TieBreaker::list) return is_member(settings_.tie_breaker == TieBreaker::lowest ? low_ : high_);
+    return wins_tie(members_, low_, high_);
+}
+
+bool Votes::wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const {
     switch (settings_.tie_breaker) {
-        case TieBreaker::lowest: return is_member(low_);
-        case TieBreaker::highest: return is_member(high_);
+        case TieBreaker::lowest: return among(nodes, lowest);
+        case TieBreaker::highest: return among(nodes, highest);
         case TieBreaker::list: break;
     }
     for (const NodeId id : settings_.tie_breaker_nodes) {
-        if (among(members_, id)) return true;
+        if (among(nodes, id)) return true;
         if (among(settled_, id)) return false;
     }
     return false;
 }
 
-// By what is known of the members before they have said anything in this ring. One never seen may have any number of votes.
-bool Votes::may_stay_quorate() const {
+// A count that is under way is incomplete: what held before it is used. The device's vote counts as long as it is cast.
+bool Votes::carried_by(std::span<const NodeId> nodes) const {
     std::uint32_t total = (us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0;
-    for (const NodeId id : members_) {
+    bool all = true;
+    for (const NodeId id : settled_) {
         const Voter* voter = find(id);
-        if (voter == nullptr) return true;
-        total += bounded(voter->votes);
+        if (!among(nodes, id)) all = false;
+        else if (voter != nullptr) total += bounded(voter->votes);
     }
-    if (total >= quorum_ || device_master_wins()) return true;
-    return settings_.breaks_ties() && tie_allowed_ && total * 2 == us().expected_votes;
+    const Counted counted = in_sync_ ? counted_ : now();
+    if (all || total >= counted.quorum || device_master_wins()) return true;
+    return settings_.breaks_ties() && total * 2 == counted.expected_votes && wins_tie(nodes, counted.low, counted.high);
 }
 
-void Votes::lose_unsettled(Effects& out) {
-    if (!in_sync_ || !published_ || may_stay_quorate()) return;
-    published_ = false;
-    out.note("not quorate: too few votes are left, and the ring is not synchronised in time");
-    out.decided();
-}
-
-void Votes::lose_ring(Effects& out) {
+void Votes::lose_ring() {
     if (in_sync_) back_to(counted_);
-    quorate_ = tie_allowed_ = false;
+    quorate_ = published_ = tie_allowed_ = false;
     us().flags &= ~wire_vq::kQuorate;
     if (settings_.wait_for_all) set_wait(true);
     counted_ = now();
-    if (!std::exchange(published_, false)) return;
-    out.note("not quorate: this node has left its ring and cannot join another");
-    out.decided();
 }
 
 bool Votes::device_master_wins() const {

@@ -90,10 +90,10 @@ public:
     bool process(Effects& out);
     void activate(Effects& out);
     void complete(bool all_motet) { all_motet_ = all_motet; }
-    // The count is late. If it can only end in the loss of quorum, that is announced now: the old decision must not last.
-    void lose_unsettled(Effects& out);
-    // The node has left its ring and is in no other: nothing will be counted.
-    void lose_ring(Effects& out);
+    // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Announces nothing.
+    void lose_ring();
+    // Whether these nodes alone carry the decision that was counted last.
+    bool carried_by(std::span<const NodeId> nodes) const;
 
     // A service message of this or another node, from its header on. False: it made no sense and was dropped.
     bool message(NodeId from, ByteView body, bool foreign_order, Effects& out);
@@ -164,7 +164,7 @@ private:
     void recalculate(bool decrease, bool by_current, Effects& out);
     void decide(std::uint32_t total, Effects& out);
     bool breaks_tie(std::uint32_t total) const;
-    bool may_stay_quorate() const;
+    bool wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const;
     bool device_master_wins() const;
     void set_wait(bool on);
     void lose_reduced_quorum();

@@ -43,7 +43,7 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
     device_waits_ = false;
     step_open_ = false;
     if (device_registered() && (us().flags & wire_vq::kQdeviceAlive) != 0) {
-        device_timer_.start(settings_.device.sync_timeout);
+        device_timer_.stop();   // it hears of the ring in process(), which may be a lease away
         device_waits_ = true;
     }
 }
@@ -75,6 +75,7 @@ void Votes::lose_reduced_quorum() {
 
 bool Votes::process(Effects& out) {
     step_open_ = true;
+    if (device_waits_) device_timer_.start(settings_.device.sync_timeout);
     send_own(out);
     send_device(out);
     if (!device_name_.empty()) send_reg(true, device_name_, out);

@@ -78,7 +78,6 @@ public:
     bool news() const override { return news_; }
     const Counters& counters() const override { return counters_; }
     std::string describe() const override { return "knet"; }
-    std::vector<Door> doors(NodeId peer) const override;
 
     void on_time(Instant now) override {
         const bool changed = std::exchange(news_, false);
@@ -174,17 +173,6 @@ private:
     Instant intruders_due_{}, other_since_{};
     unsigned other_lines_ = 0;
 };
-
-// libknet drops a datagram without contents, and says so in its debug log only.
-std::vector<Door> Knet::doors(NodeId peer) const {
-    std::vector<Door> doors;
-    const KnetNode *self = config_.find(config_.self), *node = config_.find(peer);
-    for (std::size_t n = 0; self != nullptr && node != nullptr && n < kKnetLinksMax; ++n) {
-        const Result<Address> own = parse_address(self->addresses[n], config_.links[n].port), to = parse_address(node->addresses[n], config_.links[n].port);
-        if (own && to) doors.push_back({*own, *to, {}});
-    }
-    return doors;
-}
 
 // One watch for each link of each peer; those of links that were there already go on.
 void Knet::watch_links() {

@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "libs/wire/hold_cancel.h"
 
 namespace motet::transport {
 namespace {
@@ -172,7 +171,6 @@ public:
     Received receive(const std::function<void(ByteView)>& handler) override;
     const Counters& counters() const override { return counters_; }
     std::string describe() const override { return config_.use_multicast ? "udp" : "udpu"; }
-    std::vector<Door> doors(NodeId peer) const override;
 
 private:
     static constexpr int kToAll = -1;
@@ -255,22 +253,6 @@ private:
     std::uint32_t segment_limit_ = kFrameMax;   // larger frames are not segmented: the path refused them once
     Counters counters_;
 };
-
-// Corosync logs whatever is no frame. One that asks a ring which cannot exist for its token is one, and nobody's business.
-std::vector<Door> Udp::doors(NodeId peer) const {
-    Door door;
-    for (const Peer& node : config_.nodes)
-        if (node.id == config_.self) door.own = *parse_address(node.address, config_.port);
-    wire::HoldCancel question;
-    question.header.nodeid = question.ring.rep = config_.self;
-    wire::encode_hold_cancel(question, door.question);
-    for (const Remote& remote : peers_) {
-        if (remote.id != peer) continue;
-        door.peer = remote.address;
-        return {door};
-    }
-    return {};
-}
 
 void Udp::flush() {
     if (waiting_.empty()) return;

@@ -2,18 +2,11 @@
 #include "membership/transport/udps/core.h"
 
 #include <algorithm>
-#include <bit>
 #include <cerrno>
-#include <cstring>
 
 #include "libs/wire/header.h"
 
 namespace motet::transport::udps {
-namespace {
-
-constexpr std::size_t kCounterAt = 24;  // in a datagram
-
-}  // namespace
 
 Core::Core(CoreConfig config, sealed::Keyring& keys, const Life& life, Network& network)
     : keys_(keys),
@@ -71,11 +64,6 @@ bool Core::seal(std::size_t stream, sealed::Class kind, std::int32_t to, std::ui
     if (!sealer_.seal(stream, kind, to == kToAll ? 0 : peers_[static_cast<std::size_t>(to)]->id, plain, out)) return false;
     queue(size, to, link);
     ++sealed_;
-    // Its counter is in the envelope.
-    std::uint64_t counter, beginning;
-    std::memcpy(&counter, out.data() + kCounterAt, sizeof counter);
-    std::memcpy(&beginning, out.data() + sealed::kEnvelopeSize, sizeof beginning);
-    sent(stream, std::endian::native == std::endian::little ? byte_swapped(counter) : counter) = {beginning, turn_, now_};
     return true;
 }
 
@@ -103,7 +91,6 @@ void Core::flush() {
     if (!bursts_.empty()) network_.send(arena_, bursts_);
     waiting_.clear();
     used_ = 0;
-    ++turn_;
     after_sending();
     bursts_.clear();
 }
@@ -183,7 +170,7 @@ void Core::refuse(Peer& peer, std::uint8_t link) {
 }
 
 void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
-    if (arrived.bytes.empty()) return;  // somebody asks the kernel whether we live
+    if (arrived.bytes.empty()) return;  // older releases probe the port with these
     const std::string_view magic = as_text(ByteView(arrived.bytes).first(std::min<std::size_t>(arrived.bytes.size(), 4)));
     if (magic == kProtocol.question || magic == kProtocol.answer) return on_greeting(arrived, magic == kProtocol.answer);
     const auto envelope = sealed::decode(kProtocol, arrived.bytes);
@@ -204,7 +191,6 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
     const auto payload = peer.opener.open(ping ? arrived.link : kFrames, *envelope, arrived.bytes, now_, why);
     if (!payload) return why == Opener::Refused::replayed ? drop(Drop::replayed) : refuse(peer, arrived.link);
     ++opened_;
-    heard(peer);
     if (ping) return on_ping(*found, arrived.link, *payload, size);
     LinkState::Kind& data = peer.links[arrived.link]->counts.kinds[0];
     ++data.rx_packets;

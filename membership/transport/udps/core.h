@@ -93,12 +93,6 @@ public:
     };
     void each_link(const std::function<void(const LinkView&)>& look) const;
     std::uint64_t dropped(Drop why) const { return dropped_[static_cast<std::size_t>(why)]; }
-    // Whose machine says that the peer's process has ended: it has sent back several datagrams, and nothing has come since
-    // they left. To be called when everything that has arrived was received.
-    std::vector<NodeId> take_ended(Instant now);
-    bool suspects() const { return suspects_; }  // somebody; then take_ended() will know more in some milliseconds
-    // A ping, which its machine sends back if it has. Sent at flush().
-    void ask(NodeId peer, Instant now);
     std::uint64_t sealed_datagrams() const { return sealed_; }
     std::uint64_t opened_datagrams() const { return opened_; }
     bool knows(NodeId peer) const;
@@ -137,29 +131,8 @@ private:
         Instant ask_due = kNever, asked{};
         unsigned greetings = 0;
         Instant greetings_since{};
-        std::uint64_t begins = 0;  // the turn in which its present life, or its address, became known
-        Instant heard{};
-        // Since then: when it has ended, how many datagrams were sent back, and on which links.
-        Instant ends = kNever;
-        unsigned sent_back = 0;
-        std::uint8_t refusing = 0;
-        bool ended = false;
         std::uint8_t turn = 0;  // of mode rr
     };
-    // What is sent back must begin like something that was sent: that takes 64 bits of ciphertext, which only those know
-    // who see the datagrams.
-    struct Sent {
-        std::uint64_t beginning = 0, turn = 0;
-        Instant at{};
-    };
-    static constexpr std::size_t kSentKept = 2048;
-    static constexpr unsigned kProof = 2;
-    // A process that closes a socket for another address goes on speaking. One datagram that comes back alone may have met
-    // the port between two lives; but a machine that has just sent back some sends no second one for a second.
-    static constexpr Duration kPatience = milliseconds(15), kPatienceAlone = milliseconds(100);
-    // What the peer sent last may still be on its way when the first datagrams come back. A machine sends back few, so they
-    // have to count.
-    static constexpr Duration kCrossing = milliseconds(20);
     struct Waiting {
         std::uint32_t offset, length;
         std::int32_t to;
@@ -194,16 +167,6 @@ private:
     void on_ping(std::uint32_t peer, std::uint8_t link, ByteView payload, std::size_t size);
     void on_part(Peer& peer, const sealed::Envelope& envelope, ByteView payload, const Handler& handler);
     void send_joins(std::uint32_t peer);
-    Sent& sent(std::size_t stream, std::uint64_t counter) { return sent_[(counter * kStreams + stream) % kSentKept]; }
-    void on_sent_back(const Arrived& arrived);
-    void heard(Peer& peer) {
-        peer.heard = now_;
-        peer.sent_back = peer.refusing = 0;
-        peer.ends = kNever;
-        peer.ended = false;
-    }
-    bool suspected(const Peer& peer) const { return peer.sent_back > 0 && !peer.ended; }
-    bool refused_everywhere(const Peer& peer) const;
     std::optional<std::uint32_t> find(NodeId id) const;
     void drop(Drop why) { ++dropped_[static_cast<std::size_t>(why)]; }
     // Never in the past: how late on_time() comes is judged by it.
@@ -225,9 +188,6 @@ private:
     std::vector<Waiting> waiting_;
     std::vector<Burst> bursts_;
     std::deque<Join> joins_;
-    bool suspects_ = false;   // as the last take_ended() left it
-    std::uint64_t turn_ = 1;  // grows with each flush: what was received in the same turn came before what was sent
-    std::vector<Sent> sent_{kSentKept};
     std::array<std::uint64_t, static_cast<std::size_t>(Drop::count_)> dropped_{};
     std::uint64_t sealed_ = 0, opened_ = 0;
     std::uint32_t random_;

@@ -1,7 +1,6 @@
 // Greetings, pings, and which link carries what.
 #include <algorithm>
 #include <bit>
-#include <cstring>
 #include <utility>
 
 #include "membership/transport/udps/core.h"
@@ -38,8 +37,6 @@ void Core::reconfigure(CoreConfig config, Instant now) {
         // The rest of the old list must stay ordered for find().
         if (old) peers_.erase(peers_.begin() + static_cast<std::ptrdiff_t>(*old));
         Peer& peer = *peers.back();
-        heard(peer);
-        peer.begins = turn_;  // addresses may have changed: what was refused before says nothing
         for (std::uint8_t n = 0; n < kLinksMax; ++n) {
             std::unique_ptr<OneLink>& link = peer.links[n];
             if ((node.links >> n & 1) == 0)
@@ -117,7 +114,6 @@ void Core::look_after(std::uint32_t index) {
         while (const auto ping = path.due(now_)) send_ping(index, n, *ping);
         wake_by(path.deadline());
     }
-    if (suspected(peer)) wake_by(peer.ends > now_ ? peer.ends : now_ + kPatience);
 }
 
 void Core::send_ping(std::uint32_t index, std::uint8_t link, const Path::Due& due) {
@@ -181,64 +177,6 @@ void Core::measure() {
                 least = std::min(least, peer->links[n]->path.datagram_max());
     }
     datagram_ = least == SIZE_MAX ? PathMtu::kUsual : least;
-}
-
-// --- the end of a peer
-
-std::vector<NodeId> Core::take_ended(Instant now) {
-    now_ = now;
-    network_.sent_back([this](const Arrived& arrived) { on_sent_back(arrived); });
-    std::vector<NodeId> ended;
-    for (const auto& peer : peers_) {
-        if (!suspected(*peer) || now < peer->ends || !refused_everywhere(*peer)) continue;
-        peer->ended = true;
-        ended.push_back(peer->id);
-    }
-    suspects_ = std::any_of(peers_.begin(), peers_.end(), [this](const auto& peer) { return suspected(*peer); });
-    return ended;
-}
-
-// A firewall may refuse one link while the peer lives on another.
-bool Core::refused_everywhere(const Peer& peer) const {
-    for (std::uint8_t n = 0; n < kLinksMax; ++n)
-        if (peer.links[n] && peer.links[n]->path.up() && !peer.links[n]->path.doubtful(now_) &&
-            (peer.refusing >> n & 1) == 0)
-            return false;
-    return true;
-}
-
-void Core::ask(NodeId id, Instant now) {
-    now_ = now;
-    const auto index = find(id);
-    if (!index) return;
-    for (const auto& link : peers_[*index]->links)
-        if (link && link->path.up()) link->path.ask_now(now);
-    look_after(*index);
-}
-
-void Core::on_sent_back(const Arrived& arrived) {
-    const auto envelope = sealed::decode(kProtocol, arrived.bytes);
-    if (!envelope || arrived.bytes.size() < sealed::kEnvelopeSize + sizeof(Sent::beginning) ||
-        arrived.peer >= peers_.size() || envelope->from != config_.self ||
-        envelope->incarnation != sealer_.life().incarnation)
-        return;
-    const bool ping = envelope->kind == sealed::Class::probe;
-    const Sent& one = sent(ping ? arrived.link : kFrames, envelope->counter);
-    std::uint64_t beginning;
-    std::memcpy(&beginning, arrived.bytes.data() + sealed::kEnvelopeSize, sizeof beginning);
-    Peer& peer = *peers_[arrived.peer];
-    const std::unique_ptr<OneLink>& link = peer.links[arrived.link];
-    // A link that never was up may be refused by a firewall while the peer lives.
-    if (one.beginning != beginning || one.turn < peer.begins || one.at + kCrossing < peer.heard || !link ||
-        !link->path.carried())
-        return;
-    ++peer.sent_back;
-    peer.ends = std::min(peer.ends, now_ + (peer.sent_back < kProof ? kPatienceAlone : kPatience));
-    peer.refusing |= static_cast<std::uint8_t>(1u << arrived.link);
-    if (peer.ended || (peer.sent_back >= kProof && refused_everywhere(peer))) return wake_by(now_ + kPatience);
-    for (const auto& each : peer.links)
-        if (each && each->path.up()) each->path.ask_now(now_);
-    wake_by(now_);
 }
 
 // --- greetings
@@ -338,9 +276,7 @@ void Core::on_answer(std::uint32_t index, const sealed::Greeting& answer) {
     peer.asking = false;
     peer.ask_due = kNever;
     peer.nonce_at = {};
-    heard(peer);
     if (!peer.opener.learn({.node = peer.id, .incarnation = answer.incarnation, .salt = answer.salt})) return;
-    peer.begins = turn_;
     peer.parts.clear();
     if (!peer.knows_us) return;
     for (const auto& link : peer.links)

@@ -76,7 +76,6 @@ public:
     std::span<const LinkState> links() const override { return (heard_.size() < peers_ ? before_ : next_)->links(); }
     Rejected rejected() const override { return (heard_.size() < peers_ ? before_ : next_)->rejected(); }
     std::vector<HandleStatistic> handle_statistics() const override { return before_->handle_statistics(); }
-    std::vector<Door> doors(NodeId peer) const override { return (hears(peer) ? next_ : before_)->doors(peer); }
 
     Status install_key(const Crypto& crypto, int key) override {
         Status done = before_->install_key(crypto, key);

@@ -31,9 +31,6 @@ public:
     virtual void send(ByteView arena, std::span<Burst> bursts) = 0;
     // A bounded batch.
     virtual Received receive(const std::function<void(const Arrived&)>& handler) = 0;
-    // Datagrams that a peer's machine has sent back since the last call, because no process there has the port. Only their
-    // front, as far as it came.
-    virtual void sent_back(const std::function<void(const Arrived&)>& handler) = 0;
 };
 
 }  // namespace motet::transport::udps

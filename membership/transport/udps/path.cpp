@@ -134,7 +134,6 @@ void Path::on_answer(std::uint32_t number, std::size_t size, Instant now) {
         if (!up_) ask_now(now);
         return;
     }
-    carried_ = true;  // also where it has been up since the life before
     if (up_) return;
     up_ = true;
     ++ups_;
@@ -154,7 +153,7 @@ void Path::excuse(Duration pause) {
 void Path::begin(Instant now) {
     resting_ = false;
     ask_now(now);
-    waiting_ = failed_ = carried_ = false;
+    waiting_ = failed_ = false;
     row_ = 0;
     probe_size_ = 0;
     changed_ = now;

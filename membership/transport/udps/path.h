@@ -75,8 +75,6 @@ public:
     void begin(Instant now);
 
     bool up() const { return up_; }
-    // Up, or it was in the peer's present life.
-    bool carried() const { return up_ || carried_; }
     // Better another one, if there is one.
     bool doubtful(Instant now) const { return failed_ || (waiting_ && now - waiting_since_ > doubt()); }
     // It may carry, although no answer has come yet, or none any more.
@@ -107,7 +105,7 @@ private:
     Settings settings_;
     PathMtu mtu_;
     bool resting_ = true;  // until begin(): the peer could not open a ping
-    bool up_ = false, carried_ = false, used_ = false, large_ = false;
+    bool up_ = false, used_ = false, large_ = false;
     bool waiting_ = false;  // a ping is without an answer, the oldest since
     bool failed_ = false;   // and none was answered since
     Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{};

@@ -1,6 +1,5 @@
 #include "membership/transport/udps/sockets.h"
 
-#include <linux/errqueue.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <sys/uio.h>
@@ -21,9 +20,6 @@ constexpr std::size_t kReadBytes = 65536;
 constexpr std::size_t kCall = 64;  // bursts per call
 constexpr int kBuffer = 8 << 20;   // bytes asked for; the kernel caps it without privilege
 constexpr int kPriority = 6;       // SO_PRIORITY of everything, as Corosync gives its tokens
-constexpr int kErrors = 64;        // read at one time
-constexpr int kRetries = 4;        // of a send that failed for the sake of another one
-constexpr unsigned kIdle = 16;     // empty calls after which errors are looked for
 
 struct Fd {
     int fd = -1;
@@ -42,30 +38,14 @@ bool same_port(const Address& a, const Address& b) {
            reinterpret_cast<const sockaddr_in&>(b.storage).sin_port;
 }
 
-// What a router or a peer's machine has told about a datagram that had left. False: this machine's own complaint.
-bool told_from_outside(msghdr& message, sock_extended_err& error, Address& by) {
-    for (cmsghdr* c = CMSG_FIRSTHDR(&message); c != nullptr; c = CMSG_NXTHDR(&message, c)) {
-        const bool v4 = c->cmsg_level == SOL_IP && c->cmsg_type == IP_RECVERR;
-        const bool v6 = c->cmsg_level == SOL_IPV6 && c->cmsg_type == IPV6_RECVERR;
-        if ((!v4 && !v6) || c->cmsg_len < CMSG_LEN(sizeof error)) continue;
-        std::memcpy(&error, CMSG_DATA(c), sizeof error);
-        const std::size_t rest = c->cmsg_len - CMSG_LEN(sizeof error);
-        std::memcpy(&by.storage, CMSG_DATA(c) + sizeof error, std::min(rest, sizeof(sockaddr_in6)));
-        return error.ee_origin == SO_EE_ORIGIN_ICMP || error.ee_origin == SO_EE_ORIGIN_ICMP6;
-    }
-    return false;
-}
-
 Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp) {
     Fd s{::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
     if (s.fd < 0) return error("cannot open a UDP socket for link %u: %s", link, std::strerror(errno));
     if (own.family() == AF_INET6) {
         set(s.fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
         set(s.fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-        set(s.fd, IPPROTO_IPV6, IPV6_RECVERR, 1);
     } else {
         set(s.fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
-        set(s.fd, IPPROTO_IP, IP_RECVERR, 1);
     }
     if (dscp != 0) {
         if (own.family() == AF_INET6)
@@ -136,9 +116,6 @@ Status Sockets::open(const SocketsConfig& config, std::vector<std::string>* miss
     for (std::size_t n = 0; n < kLinksMax; ++n)
         if (links_[n].fd >= 0 && links_[n].fd != links[n].fd) ::close(links_[n].fd);
     links_ = std::move(links);
-    sent_back_.clear();  // they name places in the old list
-    peers_.clear();
-    for (const SocketsConfig::Node& node : config.peers) peers_.push_back(node.id);
     const Guard guard = guard_sockets(guarded, {.only_listed = config.only_listed, .buffer_bytes = kBuffer});
     guarded_ = guard.sockets;
     if (missing == nullptr) return Done{};
@@ -157,16 +134,6 @@ std::vector<int> Sockets::descriptors() const {
 }
 
 std::uint64_t Sockets::dropped_in_kernel() const { return transport::dropped_in_kernel(guarded_); }
-
-// A datagram of no length is dropped by a living node, and counted nowhere.
-std::vector<Door> Sockets::doors(NodeId peer) const {
-    std::vector<Door> out;
-    const auto place = static_cast<std::size_t>(std::find(peers_.begin(), peers_.end(), peer) - peers_.begin());
-    for (const Link& link : links_)
-        if (link.fd >= 0 && place < link.peers.size() && link.peers[place].length != 0)
-            out.push_back({link.own, link.peers[place], {}});
-    return out;
-}
 
 // --- sending
 
@@ -205,21 +172,17 @@ std::size_t Sockets::send_some(ByteView arena, std::span<Burst> bursts) {
         send_singly(arena, bursts[0]);
         return 1;
     }
-    int sent, tries = 0;
-    bool from_outside = false;
+    int sent;
     do {
         ++counters_.send_calls;
         sent = ::sendmmsg(link.fd, messages, static_cast<unsigned>(count), MSG_NOSIGNAL);
-        from_outside = sent < 0 && errno != EINTR && read_errors(link);
-    } while (sent < 0 && (errno == EINTR || (from_outside && ++tries < kRetries)));
-    if (sent > 0 && sent < static_cast<int>(count)) (void)read_errors(link);
+    } while (sent < 0 && errno == EINTR);
     for (int i = 0; i < sent; ++i) {
         const Burst& b = bursts[static_cast<std::size_t>(i)];
         counters_.datagrams_sent += (b.length + b.segment - 1) / b.segment;
         counters_.bytes_sent += b.length;
     }
     if (sent > 0) return static_cast<std::size_t>(sent);
-    if (from_outside) return 1;  // anybody can complain, and that says nothing of this path
     Burst& b = bursts[0];
     if (b.segment < b.length && (errno == EINVAL || errno == EMSGSIZE || errno == EIO || errno == EOPNOTSUPP)) {
         // Too large for the interface, or segments that it cannot make: one by one it shows.
@@ -234,58 +197,16 @@ std::size_t Sockets::send_some(ByteView arena, std::span<Burst> bursts) {
 void Sockets::send_singly(ByteView arena, Burst& burst) {
     Link& link = links_[burst.link];
     const Address& to = link.peers[burst.peer];
-    int tries = 0;
     for (std::uint32_t at = 0; at < burst.length; at += burst.segment) {
         const std::size_t size = std::min(burst.segment, burst.length - at);
         ++counters_.send_calls;
         if (::sendto(link.fd, arena.data() + burst.offset + at, size, MSG_NOSIGNAL, to.get(), to.length) < 0) {
-            const bool from_outside = read_errors(link);
-            if (from_outside && ++tries < kRetries) {
-                at -= burst.segment;
-                continue;
-            }
-            if (from_outside) return;
             counters_.failed(burst.failed = errno);
             return;
         }
         ++counters_.datagrams_sent;
         counters_.bytes_sent += size;
     }
-}
-
-// --- what came back
-
-// The kernel tells them to whoever uses the socket next, whatever he does. True: the call that failed may be repeated.
-// Leaves errno as it was.
-bool Sockets::read_errors(Link& link) {
-    const int before = errno;
-    bool from_outside = false;
-    link.idle = 0;
-    for (int i = 0; i < kErrors; ++i) {
-        SentBack one{};
-        iovec piece{one.front.data(), one.front.size()};
-        alignas(cmsghdr) char control[256];
-        sockaddr_storage to{};
-        msghdr message{&to, sizeof to, &piece, 1, control, sizeof control, 0};
-        const ssize_t size = ::recvmsg(link.fd, &message, MSG_ERRQUEUE | MSG_DONTWAIT);
-        if (size < 0) break;
-        sock_extended_err error{};
-        Address by;
-        if (!told_from_outside(message, error, by)) continue;
-        from_outside = true;
-        one.peer = place_of(link, to, message.msg_namelen);
-        one.link = static_cast<std::uint8_t>(&link - links_.data());
-        one.size = static_cast<std::uint8_t>(size);
-        const bool no_port = error.ee_errno == ECONNREFUSED && one.peer != Arrived::kStranger;
-        if (no_port && same_host(by, link.peers[one.peer]) && sent_back_.size() < kSentBackMax) sent_back_.push_back(one);
-    }
-    errno = before;
-    return from_outside;
-}
-
-void Sockets::sent_back(const std::function<void(const Arrived&)>& handler) {
-    for (SentBack& one : std::exchange(sent_back_, {}))
-        handler({.peer = one.peer, .link = one.link, .bytes = std::span(one.front).first(one.size)});
 }
 
 // --- receiving
@@ -328,10 +249,7 @@ Received Sockets::receive_from(std::uint8_t number, const std::function<void(con
         messages[i].msg_hdr = {&names[i], sizeof names[i], &pieces[i], 1, control[i], sizeof control[i], 0};
     }
     ++counters_.receive_calls;
-    int got = ::recvmmsg(link.fd, messages, kBatch, MSG_DONTWAIT, nullptr);
-    if (got < 0 && ((errno != EAGAIN && errno != EINTR) || ++link.idle >= kIdle) && read_errors(link))
-        got = ::recvmmsg(link.fd, messages, kBatch, MSG_DONTWAIT, nullptr);
-    if (got > 0) link.idle = 0;
+    const int got = ::recvmmsg(link.fd, messages, kBatch, MSG_DONTWAIT, nullptr);
     for (int i = 0; i < got; ++i) {
         msghdr& m = messages[i].msg_hdr;
         if ((m.msg_flags & MSG_TRUNC) != 0) {

@@ -39,13 +39,10 @@ public:
 
     void send(ByteView arena, std::span<Burst> bursts) override;
     Received receive(const std::function<void(const Arrived&)>& handler) override;
-    void sent_back(const std::function<void(const Arrived&)>& handler) override;
-    bool any_sent_back() const { return !sent_back_.empty(); }
 
     std::vector<int> descriptors() const;
     const Counters& counters() const { return counters_; }
     std::uint64_t dropped_in_kernel() const;
-    std::vector<Door> doors(NodeId peer) const;
 
 private:
     struct Link {
@@ -54,27 +51,16 @@ private:
         std::vector<Address> peers;                // by place; length 0: not on this link
         std::uint32_t last = 0;                    // who sent last
         std::uint32_t segment_max = kDatagramMax;  // larger ones leave one by one: they were refused in segments once
-        unsigned idle = 0;                         // calls in a row that brought nothing
     };
-    struct SentBack {
-        std::uint32_t peer;
-        std::uint8_t link;
-        std::uint8_t size;
-        std::array<std::uint8_t, 64> front;
-    };
-    static constexpr std::size_t kSentBackMax = 64;
-    bool read_errors(Link& link);
     std::size_t send_some(ByteView arena, std::span<Burst> bursts);
     void send_singly(ByteView arena, Burst& burst);
     Received receive_from(std::uint8_t link, const std::function<void(const Arrived&)>& handler);
     std::uint32_t place_of(Link& link, const sockaddr_storage& from, socklen_t length) const;
 
     std::array<Link, kLinksMax> links_;
-    std::vector<NodeId> peers_;  // by place
     std::uint8_t busiest_ = 0;
     std::vector<std::uint8_t> receive_;
     std::vector<int> guarded_;
-    std::vector<SentBack> sent_back_;
     Counters counters_;
 };
 

@@ -72,7 +72,7 @@ udps::SocketsConfig sockets_config(const UdpsConfig& config, const UdpsConfig::N
     return c;
 }
 
-class Udps final : public Transport, public Witness {
+class Udps final : public Transport {
 public:
     Udps(const UdpsConfig& config, sealed::Secret secret) : config_(config), keys_(std::move(secret)) {}
     ~Udps() override {
@@ -114,14 +114,6 @@ public:
         return got;
     }
 
-    bool called() const override { return sockets_.any_sent_back() || core_->suspects(); }
-    void ask(NodeId node, Instant now) override { core_->ask(node, now); }
-    std::vector<NodeId> take_ended(Instant now) override {
-        std::vector<NodeId> ended = core_->take_ended(now);
-        arm();
-        return ended;
-    }
-
     const Counters& counters() const override { return sockets_.counters(); }
     std::string describe() const override { return "udps"; }
     // Long frames cost less than many short ones, but a lost datagram costs a whole frame.
@@ -132,7 +124,6 @@ public:
     }
 
     void on_time(Instant now) override;
-    std::vector<Door> doors(NodeId peer) const override { return sockets_.doors(peer); }
     std::span<const LinkState> links() const override { return links_; }
     Rejected rejected() const override {
         using udps::Drop;

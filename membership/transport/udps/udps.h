@@ -36,18 +36,6 @@ struct UdpsConfig {
     std::string state_dir;  // where the last incarnation is kept
 };
 
-// A transport that learns of the end of a peer's process from what it sends anyway.
-class Witness {
-public:
-    virtual ~Witness() = default;
-    // There may be something to tell.
-    virtual bool called() const = 0;
-    // Somebody is silent: whatever lets the next call of take_ended() know more.
-    virtual void ask(NodeId node, Instant now) = 0;
-    // Who has ended, proved beyond forging. To be called when everything that has arrived was received.
-    virtual std::vector<NodeId> take_ended(Instant now) = 0;
-};
-
 // Opens sockets and takes this life's incarnation; needs the file system. Errors name what failed and the remedy. What
 // could not be had but is not needed is appended to `missing`.
 Result<std::unique_ptr<Transport>> open_udps(const UdpsConfig& config, const Key& key, std::vector<std::string>& missing);

@@ -262,6 +262,23 @@ struct WrongNode : Once {
     }
 };
 
+// The quorum worker counts a vote for a second longer than it was granted.
+struct LongerLeases : Mutator {
+    explicit LongerLeases(std::uint64_t) {}
+    void leases(wire::LeaseTable& table) override {
+        for (wire::LeaseTable::Entry& entry : table.entries) entry.until = entry.until + seconds(1);
+    }
+};
+struct ShorterLeases : Mutator {
+    explicit ShorterLeases(std::uint64_t) {}
+    void heartbeat(wire::Heartbeat& beat) override { beat.lease_ms /= 3; }
+};
+// Every node says that its links are good.
+struct HideBadLinks : Mutator {
+    explicit HideBadLinks(std::uint64_t) {}
+    void heartbeat(wire::Heartbeat& beat) override { beat.reachable = {1, 2, 3, 4, 5, 6, 7, 8, 9}; }
+};
+
 struct Mutant {
     const char* name;
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
@@ -303,6 +320,9 @@ int main(int argc, char** argv) {
         mutant<LoseSentMessages>("a successor of membership forgets what was sent", {"B4", "A6"}),
         mutant<SwitchAtOnce>("a node uses a new key before the others have it", {"K1"}),
         mutant<WrongNode>("a message reaches one worker as another node's", {"B1", "O6", "S1", "S2", "B4"}),
+        mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
+        mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
+        mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}),
     };
     int missed = 0;
     for (const Mutant& m : all) {

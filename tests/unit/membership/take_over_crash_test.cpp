@@ -101,6 +101,7 @@ node::Config config_of(NodeId self, std::uint64_t life) {
     config.totem.nodes = {1, 2};
     config.totem.quick_rest = true;
     config.rounds_from = life << 32;
+    config.session = life;
     return config;
 }
 
@@ -159,6 +160,7 @@ struct Worker {
             if (!good) wrong += std::string(what) + "; ";
         };
         switch (type) {
+            case feed::Delivery::leases: break;
             case feed::Delivery::message: {
                 const auto message = feed::decode_message(payload);
                 log.message(message->from, number_of(message->body));

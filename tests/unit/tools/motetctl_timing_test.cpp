@@ -45,12 +45,9 @@ TEST(Timing, FromFewWaitsNothingFollows) {
 
 TEST(Timing, TheCostIsHowLongTheOthersStandStill) {
     Measured m = measured(2'000, 1000);
-    EXPECT_EQ(advise(m).cut_off_ms, 1200);
-    EXPECT_EQ(advise(m).cut_off_max_ms, 1400);
-    EXPECT_EQ(advise(m).smallest_cut_off_ms, 240);
-    m.all_motet = false;  // beside Corosync nodes silence counts later
     EXPECT_EQ(advise(m).cut_off_ms, 2200);
-    EXPECT_EQ(advise(m).cut_off_max_ms, 2200);
+    EXPECT_EQ(advise(m).cut_off_max_ms, 2454);
+    EXPECT_EQ(advise(m).smallest_cut_off_ms, 440);
 }
 
 Answer answer(const std::string& text) {
@@ -71,7 +68,7 @@ TEST(Timing, ReadsWhatMembershipPublishes) {
     const Measured m = measured_of(status, values);
     const std::string text = print_timing(m, false).text;
     for (const char* what : {"for 2 h", "0.2 ms     0.9 ms     45.0 ms", "0.3 ms                9.0 ms", "lost once",
-                             "token 1000 ms", "pause for 1.0 s, and nobody", "1.2 s to 1.4 s",
+                             "token 1000 ms", "up to 1.0 s costs no member", "2.2 s to 2.5 s",
                              "Longer than this cluster needs", "token time: 200 ms", "less than a day"})
         EXPECT_NE(text.find(what), std::string::npos) << what << "\n" << text;
     const auto json = nlohmann::json::parse(print_timing(m, true).text);

@@ -73,17 +73,13 @@ TEST(TotemSettings, TokenOf1000WithThreeNodes) {
     EXPECT_EQ(t.consensus.ms(), 1980);
 }
 
-TEST(TotemSettings, WhatTheNumberOfNodesAddsIsKnownUnlessItWasAskedFor) {
-    EXPECT_EQ(settings(cluster(2)).token_for_size.ms(), 0);
+TEST(TotemSettings, TheNumberOfNodesAddsToTokenAndConsensusUnlessTheCoefficientIsZero) {
     Snapshot s = cluster(4);
     EXPECT_EQ(settings(s).token.ms(), 4300);
-    EXPECT_EQ(settings(s).token_for_size.ms(), 1300);
-    EXPECT_EQ(settings(s).consensus_for_size.ms(), 1560);
-    s.set("totem.consensus", "9000");
-    EXPECT_EQ(settings(s).consensus_for_size.ms(), 0);
-    s.set("totem.token_coefficient", "650");
-    EXPECT_EQ(settings(s).token.ms(), 4300);
-    EXPECT_EQ(settings(s).token_for_size.ms(), 0);
+    EXPECT_EQ(settings(s).consensus.ms(), 5160);
+    s.set("totem.token_coefficient", "0");
+    EXPECT_EQ(settings(s).token.ms(), 3000);
+    EXPECT_EQ(settings(s).consensus.ms(), 3600);
 }
 
 TEST(TotemSettings, ZeroMeansTheDefaultExceptWhereItCounts) {

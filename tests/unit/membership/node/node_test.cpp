@@ -16,7 +16,7 @@ constexpr std::uint32_t kService = 2;
 struct World final : Transport {
     std::deque<Bytes> frames;
     void multicast(ByteView) override {}
-    void unicast(NodeId, ByteView frame) override { frames.emplace_back(frame.begin(), frame.end()); }
+    void unicast(NodeId to, ByteView frame) override { if (to == 1) frames.emplace_back(frame.begin(), frame.end()); }
     void loop_back(ByteView frame) override { frames.emplace_back(frame.begin(), frame.end()); }
     bool store_ring_sequence(std::uint64_t) override { return disk_works; }
     bool disk_works = true;
@@ -27,7 +27,9 @@ struct Silent final : Service {
     bool completed = false;
     int completions = 0, started = 0;
     std::vector<std::uint32_t> processed;
+    wire::LeaseTable table;
     void sync_started() override { ++started; }
+    void lease_table(const wire::LeaseTable& leases) override { table = leases; }
     void init(std::uint32_t, sync::Round, RingId, std::span<const NodeId>, std::span<const NodeId>) override {}
     void process(std::uint32_t service, sync::Round round) override {
         told = round;
@@ -96,12 +98,33 @@ TEST(Node, AwaitsAServiceUntilItIsDone) {
     EXPECT_TRUE(a.run_until([&] { return a.service.completed; }));
 }
 
-TEST(Node, ServicesHearThatTheRingIsLeftAndNoOtherCanBeEntered) {
+// Plays the quorum worker's part until `done`.
+template <class Done>
+bool serve_quorum_until(Alone& a, Done done) {
+    return a.run_until([&] {
+        if (a.node.awaited().service != Node::kNobody) a.node.sync_done(sync::kQuorum, a.service.told, a.now);
+        a.node.on_quorum_state({.epoch = a.service.table.epoch}, a.now);
+        return done();
+    });
+}
+
+TEST(Node, ASynchronisationEndsOnlyWhenTheQuorumWorkerHasConfirmedItsCount) {
+    Alone a(service_set(sync::kQuorum));
+    ASSERT_TRUE(serve_quorum_until(a, [&] { return a.service.told != 0; }));
+    a.node.sync_done(sync::kQuorum, a.service.told, a.now);
+    const Instant later = a.now + seconds(2);
+    ASSERT_TRUE(a.run_until([&] { return a.now >= later; }));
+    EXPECT_FALSE(a.service.completed);
+    EXPECT_EQ(a.node.awaited().service, sync::kQuorum) << "a worker that never does is replaced";
+    EXPECT_TRUE(serve_quorum_until(a, [&] { return a.service.completed; }));
+}
+
+TEST(Node, QuorumIsWithdrawnWhenTheRingIsLeftAndNoOtherCanBeEntered) {
     Config two = config();
     two.totem.nodes = {1, 2};
-    Alone a(0, two);
-    ASSERT_TRUE(a.run_until([&] { return a.node.sync().complete(); }));
-    ASSERT_EQ(a.service.started, 1);
+    Alone a(service_set(sync::kQuorum), two);
+    ASSERT_TRUE(serve_quorum_until(a, [&] { return a.node.sync().complete(); }));
+    ASSERT_FALSE(a.service.table.ringless);
     a.world.disk_works = false;
     wire::Join join;   // another node starts, and is not heard again
     join.header.nodeid = join.system_from = 2;
@@ -109,30 +132,11 @@ TEST(Node, ServicesHearThatTheRingIsLeftAndNoOtherCanBeEntered) {
     Bytes frame;
     wire::encode_join(join, frame);
     a.node.on_frame(frame, a.now);
-    EXPECT_TRUE(a.run_until([&] { return a.service.started == 2; }));
+    EXPECT_TRUE(a.run_until([&] { return a.service.table.ringless; }));
+    EXPECT_TRUE(a.service.table.entries.empty());
     a.world.disk_works = true;
-    EXPECT_TRUE(a.run_until([&] { return a.service.completions == 2; }));
-    EXPECT_EQ(a.service.started, 2) << "the same wait";
-}
-
-TEST(Node, SoTheyDoInTheMiddleOfASynchronisation) {
-    Config two = config();
-    two.totem.nodes = {1, 2};
-    Alone a(service_set(kService), two);
-    ASSERT_TRUE(a.run_until([&] { return a.service.told != 0; }));   // and the service does not finish its step
-    const int before = a.service.started;
-    a.world.disk_works = false;
-    wire::Join join;
-    join.header.nodeid = join.system_from = 2;
-    join.proc_list.push(2);
-    Bytes frame;
-    wire::encode_join(join, frame);
-    const Instant later = a.now + seconds(10);   // a ring that hangs like this is given up for a newcomer
-    ASSERT_TRUE(a.run_until([&] { return a.now >= later; }));
-    a.node.on_frame(frame, a.now);
-    EXPECT_TRUE(a.run_until([&] { return a.service.started == before + 1; }));
-    for (int i = 0; i < 20; ++i) a.run_until([] { return true; });
-    EXPECT_EQ(a.service.started, before + 1) << "once";
+    EXPECT_TRUE(serve_quorum_until(a, [&] { return a.service.completions == 2; }));
+    EXPECT_FALSE(a.service.table.ringless);
 }
 
 TEST(Node, ASynchronisationGoesOnWithoutAServiceThatIsGone) {
@@ -146,13 +150,13 @@ TEST(Node, ASynchronisationGoesOnWithoutAServiceThatIsGone) {
 }
 
 TEST(Node, OneWhoServesTwoIdsTakesAStepForEachAndHearsTheEndOnce) {
-    Alone a(service_set(3) | service_set(5));
-    for (const std::uint32_t id : {3u, 5u}) {
+    Alone a(service_set(2) | service_set(5));
+    for (const std::uint32_t id : {2u, 5u}) {
         ASSERT_TRUE(a.run_until([&] { return a.node.awaited().service == id; })) << id;
         a.node.sync_done(id, a.service.told, a.now);
     }
     EXPECT_TRUE(a.run_until([&] { return a.node.sync().complete(); }));
-    EXPECT_EQ(a.service.processed, (std::vector<std::uint32_t>{3, 5}));
+    EXPECT_EQ(a.service.processed, (std::vector<std::uint32_t>{2, 5}));
     EXPECT_EQ(a.service.completions, 1);
     EXPECT_EQ(a.service.started, 1);
 }

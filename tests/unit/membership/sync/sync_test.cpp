@@ -173,7 +173,7 @@ TEST(Sync, StepsOfServicesNobodyServesHereGetABarrierAtOnce) {
     node.sync.regular(ring, members, node);
     node.sync.deliver(1, body(node.sent[0]), false, node);
     node.sync.deliver(2, build(ring, {0, 2, 3, 5}), false, node);
-    for (const std::uint32_t service : {0u, 2u, 3u, 5u, 40u}) {
+    for (const std::uint32_t service : {0u, 2u, 3u, 5u, kMotet}) {
         ASSERT_EQ(node.sync.describe(), "waiting in step " + std::to_string(service) + " (barrier) for nodes 1 2");
         node.sync.deliver(1, barrier(ring), false, node);
         node.sync.deliver(2, barrier(ring), false, node);

@@ -49,9 +49,7 @@ private:
     }
     // As the configuration's default values come to.
     static void tune(Config& config, std::size_t count) {
-        config.token_for_size = 650_ms * static_cast<std::int64_t>(count - 2);
-        config.consensus_for_size = config.token_for_size * 6 / 5;
-        config.token = 1000_ms + config.token_for_size;
+        config.token = 1000_ms + 650_ms * static_cast<std::int64_t>(count - 2);
         config.consensus = config.token * 6 / 5;
         config.token_retransmit = config.token * 10 / 42;
         config.hold = config.token_retransmit * 8 / 10 - 10_ms;

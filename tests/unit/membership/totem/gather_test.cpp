@@ -379,33 +379,15 @@ TEST(Gather, StartInAnOperationalRingFormsANewRingOfTheSameMembers) {
     EXPECT_EQ(net.node(3).configurations.end()[-2].members, (std::vector<NodeId>{1, 2, 3}));
 }
 
-// A process forms a ring of its own at once. What the others answer meanwhile need not be said again.
-TEST(Gather, WhoStartsIntoARunningRingWaitsForNoJoinInterval) {
-    for (const NodeId last : {NodeId{1}, NodeId{2}, NodeId{5}}) {
-        const std::vector<NodeId> all{1, 2, 3, 4, 5};
-        Net net({.nodes = all});
-        std::vector<NodeId> others = all;
-        std::erase(others, last);
-        for (const NodeId id : others) net.start(id);
-        ASSERT_TRUE(net.run_until_formed(others, 5_s));
-        net.run_for(1_s);
-
-        Node& starting = net.node(last);
-        std::vector<Bytes> answers;
-        net.drop = [&](NodeId, NodeId to, ByteView frame) {
-            if (to == last && type_of(frame) == wire::FrameType::join) answers.emplace_back(frame.begin(), frame.end());
-            return to == last;
-        };
-        net.pause(last);
-        net.start(last);
-        ASSERT_EQ(starting.core.state(), State::commit);
-        net.run_for(1_ms);
-        ASSERT_GE(answers.size(), others.size());
-        for (const Bytes& frame : answers) starting.core.on_frame(frame, net.now, starting);
-        net.drop = nullptr;
-        net.resume(last, false);
-        EXPECT_TRUE(net.run_until_formed(all, 10_ms)) << "node " << last;
-    }
+TEST(Gather, WhoIsInvitedMergesWithoutWaitingForAnyTimer) {
+    Net net({.nodes = {1, 2, 3}});
+    net.side[3] = 1;
+    net.start_all();
+    ASSERT_TRUE(net.run_until([&] { return net.formed({1, 2}) && net.formed({3}); }));
+    net.run_for(1_s);
+    net.side[3] = 0;
+    net.node(2).core.invite(3, net.now, net.node(2));
+    EXPECT_TRUE(net.run_until_formed({1, 2, 3}, 10_ms));
 }
 
 TEST(Gather, LossOfEveryKindOfFrameDuringFormationIsOvercome) {

@@ -49,7 +49,7 @@ TEST(ManyNodes, FormTheirFirstRingInOneGo) {
     }
 }
 
-// Each round two nodes die, of which one is proved dead, and those of the round before come back.
+// Each round two nodes die, of which one is given up at once, and those of the round before come back.
 TEST(ManyNodes, LiveThroughChurn) {
     Net net({.nodes = first(kCount)});
     net.start_all();
@@ -58,12 +58,12 @@ TEST(ManyNodes, LiveThroughChurn) {
     for (int round = 0; round < 3; ++round) {
         const std::vector<NodeId> back = std::exchange(away, {});
         const std::uint64_t sequence = net.alive().front()->core.ring().seq;
-        for (const bool proved : {true, false}) {
+        for (const bool at_once : {true, false}) {
             const NodeId dead = any(net);
             net.kill(dead);
             away.push_back(dead);
             Node& witness = net.node(any(net));
-            if (proved) witness.core.gone(dead, net.now, net.now, witness);
+            if (at_once) witness.core.give_up({&dead, 1}, net.now, witness);
             witness.submit("round " + std::to_string(round));
             net.run_for(Duration{static_cast<std::int64_t>(net.draw() * 20e6)});
         }
@@ -71,8 +71,8 @@ TEST(ManyNodes, LiveThroughChurn) {
             net.add(id, sequence);
             net.start(id);
         }
-        // Nothing proves the second death: so many nodes wait for `consensus` once, like few.
-        ASSERT_TRUE(net.run_until_formed(here(net), 4_s)) << "round " << round << rings(net);
+        // For the second one so many nodes wait for `token` and `consensus` once, like few.
+        ASSERT_TRUE(net.run_until_formed(here(net), Config{}.token + Config{}.consensus + 100_ms)) << "round " << round << rings(net);
     }
 }
 
@@ -84,11 +84,12 @@ TEST(ManyNodes, OneDeathAfterTheOtherIsWaitedForOnceOnly) {
         ASSERT_TRUE(net.run_until_formed(first(8), 1_s)) << "seed " << seed << rings(net);
         net.run_for(100_ms);
         net.kill(7);
-        net.node(1).core.gone(7, net.now, net.now, net.node(1));
+        net.node(1).core.give_up(std::array<NodeId, 1>{7}, net.now, net.node(1));
         net.node(1).settle();
         net.run_for(Duration{static_cast<std::int64_t>(net.draw() * 5e6)});
         net.kill(8);
-        ASSERT_TRUE(net.run_until_formed(first(6), 4_s)) << "seed " << seed << rings(net);
+        ASSERT_TRUE(net.run_until_formed(first(6), Config{}.token + Config{}.consensus + 100_ms))
+            << "seed " << seed << rings(net);
     }
 }
 

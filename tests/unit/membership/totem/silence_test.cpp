@@ -1,4 +1,4 @@
-// How long a member may say nothing: both edges of what `token` and `consensus` promise in a ring of Motet nodes.
+// How long a member may say nothing: both edges of what `token` and `consensus` promise.
 #include "tests/unit/membership/totem/net.h"
 
 namespace motet::totem::test {
@@ -11,9 +11,7 @@ struct Cluster {
     explicit Cluster(std::uint64_t seed)
         : nodes(ids(3 + seed % 4)),
           net({.nodes = nodes, .seed = seed, .tune = [](Config& config) {
-                   config.token_for_size = 650_ms * (static_cast<std::int64_t>(config.nodes.size()) - 2);
-                   config.token = 1000_ms + config.token_for_size;
-                   config.consensus_for_size = Duration{config.token_for_size.ns * 12 / 10};
+                   config.token = 1000_ms + 650_ms * (static_cast<std::int64_t>(config.nodes.size()) - 2);
                    config.consensus = Duration{config.token.ns * 12 / 10};
                    config.token_retransmit = Duration{config.token.ns * 10 / 42};
                    config.hold = Duration{config.token_retransmit.ns * 8 / 10} - 10_ms;
@@ -31,6 +29,9 @@ struct Cluster {
         return all;
     }
     Duration some(std::uint64_t ms) { return {static_cast<std::int64_t>(net.draw() * static_cast<double>(ms) * 1e6)}; }
+    Duration token() const { return 1000_ms + 650_ms * (size - 2); }
+    Duration timeout() const { return token() * 22 / 10; }
+    Duration hold() const { return token() / 5; }  // at most; the token may have rested so long when a fault begins
     // Whether a survivor was told that the victim left.
     bool excluded() {
         const Node& other = net.node(victim == 1 ? 2 : 1);
@@ -40,18 +41,19 @@ struct Cluster {
     }
 
     std::vector<NodeId> nodes;
+    std::int64_t size = static_cast<std::int64_t>(nodes.size());
     Net net;
     bool formed = false;
     NodeId victim = 0;
 };
 
-TEST(Silence, APauseBelowTheTokenTimeChangesNothing) {
+TEST(Silence, APauseBelowTheTokenTimeLessOneHoldChangesNothing) {
     for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
         Cluster cluster(seed);
         ASSERT_TRUE(cluster.formed);
         const RingId ring = cluster.net.node(1).core.ring();
         cluster.net.pause(cluster.victim);
-        cluster.net.run_for(995_ms);
+        cluster.net.run_for(cluster.token() - cluster.hold());
         cluster.net.resume(cluster.victim, seed % 2 == 0);
         cluster.net.run_for(5_s);
         EXPECT_EQ(cluster.net.node(1).core.ring(), ring)
@@ -79,12 +81,12 @@ TEST(Silence, TheLongestWaitForTheTokenIsRemembered) {
     EXPECT_EQ(waits.within(1), waits.longest());
 }
 
-TEST(Silence, APauseBelowTheConsensusTimeExcludesNobody) {
+TEST(Silence, APauseBelowTheTimeOutLessOneHoldExcludesNobody) {
     for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
         Cluster cluster(seed);
         ASSERT_TRUE(cluster.formed);
         cluster.net.pause(cluster.victim);
-        cluster.net.run_for(1195_ms);
+        cluster.net.run_for(cluster.timeout() - cluster.hold() - 60_ms);
         cluster.net.resume(cluster.victim, seed % 2 == 0);
         ASSERT_TRUE(cluster.net.run_until_formed(cluster.nodes, 5_s)) << "seed " << seed;
         EXPECT_FALSE(cluster.excluded()) << "seed " << seed << ", node " << cluster.victim << " of "
@@ -103,7 +105,7 @@ TEST(Silence, APauseWhileAnotherNodeComesExcludesNobody) {
         std::erase(others, newcomer);
         const std::uint64_t stored = net.node(newcomer).stored_sequence;
         net.kill(newcomer);
-        ASSERT_TRUE(net.run_until_formed(others, 10_s)) << "seed " << seed;
+        ASSERT_TRUE(net.run_until_formed(others, 20_s)) << "seed " << seed;
         net.run_for(1_s + cluster.some(300));
         net.pause(cluster.victim);
         net.run_for(cluster.some(50));
@@ -117,7 +119,7 @@ TEST(Silence, APauseWhileAnotherNodeComesExcludesNobody) {
     }
 }
 
-TEST(Silence, ADeadNodeIsGivenUpAfterTheConsensusTimeWhateverTheNumberOfNodes) {
+TEST(Silence, ADeadNodeIsGivenUpAfterTokenAndConsensus) {
     for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
         Cluster cluster(seed);
         ASSERT_TRUE(cluster.formed);
@@ -125,13 +127,11 @@ TEST(Silence, ADeadNodeIsGivenUpAfterTheConsensusTimeWhateverTheNumberOfNodes) {
         cluster.net.kill(cluster.victim);
         std::erase(cluster.nodes, cluster.victim);
         ASSERT_TRUE(cluster.net.run_until_formed(cluster.nodes, 10_s)) << "seed " << seed;
-        // An idle ring's token may have rested, for a fifth of the token time at most.
-        EXPECT_LT((cluster.net.now - died).ms(), 1200 + 200 + 60) << "seed " << seed << ", node " << cluster.victim;
+        EXPECT_GT(cluster.net.now - died, cluster.timeout() - cluster.hold()) << "seed " << seed;
+        EXPECT_LT(cluster.net.now - died, cluster.timeout() + 60_ms) << "seed " << seed;
     }
 }
 
-// Corosync peers know nothing of this: the times are the configured ones.
-// Its ring knows that it is a Motet node before the services have synchronised.
 TEST(Silence, WhoDiesAsSoonAsItHasComeIsGivenUpAsQuickly) {
     for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
         Cluster cluster(seed);
@@ -146,12 +146,12 @@ TEST(Silence, WhoDiesAsSoonAsItHasComeIsGivenUpAsQuickly) {
         net.start(cluster.victim);
         net.run_for(cluster.some(20));
         net.kill(cluster.victim);
-        EXPECT_TRUE(net.run_until_formed(others, 1500_ms))
+        EXPECT_TRUE(net.run_until_formed(others, cluster.timeout() + 100_ms))
             << "seed " << seed << ", node " << cluster.victim << " of " << cluster.nodes.size();
     }
 }
 
-TEST(Silence, BesideCorosyncTheUsualTimesHold) {
+TEST(Silence, BesideCorosyncTheSameTimesHold) {
     Net net({.nodes = {1, 2, 3}});
     for (Node* each : net.alive()) each->corosync_like = true;
     net.start_all();

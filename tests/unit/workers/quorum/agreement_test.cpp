@@ -113,14 +113,6 @@ public:
     }
 
 private:
-    static void replace_worker(Node& node, const Settings& start) {
-        Bytes state;
-        node.core.save(state);
-        Core next(start);
-        ASSERT_TRUE(next.restore(state));
-        next.on_settings_seen(start, node.notes);
-        node.core = std::move(next);
-    }
     void leave(NodeId id) {
         for (std::size_t i = 0; i < rings_.size(); ++i) {
             const auto at = std::find(rings_[i].begin(), rings_[i].end(), id);
@@ -291,90 +283,6 @@ TEST(Agreement, VotesSetByHandDuringASynchronisationStay) {
         EXPECT_EQ(c.node(id).core.votes().expected_votes(), 4u) << id;
         EXPECT_EQ(c.node(id).core.votes().expected_floor(), 4u) << id;
     }
-}
-
-// --- the old decision
-
-TEST(OldDecision, DoesNotOutlastItsRingWhereNoneIsSynchronised) {
-    Cluster c(3);
-    c.ring({1, 2, 3});
-    ASSERT_EQ(c.node(3).open(7, client::Interface::quorum), kOk);
-    ASSERT_EQ(c.node(3).track(7, 2), kOk);
-    for (int i = 0; i < 5; ++i) {  // each ring of the lonely node is replaced before it is synchronised
-        c.begin({3});
-        c.time({3}, milliseconds(60));
-    }
-    EXPECT_FALSE(c.quorate(3));
-    ASSERT_EQ(c.node(3).notes.events[7].size(), 3u);                  // two when it subscribed
-    EXPECT_EQ(c.node(3).notes.events[7][2], "quorum 0 1.4 [1 2 3]");  // of the others it has heard nothing
-    c.ring({1, 2, 3});
-    EXPECT_TRUE(c.quorate(3));
-}
-
-TEST(OldDecision, StaysWhereTheNewRingCannotLoseQuorum) {
-    Cluster c(3);
-    c.ring({1, 2, 3});
-    c.begin({1, 2});
-    c.time({1, 2}, seconds(1));
-    EXPECT_TRUE(c.quorate(1) && c.quorate(2));
-}
-
-TEST(OldDecision, EndsWhereTheNodeIsInNoRing) {
-    for (const bool begun : {false, true}) {
-        Cluster c(3);
-        c.ring({1, 2, 3});
-        ASSERT_EQ(c.node(3).open(7, client::Interface::quorum), kOk);
-        ASSERT_EQ(c.node(3).track(7, 2), kOk);
-        if (begun) c.begin({1, 2, 3});
-        c.node(3).core.on_sync_started();  // and no ring comes: its disk fails
-        c.time({3}, Core::kOldDecisionMax);
-        EXPECT_FALSE(c.quorate(3));
-        EXPECT_TRUE(c.node(3).notes.events[7].back().starts_with("quorum 0 ")) << c.node(3).notes.events[7].back();
-        EXPECT_EQ(c.node(3).core.votes().us().flags & vq::kQuorate, 0u) << "it must not tell others that it is";
-        c.ring({1, 2, 3});
-        EXPECT_TRUE(c.quorate(3));
-    }
-}
-
-TEST(OldDecision, StaysWhileARingIsEnteredAtOnce) {
-    Cluster c(3);
-    c.ring({1, 2, 3});
-    c.node(3).core.on_sync_started();
-    c.begin({2, 3});
-    c.time({3}, Core::kOldDecisionMax);
-    EXPECT_TRUE(c.quorate(3));
-}
-
-TEST(OldDecision, OfTheNodeListEndsAsSoon) {
-    Settings s = votes_of(1, 3);
-    s.provider = Provider::majority;
-    Node node(s);
-    const Nodes all{1, 2, 3}, alone{1};
-    for (const std::uint32_t service : {kQuorumService, kVotequorumService})
-        node.core.on_init(service, 1, {1, 4}, all, alone);
-    node.core.on_activate(kQuorumService, 1, node.notes);
-    ASSERT_TRUE(node.core.quorate());
-    node.core.on_init(kQuorumService, 2, {1, 8}, alone, alone);
-    node.core.on_time(Instant{1}, node.notes);
-    node.core.on_time(Instant{1} + Core::kOldDecisionMax, node.notes);
-    EXPECT_FALSE(node.core.quorate());
-}
-
-TEST(OldDecision, OfTheNodeListEndsWhereTheNodeIsInNoRing) {
-    Settings s = votes_of(1, 3);
-    s.provider = Provider::majority;
-    Node node(s);
-    const Nodes all{1, 2, 3}, alone{1};
-    node.core.on_init(kQuorumService, 1, {1, 4}, all, alone);
-    node.core.on_activate(kQuorumService, 1, node.notes);
-    ASSERT_TRUE(node.core.quorate());
-    node.core.on_sync_started();
-    node.core.on_time(Instant{1}, node.notes);
-    node.core.on_time(Instant{1} + Core::kOldDecisionMax, node.notes);
-    EXPECT_FALSE(node.core.quorate());
-    node.core.on_init(kQuorumService, 2, {1, 8}, all, all);
-    node.core.on_activate(kQuorumService, 2, node.notes);
-    EXPECT_TRUE(node.core.quorate());
 }
 
 }  // namespace

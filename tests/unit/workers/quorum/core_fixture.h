@@ -129,6 +129,15 @@ struct Node {
     std::uint64_t request = 0;
 };
 
+inline void replace_worker(Node& node, const Settings& start) {
+    Bytes state;
+    node.core.save(state);
+    Core next(start);
+    ASSERT_TRUE(next.restore(state));
+    next.on_settings_seen(start, node.notes);
+    node.core = std::move(next);
+}
+
 inline Settings votes_of(NodeId self, std::uint32_t nodes) {
     Settings s;
     s.self = self;

@@ -55,15 +55,6 @@ protected:
     void pass(Duration time) {
         for (const Instant end = now_ + time; now_ < end;) step();
     }
-    // Whom `id` learns to have ended within some time.
-    std::vector<NodeId> ended(NodeId id) {
-        std::vector<NodeId> all;
-        for (int i = 0; i < 50; ++i) {
-            step();
-            for (const NodeId node : nodes_[id].core->take_ended(now_)) all.push_back(node);
-        }
-        return all;
-    }
     static Bytes frame(std::uint32_t number, std::size_t size = 100, wire::FrameType type = wire::FrameType::mcast) {
         Bytes out(size, static_cast<std::uint8_t>(number));
         out[3] = static_cast<std::uint8_t>(type);
@@ -349,116 +340,6 @@ TEST_F(Udps, EachKindOfRubbishIsCountedAndCausesNothing) {
     nodes_[2].core->multicast(frame(1));
     pass(milliseconds(2));
     EXPECT_EQ(nodes_[1].frames.size(), 1u);
-}
-
-// A peer's machine sends back what nobody there takes: that is proof, and nothing else is.
-TEST_F(Udps, WhoseDatagramsComeBackHasEnded) {
-    start_all();
-    pass(milliseconds(200));
-    for (NodeId id = 1; id <= kNodes; ++id) EXPECT_TRUE(nodes_[id].core->take_ended(now_).empty());
-    nodes_[3].core.reset();
-    wires_.dead.insert(3);
-    nodes_[1].core->multicast(frame(1));
-    step();
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty());  // one alone may have met it between two lives
-    EXPECT_EQ(ended(1), std::vector<NodeId>{3});
-    EXPECT_TRUE(ended(1).empty());  // told once
-    nodes_[2].core->ask(3, now_);
-    EXPECT_EQ(ended(2), std::vector<NodeId>{3});
-    start(3, 2000);
-    wires_.dead.clear();
-    pass(milliseconds(100));
-    for (NodeId id = 1; id <= kNodes; ++id) EXPECT_TRUE(ended(id).empty());
-    wires_.dead.insert(3);
-    nodes_[3].core.reset();
-    nodes_[2].core->multicast(frame(2));
-    nodes_[2].core->multicast(frame(3, 5000));
-    EXPECT_EQ(ended(2), std::vector<NodeId>{3});
-}
-
-// A machine that has just sent back others sends one a second, and meanwhile the link counts as down.
-TEST_F(Udps, OneThatComesBackLateAndAloneIsProofAfterAWhile) {
-    start_all();
-    pass(milliseconds(200));
-    nodes_[3].core.reset();
-    wires_.record = true;
-    pass(seconds(3));
-    std::vector<Datagram> to_3;
-    for (const Datagram& d : wires_.recorded)
-        if (d.from == 1 && d.to == 3) to_3.push_back(d);
-    ASSERT_FALSE(to_3.empty());
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty()) << "silence is no proof";
-    wires_.sent_back[1].push_back(to_3.back());
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty());
-    pass(milliseconds(90));
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty());
-    pass(milliseconds(20));
-    EXPECT_EQ(nodes_[1].core->take_ended(now_), std::vector<NodeId>{3});
-}
-
-// Its machine sends back only a few, and those may have left before the last words of the peer came in.
-TEST_F(Udps, WhatCrossesTheLastWordsOfAPeerCountsToo) {
-    start_all();
-    pass(milliseconds(200));
-    nodes_[1].core->multicast(frame(1));
-    nodes_[1].core->multicast(frame(2, 3000));
-    nodes_[3].core->multicast(frame(3));
-    nodes_[1].core->flush(now_);
-    nodes_[3].core->flush(now_);
-    nodes_[3].core.reset();
-    for (const Datagram& d : std::exchange(wires_.inboxes[3], {}))
-        if (d.from == 1) wires_.sent_back[1].push_back(d);
-    ASSERT_GE(wires_.sent_back[1].size(), 2u);
-    step();  // node 1 hears node 3
-    EXPECT_EQ(nodes_[1].frames.size(), 1u);
-    EXPECT_EQ(ended(1), std::vector<NodeId>{3});
-}
-
-// One link is refused by a firewall, or its address has just changed: the peer goes on speaking.
-TEST_F(Udps, WhoSpeaksOnAnotherLinkHasNotEnded) {
-    links_ = 2;
-    start_all();
-    pass(milliseconds(200));
-    wires_.record = true;
-    for (int i = 0; i < 20; ++i) {
-        wires_.recorded.clear();
-        nodes_[1].core->multicast(frame(1, 5000));
-        nodes_[1].core->multicast(frame(2, 6000));
-        step();
-        for (const Datagram& d : wires_.recorded)
-            if (d.from == 1 && d.to == 3 && d.link == 0) wires_.sent_back[1].push_back(d);
-        ASSERT_GE(wires_.sent_back[1].size(), 2u);
-        EXPECT_TRUE(ended(1).empty());
-    }
-}
-
-TEST_F(Udps, NobodyEndsByWhatWasNotSentOrCameBeforeASignOfLife) {
-    start_all();
-    pass(milliseconds(200));
-    wires_.record = true;
-    nodes_[1].core->multicast(frame(1));
-    nodes_[1].core->multicast(frame(2, 3000));
-    step();
-    std::vector<Datagram> to_3;
-    for (const Datagram& d : wires_.recorded)
-        if (d.from == 1 && d.to == 3) to_3.push_back(d);
-    ASSERT_GE(to_3.size(), 2u);
-    pass(milliseconds(100));  // it has spoken since
-    wires_.sent_back[1] = to_3;
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty());
-    // It is silent now, and somebody who has not seen what is sent tries to guess it.
-    wires_.cut.insert({3, 1, 0});
-    nodes_[1].core->multicast(frame(3));
-    step();
-    for (int i = 0; i < 1000; ++i) {
-        Datagram guess = to_3[static_cast<std::size_t>(i) % to_3.size()];
-        guess.bytes[31] = static_cast<std::uint8_t>(i);
-        guess.bytes[32 + static_cast<std::size_t>(i) % 8] ^= 0x55;
-        wires_.sent_back[1].push_back(guess);
-        guess.bytes.resize(static_cast<std::size_t>(i) % 40);
-        wires_.sent_back[1].push_back(guess);
-    }
-    EXPECT_TRUE(nodes_[1].core->take_ended(now_).empty());
 }
 
 TEST_F(Udps, NodesComeAndGoWhileItRuns) {

@@ -25,8 +25,6 @@ struct Wires {
     std::set<std::tuple<NodeId, NodeId, std::uint8_t>> cut;  // from, to, link
     std::map<std::uint8_t, std::size_t> path_mtu;            // larger datagrams vanish on that link
     std::map<std::uint8_t, std::size_t> local_mtu;           // larger ones are refused by the sender
-    std::set<NodeId> dead;                                   // their machines send back what comes for them
-    std::map<NodeId, std::vector<Datagram>> sent_back;
     unsigned loss_permille = 0;
     bool reorder = false;
     bool record = false;
@@ -40,10 +38,6 @@ struct Wires {
         if (cut.contains({d.from, d.to, d.link}) || chance() % 1000 < loss_permille) return;
         if (const auto most = path_mtu.find(d.link); most != path_mtu.end() && d.bytes.size() > most->second) return;
         ++carried[d.link];
-        if (dead.contains(d.to)) {
-            sent_back[d.from].push_back(d);
-            return;
-        }
         std::deque<Datagram>& inbox = inboxes[d.to];
         if (reorder && !inbox.empty())
             inbox.insert(inbox.end() - static_cast<std::ptrdiff_t>(chance() % std::min<std::size_t>(inbox.size() + 1, 8)),
@@ -82,14 +76,6 @@ public:
             handler({.peer = place, .link = d.link, .bytes = d.bytes});
         }
         return inbox.empty() ? Received::some : Received::more;
-    }
-    void sent_back(const std::function<void(const Arrived&)>& handler) override {
-        for (Datagram& d : std::exchange(wires_.sent_back[self_], {}))
-            for (std::uint32_t p = 0; p < peers_.size(); ++p)
-                if (peers_[p] == d.to) {
-                    const std::span<std::uint8_t> front(d.bytes);
-                    handler({.peer = p, .link = d.link, .bytes = front.first(std::min<std::size_t>(front.size(), 64))});
-                }
     }
 
 private:

@@ -1,0 +1,65 @@
+// The heartbeat's layout behind the common header. Bytes behind the last field are left to later releases.
+#include "libs/wire/heartbeat.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace motet::wire {
+namespace {
+
+constexpr RingId kTag{0x4D484231, 0};  // no ring has the sequence 0
+enum : std::uint8_t { kAnswer = 1, kWantsLease = 2, kReleased = 4, kAdmits = 8, kSteppedAside = 16 };
+
+}  // namespace
+
+bool is_heartbeat(ByteView frame) {
+    auto [header, in, why] = open_frame(frame, FrameType::hold_cancel);
+    return why == Malformed::none && read_ring_id(in) == kTag && in.ok();
+}
+
+Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
+    Decoded<Heartbeat> out;
+    auto [header, in, why] = open_frame(frame, FrameType::hold_cancel);
+    if (why != Malformed::none) return {{}, why};
+    Heartbeat& beat = *out;
+    beat.header = header;
+    const RingId tag = read_ring_id(in);
+    const std::uint8_t flags = in.u8();
+    beat.answer = (flags & kAnswer) != 0;
+    beat.wants_lease = (flags & kWantsLease) != 0;
+    beat.released = (flags & kReleased) != 0;
+    beat.admits = (flags & kAdmits) != 0;
+    beat.stepped_aside = (flags & kSteppedAside) != 0;
+    beat.session = in.u64();
+    beat.probe.session = in.u64();
+    beat.probe.number = in.u64();
+    beat.probe.sent.ns = static_cast<std::int64_t>(in.u64());
+    beat.lease_ms = in.u32();
+    beat.votes = in.u32();
+    const std::uint32_t count = in.u32();
+    if (!in.ok()) return {{}, Malformed::truncated};
+    if (count > kNodesMax) return {{}, Malformed::count};
+    if (in.remaining() < count * sizeof(NodeId)) return {{}, Malformed::truncated};
+    for (std::uint32_t i = 0; i < count; ++i) beat.reachable.push_back(in.u32());
+    const bool ascending = std::ranges::adjacent_find(beat.reachable, std::greater_equal{}) == beat.reachable.end();
+    if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0 || !ascending) return {{}, Malformed::value};
+    return out;
+}
+
+void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
+    encode_header(beat.header, out);
+    Writer w(out);
+    write_ring_id(w, kTag);
+    w.u8((beat.answer ? kAnswer : 0) | (beat.wants_lease ? kWantsLease : 0) | (beat.released ? kReleased : 0) |
+         (beat.admits ? kAdmits : 0) | (beat.stepped_aside ? kSteppedAside : 0));
+    w.u64(beat.session);
+    w.u64(beat.probe.session);
+    w.u64(beat.probe.number);
+    w.u64(static_cast<std::uint64_t>(beat.probe.sent.ns));
+    w.u32(beat.lease_ms);
+    w.u32(beat.votes);
+    w.u32(static_cast<std::uint32_t>(beat.reachable.size()));
+    for (const NodeId node : beat.reachable) w.u32(node);
+}
+
+}  // namespace motet::wire

@@ -1,0 +1,43 @@
+// Probes and their answers between two Motet nodes: they measure the link, and ask for and grant leases.
+//
+// On the wire a heartbeat is a hold cancel of a ring that cannot exist, with more bytes behind it. Corosync and older
+// releases of Motet drop it without a word.
+#pragma once
+#include <cstdint>
+#include <vector>
+
+#include "libs/base/time.h"
+#include "libs/wire/header.h"
+
+namespace motet::wire {
+
+// In Header::encapsulated of joins and merge detects: the sender takes part in heartbeats.
+inline constexpr std::uint8_t kSendsHeartbeats = 0x48;
+
+struct Heartbeat {
+    // What an answer repeats of its probe.
+    struct Probe {
+        std::uint64_t session = 0;  // of the node that asks
+        std::uint64_t number = 0;   // counts the probes of that session to this peer, from 1
+        Instant sent;               // by the clock of the node that asks
+    };
+
+    Header header{.type = FrameType::hold_cancel};
+    bool answer = false;
+    bool wants_lease = false;    // of a probe
+    bool released = false;       // the sender's quorum rests on no lease of the receiver, and its clients can read that
+    bool admits = false;         // the sender's ring would merge with the receiver
+    bool stepped_aside = false;  // the sender has left the ring that it shared with the receiver
+    std::uint64_t session = 0;   // tells the sender's process from those before and after it; never 0
+    Probe probe;
+    std::uint32_t lease_ms = 0;  // of an answer: granted for so long from Probe::sent; 0: not granted
+    std::uint32_t votes = 0;
+    std::vector<NodeId> reachable;  // the nodes to which the sender has a good link, ascending
+};
+
+bool is_heartbeat(ByteView frame);
+Decoded<Heartbeat> decode_heartbeat(ByteView frame);
+// Appends.
+void encode_heartbeat(const Heartbeat& heartbeat, Bytes& out);
+
+}  // namespace motet::wire

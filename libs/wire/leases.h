@@ -1,0 +1,40 @@
+// What membership and the quorum worker of one node tell each other about leases. Both read the same monotonic clock.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "libs/base/bytes.h"
+#include "libs/base/ids.h"
+#include "libs/base/time.h"
+
+namespace motet::wire {
+
+// Whose votes this node may count, its own included, and until when. Each table replaces the one before.
+struct LeaseTable {
+    struct Entry {
+        NodeId node = 0;
+        Instant until;
+    };
+    std::uint64_t epoch = 0;  // grows whenever membership waits for the worker to have read so far
+    bool ringless = false;    // the node has left its ring and starts anew, as after a restart
+    std::vector<Entry> entries;
+};
+
+// Appends.
+void encode_lease_table(const LeaseTable& table, Bytes& out);
+std::optional<LeaseTable> decode_lease_table(Reader& in);
+
+// What the clients of the quorum worker can read by now. It travels as one word of shared memory.
+struct QuorumState {
+    std::uint64_t epoch = 0;  // of the last table that the worker has acted on
+    bool quorate = false;
+    bool lapsed = false;   // quorum was withdrawn for want of leases; only a new ring gives it back
+    bool stalled = false;  // since the last ring, membership has been silent for a whole lease
+
+    std::uint64_t word() const { return epoch << 3 | (stalled ? 4 : 0) | (lapsed ? 2 : 0) | (quorate ? 1 : 0); }
+    static QuorumState of(std::uint64_t word) { return {word >> 3, (word & 1) != 0, (word & 2) != 0, (word & 4) != 0}; }
+    friend bool operator==(const QuorumState&, const QuorumState&) = default;
+};
+
+}  // namespace motet::wire

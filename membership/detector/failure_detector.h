@@ -1,0 +1,43 @@
+// Who has to leave a ring whose links are bad. A view of the peers at one moment; it keeps no state.
+//
+// Totem lets each node give up those that it does not hear, and lets the others take that over. One node with bad links
+// can then have healthy ones put out. Here a node first asks whether the fault is its own, and if so it steps aside.
+#pragma once
+#include <span>
+#include <vector>
+
+#include "membership/detector/peer.h"
+
+namespace motet::detector {
+
+class FailureDetector {
+public:
+    // `timeout`: token + consensus.
+    FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, Duration timeout, Instant now)
+        : peers_(peers), self_(self), votes_(votes), timeout_(timeout), now_(now), usable_(all_members_report(peers)) {}
+
+    // The members whose link has been losing too much for the whole time-out, and those of them that it has not reached.
+    std::vector<NodeId> lossy() const { return failing(&LinkMonitor::lossy_since); }
+    std::vector<NodeId> dead() const { return failing(&LinkMonitor::dead_since); }
+
+    // Whether this node has to step aside rather than give up these nodes. It has if a witness still reaches one of them,
+    // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the higher id.
+    bool at_fault(std::span<const NodeId> suspects) const;
+
+    // Whether to take over that `accuser` has given up `accused`: not against a good link from behind a bad one.
+    bool believes(NodeId accuser, NodeId accused) const;
+
+private:
+    std::vector<NodeId> failing(Instant (LinkMonitor::*since)() const) const;
+    bool witness(const Peer& peer, const Peer& suspect) const;
+    bool good(NodeId node) const;
+
+    const Peers& peers_;
+    NodeId self_;
+    std::uint32_t votes_;
+    Duration timeout_;
+    Instant now_;
+    bool usable_;
+};
+
+}  // namespace motet::detector

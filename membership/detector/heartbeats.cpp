@@ -1,0 +1,263 @@
+#include "membership/detector/heartbeats.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libs/base/assert.h"
+
+namespace motet::detector {
+namespace {
+
+// The same for all peers, so that an idle node wakes once for all of them.
+Instant next_multiple(Instant after, Duration period) {
+    const std::int64_t ns = std::max(period, milliseconds(1)).ns;
+    return {(after.ns / ns + 1) * ns};
+}
+
+void take_report(Peer& peer, const wire::Heartbeat& beat, Instant now) {
+    peer.report = {now, beat.votes, beat.admits, beat.reachable};
+}
+
+}  // namespace
+
+Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out)
+    : session_(session), out_(out), epoch_(epoch) {
+    MOTET_ASSERT(session != 0 && epoch != 0);
+    reconfigure(config);
+}
+
+void Heartbeats::reconfigure(const Config& config) {
+    config_ = config;
+    // What a removed node was granted has to run out like any other lease; after that its entry is only in the way.
+    std::erase_if(peers_, [&](const auto& each) {
+        const auto& [node, peer] = each;
+        return !peer.member() && peer.granted.until() <= peer.link.sent_at() && std::ranges::count(config.nodes, node) == 0;
+    });
+    for (const NodeId node : config.nodes)
+        if (Peer* const listed = peer(node)) listed->urgent = true;
+    schedule();
+}
+
+Peer* Heartbeats::peer(NodeId node) {
+    if (const auto found = peers_.find(node); found != peers_.end()) return &found->second;
+    const bool ours = !config_.block_unlisted || std::ranges::count(config_.nodes, node) != 0;
+    if (node == 0 || node == config_.self || !ours || peers_.size() >= kNodesMax) return nullptr;
+    return &peers_.emplace(node, Peer(epoch_)).first->second;
+}
+
+void Heartbeats::takes_part(NodeId node, bool heartbeats) {
+    if (Peer* const known = peer(node)) known->heartbeats = heartbeats;
+}
+
+// --- from peers
+
+void Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
+    Peer* const from = peer(beat.header.nodeid);
+    if (from == nullptr) return;
+    from->heartbeats = true;
+    if (beat.answer) {
+        on_answer(*from, beat, now);
+    } else {
+        on_probe(beat.header.nodeid, *from, beat, now);
+    }
+    schedule();
+}
+
+// A probe of an unknown session may be an old one: it is answered, and nothing in it is believed.
+void Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
+    wire::Heartbeat answer;
+    answer.answer = true;
+    answer.probe = beat.probe;
+    if (beat.session != peer.session) {
+        peer.urgent = true;
+        return send(from, peer, answer);
+    }
+    if (beat.probe.number <= peer.last_probe) return;
+    peer.last_probe = beat.probe.number;
+    take_report(peer, beat, now);
+    if (beat.released) peer.granted.release();
+    if (beat.wants_lease && peer.member() && peer.link.usable()) {
+        peer.granted.grant(now, config_.timeout, peer.link.sent());
+        answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
+    }
+    // It has come to count this node as a member, so it will grant what it has refused before.
+    if (beat.wants_lease && peer.member() && peer.held.until() <= now) peer.urgent = true;
+    send(from, peer, answer);
+}
+
+void Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now) {
+    if (beat.probe.session != session_ || !peer.link.awaits(beat.probe.number) || beat.probe.sent > now) return;
+    const bool was_good = peer.link.good();
+    if (beat.session != peer.session) {
+        if (beat.probe.number <= peer.session_from) return;
+        peer.session = beat.session;
+        peer.session_from = peer.link.sent();
+        peer.last_probe = 0;
+        peer.urgent = true;
+        peer.link.forgive();
+        peer.held.peer_restarted();
+    }
+    peer.link.answered(beat.probe.number);
+    take_report(peer, beat, now);
+    if (beat.released) peer.granted.release(beat.probe.number);
+    if (beat.lease_ms != 0) {
+        peer.held.granted(beat.probe.number, beat.probe.sent + std::min(milliseconds(beat.lease_ms), config_.timeout), now);
+        table_due_ = std::min(table_due_, now + kCoalesce);
+    }
+    if (peer.link.good() && !was_good) tell_non_members();
+}
+
+// --- to peers
+
+void Heartbeats::on_time(Instant now) {
+    if (now < deadline_) return;
+    if (closed_until_ <= now) closed_until_ = {};
+    for (auto& [node, peer] : peers_)
+        if (probe_due(peer) <= now) send_probe(node, peer, now);
+    if (table_due_ <= now) publish(now, false);
+    schedule();
+}
+
+Instant Heartbeats::probe_due(const Peer& peer) const {
+    const Instant last = peer.link.sent_at();
+    if (peer.urgent) return last + kCoalesce;
+    const Duration usual = config_.timeout / kProbesPerLease;
+    const Instant soon = last + std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
+    // Also where a peer with a shorter time-out grants shorter leases.
+    if (peer.member() && peer.heartbeats && (peer.link.in_doubt() || peer.held.until() < last + usual * 8)) return soon;
+    if (!peer.link.in_doubt()) return next_multiple(last, usual);
+    return peer.link.saturated() ? next_multiple(last, std::min(usual, config_.merge)) : soon;
+}
+
+void Heartbeats::schedule() {
+    deadline_ = table_due_;
+    for (const auto& [node, peer] : peers_) deadline_ = std::min(deadline_, probe_due(peer));
+}
+
+void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
+    wire::Heartbeat beat;
+    beat.probe = {session_, peer.link.probe(now), now};
+    beat.wants_lease = peer.held.wanted();
+    peer.urgent = false;
+    send(to, peer, std::move(beat));
+}
+
+void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
+    beat.header.nodeid = config_.self;
+    beat.header.target = to;
+    beat.session = session_;
+    beat.votes = config_.votes;
+    beat.released = peer.held.released(quorum_.epoch);
+    beat.admits = merge_policy().admits(to);
+    beat.stepped_aside = peer.left;
+    for (const auto& [node, each] : peers_)
+        if (each.link.good()) beat.reachable.push_back(node);
+    frame_.clear();
+    wire::encode_heartbeat(beat, frame_);
+    out_.unicast(to, frame_);
+}
+
+// They may be waiting for a lease to be given back, or to be admitted.
+void Heartbeats::tell_non_members() {
+    for (auto& [node, peer] : peers_) peer.urgent |= !peer.member() && peer.link.usable();
+}
+
+void Heartbeats::step_aside() {
+    for (auto& [node, peer] : peers_) peer.left |= peer.member();
+}
+
+bool Heartbeats::stalled(Instant now) const {
+    return own_vote_until_ <= now && std::ranges::any_of(peers_, [](const auto& each) { return each.second.member(); });
+}
+
+void Heartbeats::sit_out(Instant now) {
+    closed_until_ = now + std::min(config_.timeout, kSitOutMax);
+    for (auto& [node, peer] : peers_) peer.left = true;
+}
+
+void Heartbeats::farewell(Instant now) {
+    MOTET_ASSERT(ringless_);
+    closed_until_ = kNever;
+    for (auto& [node, peer] : peers_) {
+        peer.left = true;
+        // Twice: a peer that misses it waits until the lease has run out.
+        send_probe(node, peer, now);
+        send_probe(node, peer, now);
+    }
+}
+
+// --- leases
+
+void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
+    for (const NodeId node : members) peer(node);
+    bool dropped = false;
+    for (auto& [node, peer] : peers_) {
+        const bool member = std::ranges::binary_search(members, node);
+        if (member == peer.member()) continue;
+        peer.member_since = member ? now : kNever;
+        if (member) {
+            peer.held.ask(peer.link.sent() + 1);
+            peer.left = false;
+            peer.urgent = true;
+        } else {
+            peer.held.drop(epoch_ + 1);
+            dropped = true;
+        }
+    }
+    ringless_ = members.empty();
+    publish(now, dropped || ringless_);
+}
+
+void Heartbeats::withdraw(Instant now) { set_members({}, now); }
+
+void Heartbeats::ring_begins(Instant now) {
+    for (auto& [node, peer] : peers_) peer.held.ring_begins();
+    publish(now, false);
+}
+
+void Heartbeats::publish(Instant now, bool to_be_confirmed) {
+    if (to_be_confirmed) ++epoch_;
+    wire::LeaseTable table{epoch_, ringless_, {}};
+    // A member without heartbeats grants nothing. Its vote counts as long as this process runs and keeps it in the ring.
+    const Instant running = now + config_.timeout;
+    own_vote_until_ = running;
+    if (!ringless_) table.entries.push_back({config_.self, running});
+    for (const auto& [node, peer] : peers_) {
+        MOTET_ASSERT(peer.held.wanted() == peer.member());
+        const Instant until = peer.heartbeats ? peer.held.counts_until() : running;
+        if (peer.member() && until > now) table.entries.push_back({node, until});
+    }
+    // Behind the answers to the probes of that moment.
+    table_due_ = ringless_ ? kNever : next_multiple(now, config_.timeout / kProbesPerLease) + kCoalesce;
+    out_.lease_table(table);
+    schedule();
+}
+
+void Heartbeats::on_quorum_state(const wire::QuorumState& state) {
+    if (state.epoch > epoch_ || state == quorum_) return;
+    quorum_ = state;
+    tell_non_members();
+    schedule();
+}
+
+bool Heartbeats::holds_all_leases(Instant now) const {
+    return std::ranges::all_of(peers_, [&](const auto& each) {
+        return !each.second.member() || !each.second.heartbeats || each.second.held.until() > now;
+    });
+}
+
+bool Heartbeats::needs_new_ring(Instant now) const {
+    const auto broken = [&](const auto& each) {
+        return each.second.member() && each.second.heartbeats && !each.second.held.unbroken(now);
+    };
+    return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
+}
+
+Instant Heartbeats::granted_to_others_until() const {
+    Instant until;
+    for (const auto& [node, peer] : peers_)
+        if (!peer.member()) until = std::max(until, peer.granted.until());
+    return until;
+}
+
+}  // namespace motet::detector

@@ -1,0 +1,103 @@
+// The exchange of heartbeats with all peers, as a state machine: heartbeats, time and the ring's members go in; heartbeats
+// and lease tables for the quorum worker come out. It runs beside Totem, in every state of it.
+#pragma once
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "libs/wire/heartbeat.h"
+#include "libs/wire/leases.h"
+#include "membership/detector/failure_detector.h"
+#include "membership/detector/merge_policy.h"
+
+namespace motet::detector {
+
+struct Config {
+    NodeId self = 0;
+    std::vector<NodeId> nodes;  // all configured nodes
+    bool block_unlisted = true;
+    std::uint32_t votes = 1;
+    Duration timeout;  // token + consensus: the length of a lease
+    Duration join;     // a link in doubt is probed at least as often as Totem sends joins over it,
+    Duration merge;    // and a silent non-member as often as Totem looks for other rings
+};
+
+class Output {
+public:
+    virtual ~Output() = default;
+    virtual void unicast(NodeId to, ByteView frame) = 0;
+    virtual void lease_table(const wire::LeaseTable& table) = 0;
+};
+
+class Heartbeats {
+public:
+    // `session`: not 0, and not that of another process of this node. `epoch`: above all that the worker has seen.
+    Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out);
+    void reconfigure(const Config& config);
+
+    void on_heartbeat(const wire::Heartbeat& beat, Instant now);
+    void on_time(Instant now);
+    Instant deadline() const { return deadline_; }
+    // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
+    void takes_part(NodeId node, bool heartbeats);
+    void on_quorum_state(const wire::QuorumState& state);
+
+    // Leases are asked of these nodes and granted to them. Those of all others are dropped. Ascending.
+    void set_members(std::span<const NodeId> members, Instant now);
+    // The node is in no ring: it drops all leases and its own vote, until set_members().
+    void withdraw(Instant now);
+    // The members are told that this node leaves them.
+    void step_aside();
+    // This process has not run for so long that the node's own vote has lapsed, and others may have put the node out.
+    bool stalled(Instant now) const;
+    // No merge for a while, so that what runs here learns that it is alone and stops. Pacemaker starts it elsewhere
+    // even if the node is back by then.
+    void sit_out(Instant now);
+    // The last heartbeats of this process, after withdraw().
+    void farewell(Instant now);
+
+    // The synchronisation of a ring of the members begins: all leases that they have granted count from now on.
+    void ring_begins(Instant now);
+    // Gives the worker the present leases. confirmed() is false from a table that is to be confirmed until it has been.
+    void publish(Instant now, bool to_be_confirmed);
+    bool confirmed() const { return quorum_.epoch == epoch_; }
+    std::uint64_t epoch() const { return epoch_; }
+    bool holds_all_leases(Instant now) const;
+    // All members grant leases again, but one of them has had a gap, here or for the worker.
+    bool needs_new_ring(Instant now) const;
+    // Until when a non-member may count the vote of this node.
+    Instant granted_to_others_until() const;
+
+    const Peers& peers() const { return peers_; }
+    FailureDetector detector(Instant now) const { return {peers_, config_.self, config_.votes, config_.timeout, now}; }
+    MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed_until_ != Instant{}}; }
+
+private:
+    static constexpr std::int64_t kProbesPerLease = 16, kProbesPerLeaseInDoubt = 128;
+    static constexpr Duration kSitOutMax = seconds(10);
+    // News that comes in together leaves in one probe, or one table.
+    static constexpr Duration kCoalesce = milliseconds(2);
+
+    Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
+    void on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
+    void on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now);
+    void send_probe(NodeId to, Peer& peer, Instant now);
+    void send(NodeId to, const Peer& peer, wire::Heartbeat beat);
+    void tell_non_members();
+    Instant probe_due(const Peer& peer) const;
+    void schedule();
+
+    Config config_;
+    const std::uint64_t session_;
+    Output& out_;
+    Peers peers_;
+    std::uint64_t epoch_;
+    wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
+    bool ringless_ = true;
+    Instant own_vote_until_ = kNever;
+    Instant closed_until_;  // to merges; zero: open
+    Instant table_due_ = kNever, deadline_;
+    Bytes frame_;
+};
+
+}  // namespace motet::detector

@@ -1,0 +1,34 @@
+#include "membership/detector/link_monitor.h"
+
+#include <algorithm>
+
+#include "libs/base/assert.h"
+
+namespace motet::detector {
+
+std::uint64_t LinkMonitor::probe(Instant now) {
+    sent_at_ = now;
+    troubled_since_ = std::min(troubled_since_, now);
+    unusable_since_ = std::min(unusable_since_, now);
+    score_ = std::min(score_ + kPerProbe, kScoreMax);
+    if (score_ >= kScoreSuspect) good_ = false;
+    if ((sent_ - answered_) * kPerProbe >= kScoreSuspect) streak_ = 0;
+    return ++sent_;
+}
+
+void LinkMonitor::answered(std::uint64_t number) {
+    MOTET_ASSERT(awaits(number));
+    streak_ = number == answered_ + 1 ? std::min(streak_ + 1, kCleanStreak) : 1;
+    answered_ = number;
+    score_ = std::max(score_ - kPerAnswer, 0);
+    if (score_ == 0 || streak_ == kCleanStreak) forgive();
+    if (usable()) unusable_since_ = kNever;
+}
+
+void LinkMonitor::forgive() {
+    score_ = 0;
+    good_ = true;
+    troubled_since_ = unusable_since_ = kNever;
+}
+
+}  // namespace motet::detector

@@ -1,0 +1,52 @@
+// Judges the link to one peer by how many probes are answered, so both directions count.
+//
+// The score is a cumulative sum (CUSUM): each probe adds 7 and each answer takes 10 away. It stays near 0 while fewer than
+// 30 % of the round trips fail, and climbs to its maximum when more do.
+#pragma once
+#include <cstdint>
+
+#include "libs/base/time.h"
+
+namespace motet::detector {
+
+class LinkMonitor {
+public:
+    // A probe leaves. Returns its number.
+    std::uint64_t probe(Instant now);
+    // Whether this is the number of a probe that is later than all that have been answered.
+    bool awaits(std::uint64_t number) const { return number > answered_ && number <= sent_; }
+    void answered(std::uint64_t number);
+    // What has been lost so far says nothing about the link: another process answers at its other end.
+    void forgive();
+
+    std::uint64_t sent() const { return sent_; }
+    Instant sent_at() const { return sent_at_; }
+    // A few lost probes in a row end this; only a score of 0 brings it back.
+    bool good() const { return good_; }
+    // Good, or working at the moment. A lone answer among many losses does not make a link usable.
+    bool usable() const { return good_ || streak_ >= kUsableStreak; }
+    bool in_doubt() const { return score_ > 0; }
+    bool saturated() const { return score_ == kScoreMax; }
+    // Since when the score has not been 0; kNever if it is.
+    Instant troubled_since() const { return troubled_since_; }
+    // For a link that is failing now: since when it has been losing too much, and since when it has not been usable.
+    // kNever for any other link.
+    Instant lossy_since() const { return failing() ? troubled_since_ : kNever; }
+    Instant dead_since() const { return failing() ? unusable_since_ : kNever; }
+
+private:
+    bool failing() const { return score_ >= kScoreFailing && !usable(); }
+
+    static constexpr int kPerProbe = 7, kPerAnswer = 10;
+    static constexpr int kScoreSuspect = 50, kScoreFailing = 140, kScoreMax = 160;
+    // So many answers in a row end an outage at once. A link that loses half its packets does that once in 2^25 probes.
+    static constexpr std::uint32_t kCleanStreak = 24, kUsableStreak = 2;
+
+    std::uint64_t sent_ = 0, answered_ = 0;  // answered_ <= sent_
+    int score_ = 0;                          // 0 to kScoreMax
+    std::uint32_t streak_ = 0;
+    bool good_ = false;
+    Instant sent_at_, troubled_since_ = kNever, unusable_since_ = kNever;
+};
+
+}  // namespace motet::detector

@@ -1,0 +1,38 @@
+// Which nodes outside the ring Totem may hear of. A view of the peers at one moment; it keeps no state.
+//
+// Every attempt to merge stops the ring, and one with a node that cannot reach all members stops it for `consensus`. So a
+// quorate ring waits until the links of the other node are good. A ring without quorum has nothing to lose.
+#pragma once
+#include "membership/detector/peer.h"
+
+namespace motet::detector {
+
+class MergePolicy {
+public:
+    // `closed`: this node merges with nobody.
+    MergePolicy(const Peers& peers, bool quorate, bool closed)
+        : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {}
+
+    // This node's half of the decision, which it tells the peer: the peer reaches every member that this node reaches.
+    bool admits(NodeId node) const {
+        if (closed_ || !usable_ || !quorate_) return !closed_;
+        const Report& report = peers_.at(node).report;
+        return std::ranges::all_of(peers_, [&](const auto& each) {
+            const auto& [id, peer] = each;
+            return id == node || !peer.member() || !peer.link.good() || report.reaches(id);
+        });
+    }
+
+    // Both halves, over a good link. Of a node without heartbeats nothing is known, and Totem tries.
+    bool may_merge(NodeId node) const {
+        const auto found = peers_.find(node);
+        if (found == peers_.end() || !found->second.heartbeats) return !closed_;
+        return found->second.link.good() && found->second.report.admits && admits(node);
+    }
+
+private:
+    const Peers& peers_;
+    bool quorate_, closed_, usable_;
+};
+
+}  // namespace motet::detector

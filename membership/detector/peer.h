@@ -1,0 +1,50 @@
+// What this node knows of another one.
+#pragma once
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "libs/base/ids.h"
+#include "membership/detector/lease.h"
+#include "membership/detector/link_monitor.h"
+
+namespace motet::detector {
+
+// What a peer said in its last heartbeat.
+struct Report {
+    Instant at;
+    std::uint32_t votes = 1;
+    bool admits = false;
+    std::vector<NodeId> reachable;  // ascending
+
+    bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
+};
+
+struct Peer {
+    explicit Peer(std::uint64_t epoch) : held(epoch) {}
+
+    // It belongs to the ring of this node, or to the one that is being formed, and is not given up.
+    bool member() const { return member_since != kNever; }
+    Instant member_since = kNever;
+    bool heartbeats = false;  // false for Corosync, older releases of Motet, and nodes that have never been heard
+    bool left = false;        // this node has stepped aside from a ring with it, and has shared none with it since
+    bool urgent = false;      // there is news for it: the next probe does not wait for its turn
+
+    std::uint64_t session = 0;       // of its process, as confirmed by an answer; 0: none yet
+    std::uint64_t session_from = 0;  // only a probe of ours with a higher number can confirm another one
+    std::uint64_t last_probe = 0;    // the highest number among the probes of that session
+
+    LinkMonitor link;
+    Report report;
+    HeldLease held;
+    GrantedLease granted;
+};
+
+using Peers = std::map<NodeId, Peer>;  // at most kNodesMax
+
+// Whether every member takes part in heartbeats. Otherwise Totem's own rules alone decide who is in the ring.
+inline bool all_members_report(const Peers& peers) {
+    return std::ranges::all_of(peers, [](const auto& each) { return !each.second.member() || each.second.heartbeats; });
+}
+
+}  // namespace motet::detector

@@ -1,0 +1,151 @@
+// Where Totem, the heartbeats and the synchronisation meet; docs/totem.md has the rules.
+#include <algorithm>
+
+#include "libs/wire/header.h"
+#include "membership/node/node.h"
+
+namespace motet::node {
+namespace {
+
+constexpr std::size_t kTypeAt = 3, kEncapsulatedAt = 4;  // in the header of a frame
+
+constexpr const char* kStalled =
+    "membership has stood still for longer than token + consensus: this node stays alone for as long again, 10 s at most";
+
+// The frames by which a node makes itself known to other rings.
+bool introduces(ByteView frame) {
+    if (frame.size() < wire::kHeaderSize) return false;
+    const auto type = static_cast<wire::FrameType>(frame[kTypeAt]);
+    return type == wire::FrameType::join || type == wire::FrameType::merge_detect;
+}
+
+// Silence does not tell a node that sends no heartbeats from one whose heartbeats get lost, so each node says what it is.
+Bytes marked(ByteView frame) {
+    Bytes copy(frame.begin(), frame.end());
+    copy[kEncapsulatedAt] = wire::kSendsHeartbeats;
+    return copy;
+}
+
+}  // namespace
+
+// --- who takes part in heartbeats
+
+void Node::multicast(ByteView frame) {
+    if (introduces(frame)) return transport_.multicast(marked(frame));
+    transport_.multicast(frame);
+}
+
+void Node::unicast(NodeId to, ByteView frame) {
+    if (introduces(frame)) return transport_.unicast(to, marked(frame));
+    transport_.unicast(to, frame);
+}
+
+void Node::note_kind(ByteView frame) {
+    if (!introduces(frame)) return;
+    if (const auto header = wire::decode_header(frame))
+        heartbeats_.takes_part(header->nodeid, header->encapsulated == wire::kSendsHeartbeats);
+}
+
+// --- who is in the ring
+
+void Node::on_heartbeat(ByteView frame) {
+    const auto beat = wire::decode_heartbeat(frame);
+    if (!beat || !started_) return;
+    heartbeats_.on_heartbeat(*beat, now_);
+    const NodeId from = beat->header.nodeid;
+    const auto peer = heartbeats_.peers().find(from);
+    if (peer == heartbeats_.peers().end() || peer->second.session != beat->session) return;
+    if (!peer->second.member()) {
+        if (may_merge(from)) totem_.invite(from, now_, *this);
+    } else if (beat->stepped_aside && !may_merge(from)) {
+        totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
+    }
+}
+
+// Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
+void Node::detect_failures() {
+    const detector::FailureDetector detector = heartbeats_.detector(now_);
+    if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
+    if (const std::vector<NodeId> dead = detector.dead(); !dead.empty()) return totem_.give_up(dead, now_, *this);
+    if (totem_.state() == totem::State::operational && sync_.complete() && heartbeats_.needs_new_ring(now_))
+        totem_.start(now_, *this);
+}
+
+bool Node::steps_aside(std::span<const NodeId> suspects) {
+    if (!heartbeats_.detector(now_).at_fault(suspects)) return false;
+    heartbeats_.step_aside();
+    departure_ = "this node leaves the ring: others reach node";
+    for (const NodeId node : suspects) departure_ += " " + std::to_string(node);
+    departure_ += ", and it does not; it comes back when its links are good";
+    return true;
+}
+
+void Node::notice_stall() {
+    if (!heartbeats_.stalled(now_)) return;
+    heartbeats_.sit_out(now_);
+    departure_ = kStalled;
+    withdraw(now_);
+    totem_.step_aside(now_, *this);
+}
+
+void Node::follow_totem() {
+    const totem::Counters& count = totem_.counters();
+    const std::uint64_t changes = count.gather_entered + count.commit_entered + count.operational_entered;
+    if (std::exchange(followed_, changes) == changes || ringless_) return;
+    heartbeats_.set_members(totem_.live_members(), now_);
+}
+
+// --- the quorum worker
+
+void Node::withdraw(Instant now) {
+    ringless_ = true;
+    heartbeats_.withdraw(now);
+}
+
+void Node::lease_table(const wire::LeaseTable& table) {
+    if (Service* const worker = services_[sync::kQuorum]) return worker->lease_table(table);
+    heartbeats_.on_quorum_state({.epoch = table.epoch});
+}
+
+void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
+    if (!started_ && !ringless_ && state.stalled) {
+        heartbeats_.sit_out(now);
+        departure_ = kStalled;
+    }
+    heartbeats_.on_quorum_state(state);
+    after_step(now);
+}
+
+// --- the two steps of a synchronisation that wait
+//
+// The first step, before any client hears of the ring, waits until the nodes that were left out can no longer count this
+// node's vote, and until this node's clients can read whether it has lost quorum with them. Motet's own step, the one
+// behind the count of votes, waits until they can read that count: no message of the ring is delivered before.
+
+void Node::hold_step(std::uint32_t service, sync::Round round) {
+    held_ = {service, round};
+    held_since_ = now_;
+    if (service == sync::kMotet) return heartbeats_.publish(now_, true);
+    for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.is_motet(member));
+}
+
+// The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.
+Instant Node::held_until() const {
+    if (held_.service != sync::kCmap) return {};
+    const Instant leases = heartbeats_.holds_all_leases(now_) ? Instant{} : held_since_ + config_.totem.token;
+    return std::max(leases, heartbeats_.granted_to_others_until());
+}
+
+void Node::release_step() {
+    if (held_.service == kNobody || totem_.state() != totem::State::operational) return;
+    if (!heartbeats_.confirmed() || held_until() > now_) return;
+    const Awaited step = std::exchange(held_, {});
+    if (step.service == sync::kCmap) heartbeats_.ring_begins(now_);
+    begin_step(step.service, step.round);
+}
+
+Node::Awaited Node::awaited() const {
+    return held_.service != kNobody && !heartbeats_.confirmed() ? Awaited{sync::kQuorum, held_.round} : awaited_;
+}
+
+}  // namespace motet::node

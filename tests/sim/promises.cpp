@@ -1,0 +1,102 @@
+#include "tests/sim/promises.h"
+
+#include <algorithm>
+
+namespace motet::sim {
+namespace {
+
+bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
+long long ms(Instant at) { return static_cast<long long>(at.ns / 1'000'000); }
+
+// A simulated worker reads its clock at most so late.
+constexpr Duration kWorkerLate = milliseconds(5);
+
+}  // namespace
+
+bool Promises::kept(NodeId node, Instant now) const {
+    return !healed_ && among(plan_.keep, node) && now >= Instant{} + microseconds(plan_.keep_from_us);
+}
+
+void Promises::notified(NodeId node, Notice notice, Instant now) {
+    if (kept(node, now) && !notice.quorate)
+        history_.violate("Patience", "node %u reads 'not quorate' at %lld ms", node, ms(now));
+    if (among(steady_, node)) history_.violate("Progress", "node %u reads of a change at %lld ms", node, ms(now));
+    if (notice.quorate) {
+        Instant excused = now;
+        for (const NodeId member : notice.members)
+            if (const Instant forgot = nodes_[member].forgot_at; forgot != kNever)
+                excused = std::max(excused, forgot + plan_.timeout() + kWorkerLate);
+        for (NodeId id = 1; id < nodes_.size(); ++id) {
+            Node& other = nodes_[id];
+            if (among(notice.members, id) || other.excluded_by.seq >= notice.ring.seq) continue;
+            const bool waiting = other.notice.quorate && other.notice.ring.seq <= other.excluded_by.seq;
+            other.excused_until = waiting ? std::min(other.excused_until, excused) : excused;
+            other.excluded_by = notice.ring;
+        }
+    }
+    nodes_[node].notice = std::move(notice);
+    judge_order(now);
+}
+
+void Promises::judge_order(Instant now) {
+    for (NodeId id = 1; id < nodes_.size(); ++id) {
+        Node& node = nodes_[id];
+        if (!node.notice.quorate || node.still || node.notice.ring.seq > node.excluded_by.seq) continue;
+        if (now < node.excused_until) continue;
+        history_.violate("Order", "at %lld ms node %u reads 'quorate' for ring %s, and ring %s without it is quorate",
+                         ms(now), id, text(node.notice.ring).c_str(), text(node.excluded_by).c_str());
+        node.excused_until = kNever;  // said once
+    }
+}
+
+void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now) {
+    if (!kept(node, now)) return;
+    for (const NodeId other : plan_.keep)
+        if (!among(members, other))
+            history_.violate("Patience", "node %u enters a ring without node %u at %lld ms", node, other, ms(now));
+}
+
+void Promises::ring_left(NodeId node, Instant now) {
+    if (among(steady_, node)) history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
+}
+
+void Promises::delivered(NodeId node, RingId ring, const std::vector<NodeId>& members) {
+    const Notice& notice = nodes_[node].notice;
+    if (!notice.quorate || notice.ring.seq >= ring.seq || plan_.votes_of(members) * 2 >= plan_.votes_in_all()) return;
+    history_.violate("Order", "node %u gets a message of ring %s, a minority, and still reads 'quorate' for ring %s", node,
+                     text(ring).c_str(), text(notice.ring).c_str());
+}
+
+void Promises::find_steady_ring() {
+    for (const Node& node : nodes_) {
+        const Notice& notice = node.notice;
+        const auto agrees = [&](NodeId id) { return nodes_[id].notice.quorate && nodes_[id].notice.ring == notice.ring; };
+        if (notice.quorate && notice.members.size() + 1 >= plan_.nodes && std::ranges::all_of(notice.members, agrees))
+            steady_ = notice.members;
+    }
+    if (steady_.empty())
+        history_.violate("Progress", "no quorate ring of all nodes but one stands at %lld ms",
+                         static_cast<long long>(plan_.steady_from_us / 1000));
+}
+
+void Promises::judge(Instant now) {
+    judge_order(now);
+    if (healed_) return;
+    if (!began_ && !plan_.keep.empty() && kept(plan_.keep.front(), now)) {
+        began_ = true;
+        for (const NodeId node : plan_.keep)
+            if (!nodes_[node].notice.quorate) history_.violate("Patience", "node %u is not quorate to begin with", node);
+    }
+    if (!due_ && plan_.steady_from_us != 0 && now >= Instant{} + microseconds(plan_.steady_from_us)) {
+        due_ = true;
+        find_steady_ring();
+    }
+}
+
+void Promises::healed(Instant now) {
+    judge(now);
+    healed_ = true;
+    steady_.clear();
+}
+
+}  // namespace motet::sim

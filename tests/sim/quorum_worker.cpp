@@ -1,0 +1,122 @@
+#include "tests/sim/quorum_worker.h"
+
+#include <cstring>
+#include <utility>
+
+namespace motet::sim {
+namespace {
+
+namespace client = wire::quorum_client;
+constexpr quorum::ConnId kClient = 1;
+
+quorum::Settings settings_of(NodeId self, const Plan& plan) {
+    quorum::Settings settings;
+    settings.self = self;
+    settings.provider = plan.by_list != 0 ? quorum::Provider::majority : quorum::Provider::votequorum;
+    settings.listed = plan.nodes;
+    settings.votes = plan.votes_of({self});
+    settings.expected_votes = plan.votes_in_all();
+    settings.auto_tie_breaker = plan.tie_breaker != 0;
+    return settings;
+}
+
+template <class T>
+ByteView bytes_of(const T& value) {
+    return {reinterpret_cast<const std::uint8_t*>(&value), sizeof value};
+}
+
+}  // namespace
+
+QuorumWorker::QuorumWorker(NodeId self, const Plan& plan, Promises& promises, Mutator* mutator)
+    : self_(self), promises_(promises), mutator_(mutator), core_(settings_of(self, plan)) {}
+
+void QuorumWorker::work(unsigned deliveries, Instant now) {
+    now_ = now;
+    for (; deliveries > 0 && !inputs_.empty(); --deliveries) {
+        if (core_.expires() <= now) core_.on_time(now, *this);
+        inputs_.front()();
+        inputs_.pop_front();
+    }
+    core_.on_time(now, *this);
+    if (core_.synchronised() && !std::exchange(subscribed_, true)) subscribe();
+    state_ = core_.state();
+}
+
+void QuorumWorker::subscribe() {
+    constexpr std::uint32_t kTrackChanges = 2;
+    core_.on_connect(kClient);
+    core_.on_request(kClient, client::Request::open, 1, bytes_of(client::OpenRequest{}), *this);
+    core_.on_request(kClient, client::Request::track_start, 2, bytes_of(client::TrackRequest{.flags = kTrackChanges}),
+                     *this);
+}
+
+void QuorumWorker::submit_to(node::Node& node, Instant now) {
+    for (; !outputs_.empty(); outputs_.pop_front()) outputs_.front()(node, now);
+    if (std::exchange(told_, state_) != state_) node.on_quorum_state(state_, now);
+}
+
+// --- from membership
+
+void QuorumWorker::lease_table(const wire::LeaseTable& told) {
+    wire::LeaseTable table = told;
+    if (mutator_ != nullptr) mutator_->leases(table);
+    inputs_.emplace_back([this, table] { core_.on_leases(table, *this); });
+}
+
+void QuorumWorker::init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
+                        std::span<const NodeId> continuing) {
+    inputs_.emplace_back(
+        [=, this, all = std::vector(members.begin(), members.end()),
+         along = std::vector(continuing.begin(), continuing.end())] { core_.on_init(service, round, ring, all, along); });
+}
+
+void QuorumWorker::process(std::uint32_t service, sync::Round round) {
+    inputs_.emplace_back([=, this] { core_.on_process(service, round, *this); });
+}
+
+void QuorumWorker::activate(std::uint32_t service, sync::Round round) {
+    inputs_.emplace_back([=, this] { core_.on_activate(service, round, *this); });
+}
+
+void QuorumWorker::abort(std::uint32_t service, sync::Round round) {
+    inputs_.emplace_back([=, this] { core_.on_abort(service, round); });
+}
+
+void QuorumWorker::complete(RingId ring, bool all_motet) {
+    inputs_.emplace_back([=, this] { core_.on_complete(ring, all_motet, *this); });
+}
+
+void QuorumWorker::message(NodeId from, ByteView body, bool foreign_order, bool) {
+    inputs_.emplace_back(
+        [=, this, copy = Bytes(body.begin(), body.end())] { core_.on_message(from, copy, foreign_order, *this); });
+}
+
+// --- from the core
+
+void QuorumWorker::submit(ByteView message) {
+    outputs_.emplace_back([copy = Bytes(message.begin(), message.end())](node::Node& node, Instant now) {
+        node.submit(kServices, copy, Guarantee::agreed, true, true, now);
+    });
+}
+
+void QuorumWorker::submit_sync(quorum::Round round, ByteView message) {
+    outputs_.emplace_back([round, copy = Bytes(message.begin(), message.end())](node::Node& node, Instant now) {
+        node.submit_sync(kServices, round, copy, now);
+    });
+}
+
+void QuorumWorker::sync_done(std::uint32_t service, quorum::Round round) {
+    outputs_.emplace_back([=](node::Node& node, Instant now) { node.sync_done(service, round, now); });
+}
+
+void QuorumWorker::event(quorum::ConnId, client::Event type, std::span<const ByteView> pieces) {
+    if (type != client::Event::quorum) return;
+    client::RingEvent event;
+    std::memcpy(&event, pieces[0].data(), sizeof event);
+    Promises::Notice notice{event.quorate != 0, {event.rep, event.seq}, {}};
+    Reader members(pieces[1]);
+    for (std::uint32_t i = 0; i < event.members; ++i) notice.members.push_back(members.u32());
+    promises_.notified(self_, std::move(notice), now_);
+}
+
+}  // namespace motet::sim

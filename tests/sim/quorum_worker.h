@@ -1,0 +1,63 @@
+// The quorum core behind a delivery ring that is read late, with one client that has subscribed to its decisions.
+#pragma once
+#include <deque>
+#include <functional>
+
+#include "membership/node/node.h"
+#include "tests/sim/mutator.h"
+#include "tests/sim/promises.h"
+#include "workers/quorum/core.h"
+
+namespace motet::sim {
+
+class QuorumWorker final : public node::Service, private quorum::Output {
+public:
+    static constexpr ServiceSet kServices = service_set(sync::kQuorum) | service_set(sync::kVotequorum);
+
+    QuorumWorker(NodeId self, const Plan& plan, Promises& promises, Mutator* mutator);
+
+    // When work() has something to do.
+    Instant due(Instant now) const { return inputs_.empty() ? std::max(now, core_.deadline()) : now; }
+    // One round of the worker: at most so many deliveries.
+    void work(unsigned deliveries, Instant now);
+    // What the worker has to say reaches the membership process.
+    void submit_to(node::Node& node, Instant now);
+    // The membership process has been replaced: what the one before had not taken belongs to rounds that are over.
+    void take_over() { outputs_.clear(); }
+    bool quorate() const { return core_.quorate(); }
+    wire::QuorumState state() const { return state_; }
+
+private:
+    void sync_started() override {}
+    void lease_table(const wire::LeaseTable& table) override;
+    void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
+              std::span<const NodeId> continuing) override;
+    void process(std::uint32_t service, sync::Round round) override;
+    void activate(std::uint32_t service, sync::Round round) override;
+    void abort(std::uint32_t service, sync::Round round) override;
+    void complete(RingId ring, bool all_motet) override;
+    void message(NodeId from, ByteView body, bool foreign_order, bool of_predecessor) override;
+
+    void submit(ByteView message) override;
+    void submit_sync(quorum::Round round, ByteView message) override;
+    void sync_done(std::uint32_t service, quorum::Round round) override;
+    void reply(quorum::ConnId, std::uint64_t, std::span<const ByteView>) override {}
+    void event(quorum::ConnId conn, wire::quorum_client::Event type, std::span<const ByteView> pieces) override;
+    void close(quorum::ConnId, Close) override {}
+    void store_expected_votes(std::uint32_t) override {}
+    void note(const std::string&) override {}
+
+    void subscribe();
+
+    NodeId self_;
+    Promises& promises_;
+    Mutator* mutator_;
+    quorum::Core core_;
+    std::deque<std::function<void()>> inputs_;
+    std::deque<std::function<void(node::Node&, Instant)>> outputs_;
+    wire::QuorumState state_, told_;  // as the clients can read it; as membership has read it
+    Instant now_;
+    bool subscribed_ = false;
+};
+
+}  // namespace motet::sim

@@ -1,0 +1,92 @@
+// Who steps aside, who is believed and who is admitted, for given sets of dead links.
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "membership/detector/failure_detector.h"
+#include "membership/detector/merge_policy.h"
+
+namespace motet::detector {
+namespace {
+
+using Nodes = std::vector<NodeId>;
+constexpr Duration kTimeout = seconds(8);
+constexpr Instant kBegin{seconds(100).ns}, kNow = kBegin + kTimeout;
+
+// A ring whose `dead` links have carried nothing since kBegin.
+struct Ring {
+    NodeId nodes;
+    std::set<std::pair<NodeId, NodeId>> dead;
+    NodeId heavy = 0;  // has two votes
+
+    bool works(NodeId a, NodeId b) const { return a != b && !dead.contains({a, b}) && !dead.contains({b, a}); }
+    std::uint32_t votes(NodeId node) const { return node == heavy ? 2 : 1; }
+    Peers seen_by(NodeId self) const {
+        Peers peers;
+        for (NodeId id = 1; id <= nodes; ++id) {
+            if (id == self) continue;
+            Peer& peer = peers.emplace(id, Peer(1)).first->second;
+            peer.member_since = {};
+            peer.heartbeats = true;
+            peer.link.answered(peer.link.probe(kBegin));
+            for (int i = 0; i < 30 && !works(self, id); ++i) peer.link.probe(kBegin);
+            peer.report = {works(self, id) ? kNow : kBegin, votes(id), true, {}};
+            for (NodeId other = 1; other <= nodes; ++other)
+                if (!works(self, id) || works(id, other)) peer.report.reachable.push_back(other);
+        }
+        return peers;
+    }
+    Nodes step_aside() const {
+        Nodes all;
+        for (NodeId id = 1; id <= nodes; ++id) {
+            const Peers peers = seen_by(id);
+            const FailureDetector detector(peers, id, votes(id), kTimeout, kNow);
+            if (detector.at_fault(detector.lossy())) all.push_back(id);
+        }
+        return all;
+    }
+};
+
+TEST(FailureDetector, OfOneDeadLinkTheEndWithFewerVotesOrElseTheHigherIdStepsAside) {
+    EXPECT_EQ((Ring{3, {{1, 3}}}.step_aside()), Nodes{3});
+    EXPECT_EQ((Ring{3, {{1, 3}}, 3}.step_aside()), Nodes{1});
+}
+
+TEST(FailureDetector, WhoHasMoreDeadLinksStepsAside) { EXPECT_EQ((Ring{5, {{1, 4}, {1, 5}}, 1}.step_aside()), Nodes{1}); }
+
+TEST(FailureDetector, NobodyStepsAsideInAPartition) {
+    EXPECT_EQ((Ring{4, {{1, 3}, {1, 4}, {2, 3}, {2, 4}}}.step_aside()), Nodes{});
+    EXPECT_EQ((Ring{2, {{1, 2}}}.step_aside()), Nodes{});
+}
+
+TEST(FailureDetector, NoLinkFailsBeforeTheTimeOutIsOverNorBesideANodeWithoutHeartbeats) {
+    Peers peers = Ring{3, {{1, 3}}}.seen_by(3);
+    EXPECT_EQ(FailureDetector(peers, 3, 1, kTimeout, kNow - milliseconds(1)).dead(), Nodes{});
+    EXPECT_EQ(FailureDetector(peers, 3, 1, kTimeout, kNow).dead(), Nodes{1});
+    peers.at(2).heartbeats = false;
+    EXPECT_EQ(FailureDetector(peers, 3, 1, kTimeout, kNow).dead(), Nodes{});
+    EXPECT_FALSE(FailureDetector(peers, 3, 1, kTimeout, kNow).at_fault(Nodes{1}));
+}
+
+TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
+    const Peers peers = Ring{4, {{1, 4}}}.seen_by(1);
+    const FailureDetector detector(peers, 1, 1, kTimeout, kNow);
+    EXPECT_FALSE(detector.believes(4, 2));
+    EXPECT_TRUE(detector.believes(4, 4));
+    EXPECT_TRUE(detector.believes(2, 3));
+}
+
+TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsANodeThatMissesAMember) {
+    Peers peers = Ring{3, {{1, 3}}}.seen_by(2);
+    peers.at(3).member_since = kNever;
+    EXPECT_FALSE(MergePolicy(peers, true, false).may_merge(3));
+    EXPECT_TRUE(MergePolicy(peers, false, false).may_merge(3));
+    EXPECT_FALSE(MergePolicy(peers, false, true).may_merge(3));
+    peers.at(3).report.admits = false;
+    EXPECT_FALSE(MergePolicy(peers, false, false).may_merge(3));
+    peers.at(3).heartbeats = false;
+    EXPECT_TRUE(MergePolicy(peers, true, false).may_merge(3));
+}
+
+}  // namespace
+}  // namespace motet::detector

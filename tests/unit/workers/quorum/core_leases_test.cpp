@@ -1,0 +1,130 @@
+// A decision holds as long as the leases carry it.
+#include <gtest/gtest.h>
+
+#include "tests/unit/workers/quorum/core_fixture.h"
+
+namespace motet::quorum::test {
+namespace {
+
+constexpr Instant kUntil{seconds(100).ns};
+
+void lease(Node& node, const Nodes& holders, bool ringless = false) {
+    wire::LeaseTable table{1, ringless, {}};
+    for (const NodeId id : holders) table.entries.push_back({id, kUntil});
+    node.core.on_leases(table, node.notes);
+}
+
+Nodes first(std::uint32_t count) {
+    Nodes all;
+    for (NodeId id = 1; id <= count; ++id) all.push_back(id);
+    return all;
+}
+
+// Whether `self` stays quorate in a ring of all when only these leases are left.
+bool carried(std::uint32_t nodes, const Settings& settings, NodeId self, const Nodes& holders) {
+    Cluster c(nodes, settings);
+    c.ring(first(nodes));
+    lease(c.node(self), holders);
+    return c.quorate(self);
+}
+
+TEST(Leases, AMajorityWithTheOwnVoteCarriesTheDecision) {
+    EXPECT_TRUE(carried(3, {}, 1, {1, 3}));
+    EXPECT_FALSE(carried(3, {}, 1, {1}));
+    EXPECT_FALSE(carried(3, {}, 1, {2, 3}));
+    EXPECT_FALSE(carried(3, {}, 1, {1, 4})) << "no member";
+    EXPECT_FALSE(carried(4, {}, 1, {1, 2}));
+}
+
+TEST(Leases, OnlyOneHalfWinsATie) {
+    for (const TieBreaker rule : {TieBreaker::lowest, TieBreaker::highest, TieBreaker::list}) {
+        Settings s;
+        s.auto_tie_breaker = true;
+        s.tie_breaker = rule;
+        s.tie_breaker_nodes = {3, 1};
+        EXPECT_EQ(carried(4, s, 2, {1, 2}), rule == TieBreaker::lowest);
+        EXPECT_EQ(carried(4, s, 3, {3, 4}), rule != TieBreaker::lowest);
+    }
+}
+
+TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
+    Cluster c(3);
+    c.ring({1, 2, 3});
+    Node& node = c.node(3);
+    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+    ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
+    ASSERT_EQ(node.track(7, 2), kOk);
+    lease(node, {1, 2, 3});
+    EXPECT_EQ(node.core.expires(), kUntil);
+    node.core.on_time(kUntil, node.notes);
+    EXPECT_EQ(node.notes.events[7].back(), "quorum 0 1.4 [1 2 3]");
+    EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true, .stalled = true}));
+    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain);
+    lease(node, {1, 2, 3});
+    EXPECT_FALSE(c.quorate(3));
+    replace_worker(node, c.settings(3));
+    EXPECT_FALSE(c.quorate(3));
+    c.ring({1, 2, 3});
+    EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .quorate = true}));
+    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
+}
+
+TEST(Leases, ASuccessorOfTheWorkerKnowsWhenTheyEnd) {
+    Cluster c(3);
+    c.ring({1, 2, 3});
+    lease(c.node(1), {1, 2});
+    replace_worker(c.node(1), c.settings(1));
+    EXPECT_TRUE(c.quorate(1));
+    EXPECT_EQ(c.node(1).core.expires(), kUntil);
+}
+
+TEST(Leases, ACountWithoutThemIsNeverAnnouncedAsQuorate) {
+    Cluster c(3);
+    c.ring({3});
+    Node& node = c.node(3);
+    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+    ASSERT_EQ(node.track(7, 2), kOk);
+    lease(node, {3});
+    c.ring({1, 2, 3});
+    for (const std::string& event : node.notes.events[7]) EXPECT_FALSE(event.starts_with("quorum 1")) << event;
+}
+
+TEST(Leases, AfterTheEndOfMembershipANodeOfAPairWaitsForAll) {
+    Settings s;
+    s.two_node = s.wait_for_all = true;
+    for (const bool synchronising : {false, true}) {
+        Cluster c(2, s);
+        c.ring({1, 2});
+        lease(c.node(2), {2});
+        EXPECT_TRUE(c.quorate(2)) << "a cut leaves both quorate";
+        if (synchronising) c.begin({1, 2});
+        lease(c.node(2), {}, true);
+        EXPECT_FALSE(c.quorate(2));
+        EXPECT_EQ(c.node(2).core.votes().us().flags & vq::kQuorate, 0u) << "it must not tell others that it is";
+        lease(c.node(2), {2});
+        c.ring({2});
+        EXPECT_FALSE(c.quorate(2));
+        lease(c.node(2), {1, 2});
+        c.ring({1, 2});
+        EXPECT_TRUE(c.quorate(2));
+    }
+}
+
+TEST(Leases, CarryTheProvidersWithoutVotesToo) {
+    for (const Provider provider : {Provider::none, Provider::majority, Provider::all}) {
+        Settings s = votes_of(1, 3);
+        s.provider = provider;
+        Node node(s);
+        node.core.on_init(kQuorumService, 1, {1, 4}, first(3), first(1));
+        node.core.on_activate(kQuorumService, 1, node.notes);
+        lease(node, {1, 2, 3});
+        EXPECT_TRUE(node.core.quorate());
+        lease(node, {1, 2});
+        EXPECT_EQ(node.core.quorate(), provider != Provider::all);
+        lease(node, {1});
+        EXPECT_EQ(node.core.quorate(), provider == Provider::none);
+    }
+}
+
+}  // namespace
+}  // namespace motet::quorum::test
