@@ -35,6 +35,7 @@ public:
         if (nodes_.size() < kNodesMax) nodes_.push_back({from, now});
     }
 
+    bool leave_recent(Instant now) const { return leave_.ns != 0 && now - leave_ < kLeaveRecent; }
     // "2 (last heard 1043 ms before)" of those who left, and when the token was last here.
     std::string why_left(const std::vector<NodeId>& left, Instant now) const {
         std::string out;
@@ -44,7 +45,7 @@ public:
                 if (node.id == id) when = "last heard " + std::to_string((now - node.at).ms()) + " ms before";
             out += (out.empty() ? "" : ", ") + std::to_string(id) + " (" + when + ")";
         }
-        if (leave_.ns != 0 && now - leave_ < kLeaveRecent) out += "; a leave was announced " + std::to_string((now - leave_).ms()) + " ms before";
+        if (leave_recent(now)) out += "; a leave was announced " + std::to_string((now - leave_).ms()) + " ms before";
         else if (token_.ns != 0) out += "; the token was last here " + std::to_string((now - token_).ms()) + " ms before";
         return out;
     }

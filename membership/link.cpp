@@ -309,6 +309,7 @@ bool Link::drain(node::Node& node, Instant now, std::size_t batch) {
 }
 
 std::size_t Link::take_over(NodeId self) {
+    inherited_ = false;
     sync_started();
     // Messages that lie before have been given to the worker; an operation among them may have waited for the supervisor.
     while (static_cast<std::int64_t>(given_.own - consumer_.tail()) > 0 && broken_ == nullptr) {

@@ -46,7 +46,7 @@ public:
     // Of the quorum worker: what it says now, if that is news.
     std::optional<wire::QuorumState> take_quorum_state();
 
-    // Another process has served this worker before.
+    // Another process has served this worker before, and take_over() is still to come.
     bool inherited() const { return inherited_; }
     // Then, before anything else: the worker is told of a transitional configuration of `self` alone with every own message
     // that other nodes may have and that it has not got yet, and of the end of a synchronisation that was under way. What is behind
@@ -130,7 +130,7 @@ private:
     ring::Producer producer_;
     ring::Consumer consumer_, sync_consumer_;
     Held held_, sync_held_;
-    const bool inherited_;
+    bool inherited_;
     std::uint64_t own_next_ = 0;            // position of the own message that comes next
     std::uint64_t taken_ = 0, kept_ = 0;    // in the submit ring: behind the last record taken; the last that stays until it is delivered
     // What the records of the delivery ring amount to: all that are in it, and those the worker can see.

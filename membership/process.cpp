@@ -180,7 +180,7 @@ Process::Ended Process::run() {
         for (const loop::Ready& ready : go_ ? poller_->look() : poller_->wait(loop::monotonic_now() + milliseconds(100)))
             if (ready.tag == kTagTransport && settings_.transport == config::Transport::udps) transport_->receive([](ByteView) {});
     }
-    if (!stop_) start_ring();
+    if (!stop_) go();
     while (!stop_) {
         now_ = loop::monotonic_now();
         note_late_wakeup();
@@ -206,15 +206,15 @@ Process::Ended Process::run() {
 
 // Nobody hears of this process, and no client gets a message from it, before the clients of quorum can read that the node has
 // none. If the worker does not answer, the leases that it knows of run out meanwhile.
-void Process::start_ring() {
+void Process::go() {
     now_ = loop::monotonic_now();
     Link* const quorum = serving(sync::kQuorum);
-    if (quorum != nullptr) take_over(*quorum);
+    const bool inherited = quorum != nullptr && quorum->inherited();
+    if (inherited) take_over(*quorum);
     read_quorum_state();
-    withdraw_quorum(settings_.token + settings_.consensus);
+    withdraw_quorum(inherited ? settings_.token + settings_.consensus : Duration{});
     if (stop_) return;
-    for (auto& [number, link] : links_)
-        if (!contains(link->services(), sync::kQuorum)) take_over(*link);
+    for (auto& [number, link] : links_) take_over(*link);
     started_ = true;
     MOTET_LOG(notice, "node %u (%s) starts on %s%s, ring sequence %llu; token %lld ms, consensus %lld ms", settings_.self().id,
               settings_.self().name.c_str(), transport_->describe().c_str(), settings_.encrypted ? "" : ", UNENCRYPTED",
@@ -347,6 +347,8 @@ bool Process::unpublished() const {
 transport::Received Process::receive() {
     if (!socket_ready_) return transport::Received::nothing;    // the poller tells
     const transport::Received got = transport_->receive([this](ByteView frame) {
+        // A lease is granted from now on, however long this round has been held up.
+        if (wire::is_heartbeat(frame)) now_ = loop::monotonic_now();
         heard_.note(frame, now_);
         node_->on_frame(frame, now_);
     });
@@ -412,18 +414,21 @@ void Process::note_late_wakeup() {
 }
 
 void Process::handle(std::span<const loop::Ready> ready) {
+    bool control = false;
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
-        if (r.tag == kTagControl && !read_control()) stop_ = orphaned_ = true;
+        control |= r.tag == kTagControl;
         if (r.tag < kTagLink) continue;
         const auto it = links_.find(static_cast<std::uint32_t>(r.tag - kTagLink));
         if (it == links_.end()) continue;
         it->second->drain_tokens();     // here, before the rings are armed again, never after
         // Reported for ever otherwise; what comes next is the supervisor's to say.
         if (r.hung_up) poller_->remove(it->second->socket());
-        // Without a supervisor nobody says it: the worker has ended, and its clients have lost their connections.
+        // The worker has ended and gets no successor, so it has no clients that could still read "quorate".
         if (r.hung_up && contains(it->second->services(), sync::kQuorum)) node_->detach(it->second.get());
     }
+    // Last: it may bring a new link under the number of one that has hung up.
+    if (control && !read_control()) stop_ = orphaned_ = true;
 }
 
 void Process::listen(bool on) {
@@ -502,6 +507,7 @@ void Process::lose_link(std::uint32_t number, std::uint64_t incarnation) {
     const auto it = links_.find(number);
     if (it == links_.end() || it->second->incarnation() != incarnation) return;
     Link& link = *it->second;
+    take_over(link);
     while (link.drain(*node_, now_, kSubmitBatch)) {    // its clients were told that these are accepted
         change_keys();
         forward_operations();
@@ -590,6 +596,10 @@ void Process::log_events() {
             case node::Event::Kind::transitional:
                 if (!e.left.empty()) {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
+                    const detector::Peers& peers = node_->heartbeats().peers();
+                    for (const NodeId id : e.left)
+                        if (const auto peer = peers.find(id); peer != peers.end() && peer->second.report.stepped_aside && !heard_.leave_recent(now_))
+                            tell_event("node " + std::to_string(id) + " has stepped aside");
                     tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_));
                 }
                 break;

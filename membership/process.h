@@ -55,7 +55,7 @@ private:
     Status open_transport();
     void take_key(control::Message& message);
     Ended wait_for_start();
-    void start_ring();
+    void go();
     bool round();
     void send_the_rest();
     bool publish();

@@ -112,12 +112,14 @@ std::string about_node(const std::vector<Witness>& all, std::int64_t node, std::
 
 // The evidence of the ring, as a sentence.
 std::string departure(const Witness& here, const Departure& one, const RingChange& change, const Names& names) {
-    const std::string who = "  " + capital(called(one.node, names)),
-                      proof = "membership of node " + std::to_string(one.node) + " has ended";
-    for (const Json& event : here.events)
-        if (std::abs(number_of(event, "time_ms") - change.time_ms) < kSameChangeMs &&
-            text_of(event, "text").starts_with(proof))
+    const std::string who = "  " + capital(called(one.node, names)), node = "node " + std::to_string(one.node);
+    for (const Json& event : here.events) {
+        if (std::abs(number_of(event, "time_ms") - change.time_ms) >= kSameChangeMs) continue;
+        if (text_of(event, "text") == node + " has stepped aside")
+            return who + " stepped aside: it has bad links to other members, or its membership process stood still.\n";
+        if (text_of(event, "text").starts_with("membership of " + node + " has ended"))  // stored by older releases
             return who + " ended: its machine answers, but no motet-membership runs there.\n";
+    }
     if (change.evidence.starts_with("a leave was announced"))
         return who + " left: a leave was announced, as at an orderly stop.\n";
     return who + " fell silent: " + one.heard + ". It has ended, its machine stood still, or the network to it was cut.\n";

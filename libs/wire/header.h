@@ -14,6 +14,7 @@ inline constexpr std::uint16_t kMagic = 0xC070;
 inline constexpr std::uint16_t kMagicForeign = 0x70C0;
 inline constexpr std::uint8_t kVersion = 3;
 inline constexpr std::size_t kHeaderSize = 13;
+inline constexpr std::size_t kTypeAt = 3, kEncapsulatedAt = 4;  // offsets in it
 inline constexpr std::size_t kRingIdSize = 12;
 inline constexpr std::size_t kFrameMax = 65536;  // bytes; a Corosync 3.1 peer aborts on a longer mcast
 

@@ -13,6 +13,8 @@ enum : std::uint8_t { kAnswer = 1, kWantsLease = 2, kReleased = 4, kAdmits = 8, 
 }  // namespace
 
 bool is_heartbeat(ByteView frame) {
+    // Asked of every frame.
+    if (frame.size() < kHeaderSize || frame[kTypeAt] != static_cast<std::uint8_t>(FrameType::hold_cancel)) return false;
     auto [header, in, why] = open_frame(frame, FrameType::hold_cancel);
     return why == Malformed::none && read_ring_id(in) == kTag && in.ok();
 }

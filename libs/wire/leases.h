@@ -30,7 +30,7 @@ struct QuorumState {
     std::uint64_t epoch = 0;  // of the last table that the worker has acted on
     bool quorate = false;
     bool lapsed = false;   // quorum was withdrawn for want of leases; only a new ring gives it back
-    bool stalled = false;  // since the last ring, membership has been silent for a whole lease
+    bool stalled = false;  // membership has been silent for a whole lease while the worker and its clients ran
 
     std::uint64_t word() const { return epoch << 3 | (stalled ? 4 : 0) | (lapsed ? 2 : 0) | (quorate ? 1 : 0); }
     static QuorumState of(std::uint64_t word) { return {word >> 3, (word & 1) != 0, (word & 2) != 0, (word & 4) != 0}; }

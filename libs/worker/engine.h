@@ -83,8 +83,8 @@ public:
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}
 
-    // Of the worker that serves quorum. Once expires() has passed, on_time() comes before every other input. Membership gets
-    // quorum_state() when the events that belong to it are with the clients.
+    // Of the worker that serves quorum. Once expires() has passed, on_time() comes before every input but on_leases(). Membership
+    // gets quorum_state() when the events that belong to it are with the clients.
     virtual void on_leases(const wire::LeaseTable&) {}
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }

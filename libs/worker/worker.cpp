@@ -100,11 +100,12 @@ std::size_t Worker::deliver() {
     const Instant until = loop::coarse_now() + kDeliveringMax;
     std::size_t n = 0, bytes = 0;
     for (ring::Record record; n < most && bytes < most_bytes && (n == 0 || loop::coarse_now() < until); ++n) {
-        expire();
         const ring::Pull pulled = delivery_.next(record);
         if (pulled == ring::Pull::empty) break;
         if (pulled == ring::Pull::violation) fatal(name_ + ": the delivery ring holds impossible cursors or records", true);
         bytes += record.payload.size();
+        // A table that has waited here renews leases that have had no gap: membership sees to that.
+        if (record.type != static_cast<std::uint16_t>(feed::Delivery::leases)) expire();
         deliver_one(record);
     }
     clients_.batch_delivered();

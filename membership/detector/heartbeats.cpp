@@ -14,10 +14,6 @@ Instant next_multiple(Instant after, Duration period) {
     return {(after.ns / ns + 1) * ns};
 }
 
-void take_report(Peer& peer, const wire::Heartbeat& beat, Instant now) {
-    peer.report = {now, beat.votes, beat.admits, beat.reachable};
-}
-
 }  // namespace
 
 Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out)
@@ -28,11 +24,6 @@ Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_
 
 void Heartbeats::reconfigure(const Config& config) {
     config_ = config;
-    // What a removed node was granted has to run out like any other lease; after that its entry is only in the way.
-    std::erase_if(peers_, [&](const auto& each) {
-        const auto& [node, peer] = each;
-        return !peer.member() && peer.granted.until() <= peer.link.sent_at() && std::ranges::count(config.nodes, node) == 0;
-    });
     for (const NodeId node : config.nodes)
         if (Peer* const listed = peer(node)) listed->urgent = true;
     schedule();
@@ -45,36 +36,45 @@ Peer* Heartbeats::peer(NodeId node) {
     return &peers_.emplace(node, Peer(epoch_)).first->second;
 }
 
+// A node that has been taken out of the configuration is remembered until what it was granted has run out.
+void Heartbeats::forget_removed(Instant now) {
+    if (!config_.block_unlisted) return;
+    std::erase_if(peers_, [&](const auto& each) {
+        const auto& [node, peer] = each;
+        return !peer.member() && !peer.link.good() && peer.granted.until() <= now &&
+               std::ranges::count(config_.nodes, node) == 0;
+    });
+}
+
 void Heartbeats::takes_part(NodeId node, bool heartbeats) {
     if (Peer* const known = peer(node)) known->heartbeats = heartbeats;
 }
 
 // --- from peers
 
-void Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
+bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     Peer* const from = peer(beat.header.nodeid);
-    if (from == nullptr) return;
+    if (from == nullptr) return false;
     from->heartbeats = true;
-    if (beat.answer) {
-        on_answer(*from, beat, now);
-    } else {
-        on_probe(beat.header.nodeid, *from, beat, now);
-    }
+    const bool fresh = beat.answer ? on_answer(*from, beat, now) : on_probe(beat.header.nodeid, *from, beat, now);
+    if (fresh) from->report = {now, beat.votes, beat.admits, beat.stepped_aside, beat.reachable};
     schedule();
+    return fresh;
 }
 
 // A probe of an unknown session may be an old one: it is answered, and nothing in it is believed.
-void Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
+bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
     wire::Heartbeat answer;
     answer.answer = true;
     answer.probe = beat.probe;
     if (beat.session != peer.session) {
         peer.urgent = true;
-        return send(from, peer, answer);
+        send(from, peer, answer);
+        return false;
     }
-    if (beat.probe.number <= peer.last_probe) return;
+    if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
-    take_report(peer, beat, now);
+    peer.report.reachable = beat.reachable;  // the answer says whether it is admitted
     if (beat.released) peer.granted.release();
     if (beat.wants_lease && peer.member() && peer.link.usable()) {
         peer.granted.grant(now, config_.timeout, peer.link.sent());
@@ -83,13 +83,14 @@ void Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     // It has come to count this node as a member, so it will grant what it has refused before.
     if (beat.wants_lease && peer.member() && peer.held.until() <= now) peer.urgent = true;
     send(from, peer, answer);
+    return true;
 }
 
-void Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now) {
-    if (beat.probe.session != session_ || !peer.link.awaits(beat.probe.number) || beat.probe.sent > now) return;
+bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now) {
+    if (beat.probe.session != session_ || !peer.link.awaits(beat.probe.number) || beat.probe.sent > now) return false;
     const bool was_good = peer.link.good();
     if (beat.session != peer.session) {
-        if (beat.probe.number <= peer.session_from) return;
+        if (beat.probe.number <= peer.session_from) return false;
         peer.session = beat.session;
         peer.session_from = peer.link.sent();
         peer.last_probe = 0;
@@ -98,13 +99,14 @@ void Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
         peer.held.peer_restarted();
     }
     peer.link.answered(beat.probe.number);
-    take_report(peer, beat, now);
+    peer.round_trip = now - beat.probe.sent;
     if (beat.released) peer.granted.release(beat.probe.number);
     if (beat.lease_ms != 0) {
         peer.held.granted(beat.probe.number, beat.probe.sent + std::min(milliseconds(beat.lease_ms), config_.timeout), now);
         table_due_ = std::min(table_due_, now + kCoalesce);
     }
     if (peer.link.good() && !was_good) tell_non_members();
+    return true;
 }
 
 // --- to peers
@@ -112,6 +114,7 @@ void Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
 void Heartbeats::on_time(Instant now) {
     if (now < deadline_) return;
     if (closed_until_ <= now) closed_until_ = {};
+    forget_removed(now);
     for (auto& [node, peer] : peers_)
         if (probe_due(peer) <= now) send_probe(node, peer, now);
     if (table_due_ <= now) publish(now, false);
@@ -122,8 +125,10 @@ Instant Heartbeats::probe_due(const Peer& peer) const {
     const Instant last = peer.link.sent_at();
     if (peer.urgent) return last + kCoalesce;
     const Duration usual = config_.timeout / kProbesPerLease;
-    const Instant soon = last + std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
-    // Also where a peer with a shorter time-out grants shorter leases.
+    // At most four probes are under way at a time, or a long link would look like one that loses them.
+    const Duration quick = std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
+    const Instant soon = last + std::max(quick, std::min(peer.round_trip / 4, usual));
+    // A member is asked again soon while its answer is missing, or less than half of a lease is left.
     if (peer.member() && peer.heartbeats && (peer.link.in_doubt() || peer.held.until() < last + usual * 8)) return soon;
     if (!peer.link.in_doubt()) return next_multiple(last, usual);
     return peer.link.saturated() ? next_multiple(last, std::min(usual, config_.merge)) : soon;
@@ -157,29 +162,27 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
     out_.unicast(to, frame_);
 }
 
-// They may be waiting for a lease to be given back, or to be admitted.
+// Non-members wait for two kinds of news from this node: that it gives their leases back, and that it admits them.
 void Heartbeats::tell_non_members() {
     for (auto& [node, peer] : peers_) peer.urgent |= !peer.member() && peer.link.usable();
 }
 
-void Heartbeats::step_aside() {
-    for (auto& [node, peer] : peers_) peer.left |= peer.member();
+void Heartbeats::step_aside(Instant now) {
+    for (auto& [node, peer] : peers_) {
+        peer.left |= peer.member();
+        if (peer.member()) send_probe(node, peer, now);
+    }
 }
 
-bool Heartbeats::stalled(Instant now) const {
-    return own_vote_until_ <= now && std::ranges::any_of(peers_, [](const auto& each) { return each.second.member(); });
-}
-
-void Heartbeats::sit_out(Instant now) {
-    closed_until_ = now + std::min(config_.timeout, kSitOutMax);
+void Heartbeats::stay_alone(Instant until) {
+    closed_until_ = until;
     for (auto& [node, peer] : peers_) peer.left = true;
 }
 
 void Heartbeats::farewell(Instant now) {
     MOTET_ASSERT(ringless_);
-    closed_until_ = kNever;
+    stay_alone(kNever);
     for (auto& [node, peer] : peers_) {
-        peer.left = true;
         // Twice: a peer that misses it waits until the lease has run out.
         send_probe(node, peer, now);
         send_probe(node, peer, now);
@@ -220,14 +223,13 @@ void Heartbeats::publish(Instant now, bool to_be_confirmed) {
     wire::LeaseTable table{epoch_, ringless_, {}};
     // A member without heartbeats grants nothing. Its vote counts as long as this process runs and keeps it in the ring.
     const Instant running = now + config_.timeout;
-    own_vote_until_ = running;
     if (!ringless_) table.entries.push_back({config_.self, running});
     for (const auto& [node, peer] : peers_) {
         MOTET_ASSERT(peer.held.wanted() == peer.member());
         const Instant until = peer.heartbeats ? peer.held.counts_until() : running;
         if (peer.member() && until > now) table.entries.push_back({node, until});
     }
-    // Behind the answers to the probes of that moment.
+    // The next one comes just after the next round of probes, so that it has their answers.
     table_due_ = ringless_ ? kNever : next_multiple(now, config_.timeout / kProbesPerLease) + kCoalesce;
     out_.lease_table(table);
     schedule();

@@ -35,7 +35,8 @@ public:
     Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out);
     void reconfigure(const Config& config);
 
-    void on_heartbeat(const wire::Heartbeat& beat, Instant now);
+    // False if it is old, repeated or of an unconfirmed session: then nothing in it may be believed.
+    bool on_heartbeat(const wire::Heartbeat& beat, Instant now);
     void on_time(Instant now);
     Instant deadline() const { return deadline_; }
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
@@ -47,12 +48,9 @@ public:
     // The node is in no ring: it drops all leases and its own vote, until set_members().
     void withdraw(Instant now);
     // The members are told that this node leaves them.
-    void step_aside();
-    // This process has not run for so long that the node's own vote has lapsed, and others may have put the node out.
-    bool stalled(Instant now) const;
-    // No merge for a while, so that what runs here learns that it is alone and stops. Pacemaker starts it elsewhere
-    // even if the node is back by then.
-    void sit_out(Instant now);
+    void step_aside(Instant now);
+    // The node leaves all others, and merges with nobody until then.
+    void stay_alone(Instant until);
     // The last heartbeats of this process, after withdraw().
     void farewell(Instant now);
 
@@ -68,21 +66,22 @@ public:
     // Until when a non-member may count the vote of this node.
     Instant granted_to_others_until() const;
 
+    bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
     FailureDetector detector(Instant now) const { return {peers_, config_.self, config_.votes, config_.timeout, now}; }
-    MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed_until_ != Instant{}}; }
+    MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
 
 private:
     static constexpr std::int64_t kProbesPerLease = 16, kProbesPerLeaseInDoubt = 128;
-    static constexpr Duration kSitOutMax = seconds(10);
     // News that comes in together leaves in one probe, or one table.
     static constexpr Duration kCoalesce = milliseconds(2);
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
-    void on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
-    void on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now);
+    bool on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
+    bool on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now);
     void send_probe(NodeId to, Peer& peer, Instant now);
     void send(NodeId to, const Peer& peer, wire::Heartbeat beat);
+    void forget_removed(Instant now);
     void tell_non_members();
     Instant probe_due(const Peer& peer) const;
     void schedule();
@@ -94,7 +93,6 @@ private:
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
     bool ringless_ = true;
-    Instant own_vote_until_ = kNever;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, deadline_;
     Bytes frame_;

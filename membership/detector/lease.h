@@ -65,7 +65,7 @@ public:
     }
     // The holder gives it back in a probe that is later than all of its others.
     void release() { until_ = {}; }
-    // It does so in an answer. That is later than the last grant only if the probe was.
+    // The holder gives it back in an answer. That counts only if our probe left after the last grant.
     void release(std::uint64_t answered_probe) {
         if (answered_probe > probes_sent_) release();
     }

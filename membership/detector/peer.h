@@ -14,7 +14,7 @@ namespace motet::detector {
 struct Report {
     Instant at;
     std::uint32_t votes = 1;
-    bool admits = false;
+    bool admits = false, stepped_aside = false;
     std::vector<NodeId> reachable;  // ascending
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
@@ -35,6 +35,7 @@ struct Peer {
     std::uint64_t last_probe = 0;    // the highest number among the probes of that session
 
     LinkMonitor link;
+    Duration round_trip;  // of the last answer
     Report report;
     HeldLease held;
     GrantedLease granted;

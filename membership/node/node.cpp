@@ -107,7 +107,6 @@ void Node::resynchronise(Instant now) {
 
 void Node::on_frame(ByteView frame, Instant now) {
     now_ = now;
-    notice_stall();
     if (wire::is_heartbeat(frame)) {
         on_heartbeat(frame);
     } else {
@@ -119,7 +118,6 @@ void Node::on_frame(ByteView frame, Instant now) {
 
 void Node::on_time(Instant now) {
     now_ = now;
-    notice_stall();
     totem_.on_time(now, *this);
     follow_totem();
     if (started_ && heartbeats_.deadline() <= now) {
@@ -135,8 +133,8 @@ Instant Node::deadline() const {
 }
 
 void Node::leave(Instant now) {
-    heartbeats_.farewell(now);
     totem_.leave(*this);
+    heartbeats_.farewell(now);
 }
 
 // Which services take part in a synchronisation is fixed for the life of the process: peers count on it.

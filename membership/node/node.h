@@ -60,6 +60,9 @@ struct Config {
     std::uint32_t votes = 1, expected_votes = 1;
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
+    // After membership has stalled. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
+    // So long is enough for sbd to reset a node without quorum, with a watchdog of up to 25 s.
+    Duration stay_alone = seconds(30);
     sync::Round rounds_from = 0;        // rounds are numbered from here: they must not be those of an earlier process
     std::uint64_t session = 1;          // tells this process from all others of the node, also across a reboot; not 0
 };
@@ -96,7 +99,7 @@ public:
     // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
     void withdraw(Instant now);
     bool withdrawn() const { return heartbeats_.confirmed(); }
-    // Also, before withdraw(), with what the worker has told a predecessor.
+    // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
@@ -157,7 +160,6 @@ private:
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
     void detect_failures();
-    void notice_stall();
     void follow_totem();
     void hold_step(std::uint32_t service, sync::Round round);
     Instant held_until() const;

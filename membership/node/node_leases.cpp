@@ -7,22 +7,17 @@
 namespace motet::node {
 namespace {
 
-constexpr std::size_t kTypeAt = 3, kEncapsulatedAt = 4;  // in the header of a frame
-
-constexpr const char* kStalled =
-    "membership has stood still for longer than token + consensus: this node stays alone for as long again, 10 s at most";
-
 // The frames by which a node makes itself known to other rings.
 bool introduces(ByteView frame) {
     if (frame.size() < wire::kHeaderSize) return false;
-    const auto type = static_cast<wire::FrameType>(frame[kTypeAt]);
+    const auto type = static_cast<wire::FrameType>(frame[wire::kTypeAt]);
     return type == wire::FrameType::join || type == wire::FrameType::merge_detect;
 }
 
 // Silence does not tell a node that sends no heartbeats from one whose heartbeats get lost, so each node says what it is.
 Bytes marked(ByteView frame) {
     Bytes copy(frame.begin(), frame.end());
-    copy[kEncapsulatedAt] = wire::kSendsHeartbeats;
+    copy[wire::kEncapsulatedAt] = wire::kSendsHeartbeats;
     return copy;
 }
 
@@ -31,8 +26,9 @@ Bytes marked(ByteView frame) {
 // --- who takes part in heartbeats
 
 void Node::multicast(ByteView frame) {
-    if (introduces(frame)) return transport_.multicast(marked(frame));
-    transport_.multicast(frame);
+    if (!introduces(frame)) return transport_.multicast(frame);
+    // Corosync nodes would stop their ring for each merge detect, and wait in vain.
+    if (!heartbeats_.closed() || totem_.state() != totem::State::operational) transport_.multicast(marked(frame));
 }
 
 void Node::unicast(NodeId to, ByteView frame) {
@@ -50,12 +46,9 @@ void Node::note_kind(ByteView frame) {
 
 void Node::on_heartbeat(ByteView frame) {
     const auto beat = wire::decode_heartbeat(frame);
-    if (!beat || !started_) return;
-    heartbeats_.on_heartbeat(*beat, now_);
+    if (!beat || !started_ || !heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
-    const auto peer = heartbeats_.peers().find(from);
-    if (peer == heartbeats_.peers().end() || peer->second.session != beat->session) return;
-    if (!peer->second.member()) {
+    if (!heartbeats_.peers().at(from).member()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
     } else if (beat->stepped_aside && !may_merge(from)) {
         totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
@@ -73,19 +66,11 @@ void Node::detect_failures() {
 
 bool Node::steps_aside(std::span<const NodeId> suspects) {
     if (!heartbeats_.detector(now_).at_fault(suspects)) return false;
-    heartbeats_.step_aside();
+    heartbeats_.step_aside(now_);
     departure_ = "this node leaves the ring: others reach node";
     for (const NodeId node : suspects) departure_ += " " + std::to_string(node);
     departure_ += ", and it does not; it comes back when its links are good";
     return true;
-}
-
-void Node::notice_stall() {
-    if (!heartbeats_.stalled(now_)) return;
-    heartbeats_.sit_out(now_);
-    departure_ = kStalled;
-    withdraw(now_);
-    totem_.step_aside(now_, *this);
 }
 
 void Node::follow_totem() {
@@ -108,9 +93,13 @@ void Node::lease_table(const wire::LeaseTable& table) {
 }
 
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
-    if (!started_ && !ringless_ && state.stalled) {
-        heartbeats_.sit_out(now);
-        departure_ = kStalled;
+    now_ = now;
+    if (state.stalled && !heartbeats_.closed() && !ringless_) {
+        departure_ = "membership has stood still for longer than token + consensus: this node stays alone for " +
+                     std::to_string(config_.stay_alone.ms()) + " ms, so that what runs here stops";
+        heartbeats_.stay_alone(now + config_.stay_alone);
+        withdraw(now);
+        if (started_) totem_.step_aside(now, *this);
     }
     heartbeats_.on_quorum_state(state);
     after_step(now);

@@ -94,7 +94,7 @@ bool Core::process_was_paused() {
     return now_ < joins_dropped_until_;
 }
 
-// What follows is what a leave does: a join that gives the nodes up, which every member takes over.
+// The next join names them as given up, and every member takes that over.
 void Core::give_up(std::span<const NodeId> nodes, Instant now, Output& out) {
     begin(now, out);
     for (const NodeId node : nodes) failed_.add(node);

@@ -106,7 +106,7 @@ def reloading(checks, ring):
     checks.steady("without a new ring", nodes[0].ring() == ring_before, (ring_before, nodes[0].ring()))
     for n in nodes:
         checks.that(f"the log of node {n.number} shows the difference and membership has it", wait_log(n, "reload: totem.token: 1000 -> 2000", 5) and
-                    wait_log(n, "token 2000 ms", 5), n.log()[-1500:])
+                    wait_log(n, "token 2650 ms", 5), n.log()[-1500:])
     time.sleep(0.5)
     watch.communicate("q\n", timeout=10)
 

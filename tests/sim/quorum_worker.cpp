@@ -33,8 +33,8 @@ QuorumWorker::QuorumWorker(NodeId self, const Plan& plan, Promises& promises, Mu
 void QuorumWorker::work(unsigned deliveries, Instant now) {
     now_ = now;
     for (; deliveries > 0 && !inputs_.empty(); --deliveries) {
-        if (core_.expires() <= now) core_.on_time(now, *this);
-        inputs_.front()();
+        if (!inputs_.front().leases && core_.expires() <= now) core_.on_time(now, *this);
+        inputs_.front().call();
         inputs_.pop_front();
     }
     core_.on_time(now, *this);
@@ -60,7 +60,7 @@ void QuorumWorker::submit_to(node::Node& node, Instant now) {
 void QuorumWorker::lease_table(const wire::LeaseTable& told) {
     wire::LeaseTable table = told;
     if (mutator_ != nullptr) mutator_->leases(table);
-    inputs_.emplace_back([this, table] { core_.on_leases(table, *this); });
+    inputs_.emplace_back([this, table] { core_.on_leases(table, *this); }, true);
 }
 
 void QuorumWorker::init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,

@@ -53,7 +53,12 @@ private:
     Promises& promises_;
     Mutator* mutator_;
     quorum::Core core_;
-    std::deque<std::function<void()>> inputs_;
+    struct Input {
+        explicit Input(std::function<void()> what, bool table = false) : call(std::move(what)), leases(table) {}
+        std::function<void()> call;
+        bool leases;
+    };
+    std::deque<Input> inputs_;
     std::deque<std::function<void(node::Node&, Instant)>> outputs_;
     wire::QuorumState state_, told_;  // as the clients can read it; as membership has read it
     Instant now_;

@@ -254,6 +254,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     config.expected_votes = plan_.nodes;
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
+    config.stay_alone = plan_.timeout();    // within the time that a healed cluster gets
     config.votes = plan_.votes_of({n.id_});
     ++n.generation_;
     ++n.timer_generation_;

@@ -13,12 +13,17 @@ Instant Core::expires() const {
 }
 
 void Core::expire_leases(Instant now) {
-    for (const wire::LeaseTable::Entry& entry : leases_.entries)
-        stalled_ |= entry.node == settings_.self && entry.until <= now;
+    // A worker that comes later than this has stood still itself, and cannot tell whether membership has.
+    constexpr Duration kInTime = milliseconds(250);
+    const bool own = std::ranges::any_of(leases_.entries, [&](const wire::LeaseTable::Entry& entry) {
+        return entry.node == settings_.self && entry.until <= now && now - kInTime < entry.until;
+    });
     if (std::erase_if(leases_.entries, [now](const auto& entry) { return entry.until <= now; }) != 0) check_leases();
+    stalled_ = stalled_ || (own && lapsed_);
 }
 
 std::vector<NodeId> Core::holders() const {
+    if (!leased()) return leases_.ringless ? std::vector<NodeId>{} : members_;
     std::vector<NodeId> nodes;
     nodes.reserve(leases_.entries.size());
     for (const wire::LeaseTable::Entry& entry : leases_.entries) nodes.push_back(entry.node);
@@ -26,7 +31,7 @@ std::vector<NodeId> Core::holders() const {
 }
 
 bool Core::leases_suffice() const {
-    if (leases_.epoch == 0 || settings_.provider == Provider::none) return true;
+    if (settings_.provider == Provider::none) return true;
     const std::vector<NodeId> nodes = holders();
     if (std::ranges::count(nodes, settings_.self) == 0) return false;
     if (settings_.provider == Provider::votequorum) return votes_.carried_by(nodes);

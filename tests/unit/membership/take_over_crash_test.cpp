@@ -139,7 +139,7 @@ struct Worker {
         delivery.release();
         // Spread over the turns, so that most travel alone; some while membership is dead or the ring forms.
         // Slow with a synchronisation: the ring of one that a successor forms gives way to one with the peer before it may send.
-        if (++turns % 29 == 0 && owed != 0) push(sync, feed::Submit::sync_done, {.service = kService, .round = std::exchange(owed, 0)}, {});
+        if (++turns % 29 == 0 && owed != 0 && (members > 1 || sent == 0)) push(sync, feed::Submit::sync_done, {.service = kService, .round = std::exchange(owed, 0)}, {});
         if (turns % 7 != 0 || (sent == 0 && (syncing || members < 2))) return publish();
         for (int i = 0; i < 2 && sent < kMessages; ++i) {
             feed::SubmitHeader header;

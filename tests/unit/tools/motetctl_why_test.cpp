@@ -54,6 +54,8 @@ TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
     w.events.insert(w.events.begin() + 2,
                     event(499'998, "membership", "view", "membership of node 3 has ended: its machine refuses its port"));
     EXPECT_TRUE(has(explain({w}), "Node 3 ended: its machine answers")) << explain({w});
+    w.events[2]["text"] = "node 3 has stepped aside";
+    EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside: it has bad links")) << explain({w});
 }
 
 TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -159,10 +160,21 @@ TEST_F(Pair, AnAnswerFromTheFutureGrantsNothing) {
     EXPECT_EQ(a_->counts_peer_until(), until);
 }
 
-TEST_F(Pair, ANodeThatHasStoodStillAdmitsNobodyForAWhile) {
-    EXPECT_FALSE(a_->beats.stalled(now_ + kTimeout / 2));
-    EXPECT_TRUE(a_->beats.stalled(now_ + kTimeout));
-    a_->beats.sit_out(now_);
+TEST_F(Pair, ALongLinkWithoutLossStaysGood) {
+    std::deque<std::pair<Instant, wire::Heartbeat>> under_way;
+    for (int ms = 0; ms < 30'000; ++ms) {
+        pass(milliseconds(1), false);
+        for (End* end : {&*a_, &*b_})
+            for (const wire::Heartbeat& beat : std::exchange(end->sent, {}))
+                under_way.emplace_back(now_ + milliseconds(400), beat);
+        for (; !under_way.empty() && under_way.front().first <= now_; under_way.pop_front())
+            (under_way.front().second.header.target == 1 ? a_ : b_)->beats.on_heartbeat(under_way.front().second, now_);
+        ASSERT_TRUE(ms < 8000 || a_->beats.peers().at(2).link.good()) << ms;
+    }
+}
+
+TEST_F(Pair, ANodeThatStaysAloneAdmitsNobody) {
+    a_->beats.stay_alone(now_ + kTimeout);
     pass(kTimeout - seconds(1));
     EXPECT_FALSE(b_->beats.merge_policy().may_merge(1));
     pass(seconds(2));

@@ -64,6 +64,9 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     EXPECT_FALSE(c.quorate(3));
     replace_worker(node, c.settings(3));
     EXPECT_FALSE(c.quorate(3));
+    EXPECT_TRUE(node.core.state().stalled) << "until membership has left its ring for that";
+    lease(node, {}, true);
+    lease(node, {1, 2, 3});
     c.ring({1, 2, 3});
     EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .quorate = true}));
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
@@ -107,6 +110,28 @@ TEST(Leases, AfterTheEndOfMembershipANodeOfAPairWaitsForAll) {
         lease(c.node(2), {1, 2});
         c.ring({1, 2});
         EXPECT_TRUE(c.quorate(2));
+    }
+}
+
+TEST(Leases, AWorkerThatHasStoodStillItselfDoesNotCallMembershipStalled) {
+    Cluster c(3);
+    c.ring({1, 2, 3});
+    lease(c.node(1), {1, 2, 3});
+    c.node(1).core.on_time(kUntil + seconds(1), c.node(1).notes);
+    EXPECT_EQ(c.node(1).core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true}));
+}
+
+// Membership of an older release tells of no leases.
+TEST(WithoutLeases, ADecisionOutlastsItsRingOnlyWhereTheNextOneCarriesIt) {
+    for (const Nodes& next : {Nodes{}, Nodes{3}, Nodes{2, 3}}) {
+        Cluster c(3);
+        c.ring({1, 2, 3});
+        c.node(3).core.on_sync_started();
+        if (!next.empty()) c.begin(next);
+        c.time({3}, Core::kOldDecisionMax);
+        EXPECT_EQ(c.quorate(3), next.size() == 2);
+        c.ring({1, 2, 3});
+        EXPECT_TRUE(c.quorate(3));
     }
 }
 
