@@ -37,7 +37,6 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     beat.probe.number = in.u64();
     beat.probe.sent.ns = static_cast<std::int64_t>(in.u64());
     beat.lease_ms = in.u32();
-    beat.votes = in.u32();
     const std::uint32_t count = in.u32();
     if (!in.ok()) return {{}, Malformed::truncated};
     if (count > kNodesMax) return {{}, Malformed::count};
@@ -59,7 +58,6 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     w.u64(beat.probe.number);
     w.u64(static_cast<std::uint64_t>(beat.probe.sent.ns));
     w.u32(beat.lease_ms);
-    w.u32(beat.votes);
     w.u32(static_cast<std::uint32_t>(beat.reachable.size()));
     for (const NodeId node : beat.reachable) w.u32(node);
 }

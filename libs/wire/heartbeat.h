@@ -30,8 +30,7 @@ struct Heartbeat {
     bool stepped_aside = false;  // the sender has left the ring that it shared with the receiver
     std::uint64_t session = 0;   // tells the sender's process from those before and after it; never 0
     Probe probe;
-    std::uint32_t lease_ms = 0;  // of an answer: granted for so long from Probe::sent; 0: not granted
-    std::uint32_t votes = 0;
+    std::uint32_t lease_ms = 0;     // of an answer: granted for so long from Probe::sent; 0: not granted
     std::vector<NodeId> reachable;  // the nodes to which the sender has a good link, ascending
 };
 

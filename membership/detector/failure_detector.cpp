@@ -10,32 +10,30 @@ std::vector<NodeId> FailureDetector::failing(Instant (LinkMonitor::*since)() con
     std::vector<NodeId> nodes;
     if (!usable_) return nodes;
     for (const auto& [node, peer] : peers_)
-        if (std::max((peer.link.*since)(), peer.member_since) <= now_ - timeout_) nodes.push_back(node);
+        if (std::max((peer.link.*since)(), peer.considered_since) <= now_ - timeout_) nodes.push_back(node);
     return nodes;
 }
 
-// A member's report counts while it is fresh, and if the member had time to notice what has happened to the suspect.
+// A report counts while it is fresh, and if its sender had time to notice what has happened to the suspect.
 bool FailureDetector::witness(const Peer& peer, const Peer& suspect) const {
     const Instant reflects = peer.report.at - timeout_ / 4;
-    return peer.member() && &peer != &suspect && peer.report.at >= now_ - timeout_ / 4 &&
-           reflects >= suspect.link.troubled_since();
+    return &peer != &suspect && peer.report.at >= now_ - timeout_ / 4 && reflects >= suspect.link.troubled_since();
 }
 
 bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
     if (!usable_) return false;
     int own_bad_links = 0;
     for (const auto& [node, peer] : peers_)
-        if (!peer.link.good() && (peer.member() || std::ranges::count(suspects, node) != 0)) ++own_bad_links;
+        if (!peer.link.good() && peer.considered()) ++own_bad_links;
     return std::ranges::any_of(suspects, [&](NodeId node) {
         MOTET_ASSERT(node != self_);
         const auto found = peers_.find(node);
-        if (found == peers_.end() || !found->second.heartbeats || found->second.link.good()) return false;
+        if (found == peers_.end() || found->second.link.good()) return false;
         const Peer& suspect = found->second;
         int reached_by = 0, its_bad_links = 1;
         for (const auto& [id, peer] : peers_)
             if (witness(peer, suspect)) ++(peer.report.reaches(node) ? reached_by : its_bad_links);
-        return reached_by > 0 &&
-               std::tuple(own_bad_links, suspect.report.votes, self_) > std::tuple(its_bad_links, votes_, node);
+        return reached_by > 0 && std::tuple(own_bad_links, suspect.votes, self_) > std::tuple(its_bad_links, votes_, node);
     });
 }
 

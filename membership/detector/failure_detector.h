@@ -16,7 +16,8 @@ public:
     FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, Duration timeout, Instant now)
         : peers_(peers), self_(self), votes_(votes), timeout_(timeout), now_(now), usable_(all_members_report(peers)) {}
 
-    // The members whose link has been losing too much for the whole time-out, and those of them that it has not reached.
+    // The considered nodes whose link has been losing too much for the whole time-out, and those of them that it has not
+    // reached.
     std::vector<NodeId> lossy() const { return failing(&LinkMonitor::lossy_since); }
     std::vector<NodeId> dead() const { return failing(&LinkMonitor::dead_since); }
 

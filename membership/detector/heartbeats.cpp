@@ -24,14 +24,18 @@ Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_
 
 void Heartbeats::reconfigure(const Config& config) {
     config_ = config;
-    for (const NodeId node : config.nodes)
-        if (Peer* const listed = peer(node)) listed->urgent = true;
+    for (const auto& [node, votes] : config.nodes) {
+        if (Peer* const listed = peer(node)) {
+            listed->votes = votes;
+            listed->urgent = true;
+        }
+    }
     schedule();
 }
 
 Peer* Heartbeats::peer(NodeId node) {
     if (const auto found = peers_.find(node); found != peers_.end()) return &found->second;
-    const bool ours = !config_.block_unlisted || std::ranges::count(config_.nodes, node) != 0;
+    const bool ours = !config_.block_unlisted || config_.nodes.contains(node);
     if (node == 0 || node == config_.self || !ours || peers_.size() >= kNodesMax) return nullptr;
     return &peers_.emplace(node, Peer(epoch_)).first->second;
 }
@@ -41,8 +45,7 @@ void Heartbeats::forget_removed(Instant now) {
     if (!config_.block_unlisted) return;
     std::erase_if(peers_, [&](const auto& each) {
         const auto& [node, peer] = each;
-        return !peer.member() && !peer.link.good() && peer.granted.until() <= now &&
-               std::ranges::count(config_.nodes, node) == 0;
+        return !peer.member && !peer.link.good() && peer.granted.until() <= now && !config_.nodes.contains(node);
     });
 }
 
@@ -57,7 +60,7 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     if (from == nullptr) return false;
     from->heartbeats = true;
     const bool fresh = beat.answer ? on_answer(*from, beat, now) : on_probe(beat.header.nodeid, *from, beat, now);
-    if (fresh) from->report = {now, beat.votes, beat.admits, beat.stepped_aside, beat.reachable};
+    if (fresh) from->report = {now, beat.admits, beat.stepped_aside, beat.reachable};
     schedule();
     return fresh;
 }
@@ -76,12 +79,12 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     peer.last_probe = beat.probe.number;
     peer.report.reachable = beat.reachable;  // the answer says whether it is admitted
     if (beat.released) peer.granted.release();
-    if (beat.wants_lease && peer.member() && peer.link.usable()) {
+    if (beat.wants_lease && peer.member && peer.link.usable()) {
         peer.granted.grant(now, config_.timeout, peer.link.sent());
         answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
     }
     // It has come to count this node as a member, so it will grant what it has refused before.
-    if (beat.wants_lease && peer.member() && peer.held.until() <= now) peer.urgent = true;
+    if (beat.wants_lease && peer.member && peer.held.until() <= now) peer.urgent = true;
     send(from, peer, answer);
     return true;
 }
@@ -95,7 +98,6 @@ bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
         peer.session_from = peer.link.sent();
         peer.last_probe = 0;
         peer.urgent = true;
-        peer.link.forgive();
         peer.held.peer_restarted();
     }
     peer.link.answered(beat.probe.number);
@@ -105,6 +107,8 @@ bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
         peer.held.granted(beat.probe.number, beat.probe.sent + std::min(milliseconds(beat.lease_ms), config_.timeout), now);
         table_due_ = std::min(table_due_, now + kCoalesce);
     }
+    // A link that works again proves that within milliseconds.
+    peer.urgent |= !peer.link.good();
     if (peer.link.good() && !was_good) tell_non_members();
     return true;
 }
@@ -128,9 +132,12 @@ Instant Heartbeats::probe_due(const Peer& peer) const {
     // At most four probes are under way at a time, or a long link would look like one that loses them.
     const Duration quick = std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
     const Instant soon = last + std::max(quick, std::min(peer.round_trip / 4, usual));
-    // A member is asked again soon while its answer is missing, or less than half of a lease is left.
-    if (peer.member() && peer.heartbeats && (peer.link.in_doubt() || peer.held.until() < last + usual * 8)) return soon;
+    // Less than half of a member's lease is left.
+    if (peer.member && peer.heartbeats && peer.held.until() < last + usual * 8) return soon;
+    // A ring may be waiting for this node to give its lease back.
+    if (!peer.member && peer.granted.until() > last) return soon;
     if (!peer.link.in_doubt()) return next_multiple(last, usual);
+    if (peer.considered() && peer.heartbeats) return soon;
     return peer.link.saturated() ? next_multiple(last, std::min(usual, config_.merge)) : soon;
 }
 
@@ -151,7 +158,6 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
     beat.header.nodeid = config_.self;
     beat.header.target = to;
     beat.session = session_;
-    beat.votes = config_.votes;
     beat.released = peer.held.released(quorum_.epoch);
     beat.admits = merge_policy().admits(to);
     beat.stepped_aside = peer.left;
@@ -164,13 +170,13 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
 
 // Non-members wait for two kinds of news from this node: that it gives their leases back, and that it admits them.
 void Heartbeats::tell_non_members() {
-    for (auto& [node, peer] : peers_) peer.urgent |= !peer.member() && peer.link.usable();
+    for (auto& [node, peer] : peers_) peer.urgent |= !peer.member && peer.link.usable();
 }
 
 void Heartbeats::step_aside(Instant now) {
     for (auto& [node, peer] : peers_) {
-        peer.left |= peer.member();
-        if (peer.member()) send_probe(node, peer, now);
+        peer.left |= peer.considered();
+        if (peer.considered()) send_probe(node, peer, now);
     }
 }
 
@@ -196,8 +202,8 @@ void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
     bool dropped = false;
     for (auto& [node, peer] : peers_) {
         const bool member = std::ranges::binary_search(members, node);
-        if (member == peer.member()) continue;
-        peer.member_since = member ? now : kNever;
+        if (member == peer.member) continue;
+        peer.member = member;
         if (member) {
             peer.held.ask(peer.link.sent() + 1);
             peer.left = false;
@@ -211,7 +217,16 @@ void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
     publish(now, dropped || ringless_);
 }
 
-void Heartbeats::withdraw(Instant now) { set_members({}, now); }
+void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
+    for (auto& [node, peer] : peers_)
+        peer.considered_since = std::ranges::binary_search(nodes, node) ? std::min(peer.considered_since, now) : kNever;
+    schedule();
+}
+
+void Heartbeats::withdraw(Instant now) {
+    set_members({}, now);
+    set_considered({}, now);
+}
 
 void Heartbeats::ring_begins(Instant now) {
     for (auto& [node, peer] : peers_) peer.held.ring_begins();
@@ -225,9 +240,9 @@ void Heartbeats::publish(Instant now, bool to_be_confirmed) {
     const Instant running = now + config_.timeout;
     if (!ringless_) table.entries.push_back({config_.self, running});
     for (const auto& [node, peer] : peers_) {
-        MOTET_ASSERT(peer.held.wanted() == peer.member());
+        MOTET_ASSERT(peer.held.wanted() == peer.member);
         const Instant until = peer.heartbeats ? peer.held.counts_until() : running;
-        if (peer.member() && until > now) table.entries.push_back({node, until});
+        if (peer.member && until > now) table.entries.push_back({node, until});
     }
     // The next one comes just after the next round of probes, so that it has their answers.
     table_due_ = ringless_ ? kNever : next_multiple(now, config_.timeout / kProbesPerLease) + kCoalesce;
@@ -244,13 +259,13 @@ void Heartbeats::on_quorum_state(const wire::QuorumState& state) {
 
 bool Heartbeats::holds_all_leases(Instant now) const {
     return std::ranges::all_of(peers_, [&](const auto& each) {
-        return !each.second.member() || !each.second.heartbeats || each.second.held.until() > now;
+        return !each.second.member || !each.second.heartbeats || each.second.held.until() > now;
     });
 }
 
 bool Heartbeats::needs_new_ring(Instant now) const {
     const auto broken = [&](const auto& each) {
-        return each.second.member() && each.second.heartbeats && !each.second.held.unbroken(now);
+        return each.second.member && each.second.heartbeats && !each.second.held.unbroken(now);
     };
     return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
 }
@@ -258,7 +273,7 @@ bool Heartbeats::needs_new_ring(Instant now) const {
 Instant Heartbeats::granted_to_others_until() const {
     Instant until;
     for (const auto& [node, peer] : peers_)
-        if (!peer.member()) until = std::max(until, peer.granted.until());
+        if (!peer.member) until = std::max(until, peer.granted.until());
     return until;
 }
 

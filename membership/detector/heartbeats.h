@@ -2,6 +2,7 @@
 // and lease tables for the quorum worker come out. It runs beside Totem, in every state of it.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -14,7 +15,7 @@ namespace motet::detector {
 
 struct Config {
     NodeId self = 0;
-    std::vector<NodeId> nodes;  // all configured nodes
+    std::map<NodeId, std::uint32_t> nodes;  // all configured nodes, with their votes
     bool block_unlisted = true;
     std::uint32_t votes = 1;
     Duration timeout;  // token + consensus: the length of a lease
@@ -45,6 +46,8 @@ public:
 
     // Leases are asked of these nodes and granted to them. Those of all others are dropped. Ascending.
     void set_members(std::span<const NodeId> members, Instant now);
+    // The failure detector watches these nodes. Ascending.
+    void set_considered(std::span<const NodeId> nodes, Instant now);
     // The node is in no ring: it drops all leases and its own vote, until set_members().
     void withdraw(Instant now);
     // The members are told that this node leaves them.
@@ -54,7 +57,7 @@ public:
     // The last heartbeats of this process, after withdraw().
     void farewell(Instant now);
 
-    // The synchronisation of a ring of the members begins: all leases that they have granted count from now on.
+    // Quorum is about to be decided for a ring of the members: all leases that they have granted count from now on.
     void ring_begins(Instant now);
     // Gives the worker the present leases. confirmed() is false from a table that is to be confirmed until it has been.
     void publish(Instant now, bool to_be_confirmed);

@@ -21,14 +21,12 @@ void LinkMonitor::answered(std::uint64_t number) {
     streak_ = number == answered_ + 1 ? std::min(streak_ + 1, kCleanStreak) : 1;
     answered_ = number;
     score_ = std::max(score_ - kPerAnswer, 0);
-    if (score_ == 0 || streak_ == kCleanStreak) forgive();
+    if (score_ == 0 || streak_ == kCleanStreak) {
+        score_ = 0;
+        good_ = true;
+        troubled_since_ = kNever;
+    }
     if (usable()) unusable_since_ = kNever;
-}
-
-void LinkMonitor::forgive() {
-    score_ = 0;
-    good_ = true;
-    troubled_since_ = unusable_since_ = kNever;
 }
 
 }  // namespace motet::detector

@@ -16,8 +16,6 @@ public:
     // Whether this is the number of a probe that is later than all that have been answered.
     bool awaits(std::uint64_t number) const { return number > answered_ && number <= sent_; }
     void answered(std::uint64_t number);
-    // What has been lost so far says nothing about the link: another process answers at its other end.
-    void forgive();
 
     std::uint64_t sent() const { return sent_; }
     Instant sent_at() const { return sent_at_; }

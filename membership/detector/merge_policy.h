@@ -13,21 +13,23 @@ public:
     MergePolicy(const Peers& peers, bool quorate, bool closed)
         : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {}
 
-    // This node's half of the decision, which it tells the peer: the peer reaches every member that this node reaches.
+    // This node's half of the decision, which it tells the peer: the link is good, and the peer reaches every member that
+    // this node reaches.
     bool admits(NodeId node) const {
-        if (closed_ || !usable_ || !quorate_) return !closed_;
+        if (closed_ || !peers_.at(node).link.good()) return false;
+        if (!usable_ || !quorate_) return true;
         const Report& report = peers_.at(node).report;
         return std::ranges::all_of(peers_, [&](const auto& each) {
             const auto& [id, peer] = each;
-            return id == node || !peer.member() || !peer.link.good() || report.reaches(id);
+            return id == node || !peer.member || !peer.link.good() || report.reaches(id);
         });
     }
 
-    // Both halves, over a good link. Of a node without heartbeats nothing is known, and Totem tries.
+    // Both halves. Of a node without heartbeats nothing is known, and Totem tries.
     bool may_merge(NodeId node) const {
         const auto found = peers_.find(node);
         if (found == peers_.end() || !found->second.heartbeats) return !closed_;
-        return found->second.link.good() && found->second.report.admits && admits(node);
+        return found->second.report.admits && admits(node);
     }
 
 private:

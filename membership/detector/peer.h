@@ -13,7 +13,6 @@ namespace motet::detector {
 // What a peer said in its last heartbeat.
 struct Report {
     Instant at;
-    std::uint32_t votes = 1;
     bool admits = false, stepped_aside = false;
     std::vector<NodeId> reachable;  // ascending
 
@@ -24,8 +23,11 @@ struct Peer {
     explicit Peer(std::uint64_t epoch) : held(epoch) {}
 
     // It belongs to the ring of this node, or to the one that is being formed, and is not given up.
-    bool member() const { return member_since != kNever; }
-    Instant member_since = kNever;
+    bool member = false;
+    // Since when Totem has counted on it: as a member, or as one that it tries to form a ring with.
+    Instant considered_since = kNever;
+    bool considered() const { return considered_since != kNever; }
+    std::uint32_t votes = 1;
     bool heartbeats = false;  // false for Corosync, older releases of Motet, and nodes that have never been heard
     bool left = false;        // this node has stepped aside from a ring with it, and has shared none with it since
     bool urgent = false;      // there is news for it: the next probe does not wait for its turn
@@ -45,7 +47,7 @@ using Peers = std::map<NodeId, Peer>;  // at most kNodesMax
 
 // Whether every member takes part in heartbeats. Otherwise Totem's own rules alone decide who is in the ring.
 inline bool all_members_report(const Peers& peers) {
-    return std::ranges::all_of(peers, [](const auto& each) { return !each.second.member() || each.second.heartbeats; });
+    return std::ranges::all_of(peers, [](const auto& each) { return !each.second.member || each.second.heartbeats; });
 }
 
 }  // namespace motet::detector

@@ -29,7 +29,9 @@ std::vector<std::uint32_t> ascending(ServiceSet set) {
 
 detector::Config detector_config(const Config& config) {
     const totem::Config& t = config.totem;
-    return {t.self, t.nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge};
+    std::map<NodeId, std::uint32_t> nodes = config.votes_of;
+    for (const NodeId node : t.nodes) nodes.emplace(node, 1);
+    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge};
 }
 
 }  // namespace
@@ -141,6 +143,7 @@ void Node::leave(Instant now) {
 void Node::reconfigure(const Config& config) {
     config_.totem = config.totem;
     config_.votes = config.votes;
+    config_.votes_of = config.votes_of;
     config_.expected_votes = config.expected_votes;
     config_.config_version = config.config_version;
     totem_.reconfigure(config.totem);
@@ -320,6 +323,9 @@ void Node::announce_resident(std::uint32_t service) {
 }
 
 void Node::service_activate(std::uint32_t service, sync::Round round) {
+    // New leases count for this decision and not for the one before. Not where it comes late, while the next ring is recovering.
+    const bool decides = service == (config_.votequorum ? sync::kVotequorum : sync::kQuorum);
+    if (decides && totem_.state() == totem::State::operational) heartbeats_.ring_begins(now_);
     if (attached(service, round)) services_[service]->activate(service, round);
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <span>
 #include <string>
 #include <utility>
@@ -58,6 +59,7 @@ struct Config {
     totem::Config totem;
     bool votequorum = true;             // announce votes (service 5) although no worker serves it here
     std::uint32_t votes = 1, expected_votes = 1;
+    std::map<NodeId, std::uint32_t> votes_of;   // of the configured nodes; one that is missing has 1
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
     // After membership has stalled. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.

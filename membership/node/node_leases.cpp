@@ -48,7 +48,7 @@ void Node::on_heartbeat(ByteView frame) {
     const auto beat = wire::decode_heartbeat(frame);
     if (!beat || !started_ || !heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
-    if (!heartbeats_.peers().at(from).member()) {
+    if (!heartbeats_.peers().at(from).considered()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
     } else if (beat->stepped_aside && !may_merge(from)) {
         totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
@@ -78,6 +78,7 @@ void Node::follow_totem() {
     const std::uint64_t changes = count.gather_entered + count.commit_entered + count.operational_entered;
     if (std::exchange(followed_, changes) == changes || ringless_) return;
     heartbeats_.set_members(totem_.live_members(), now_);
+    heartbeats_.set_considered(totem_.considered(), now_);
 }
 
 // --- the quorum worker
@@ -129,7 +130,6 @@ void Node::release_step() {
     if (held_.service == kNobody || totem_.state() != totem::State::operational) return;
     if (!heartbeats_.confirmed() || held_until() > now_) return;
     const Awaited step = std::exchange(held_, {});
-    if (step.service == sync::kCmap) heartbeats_.ring_begins(now_);
     begin_step(step.service, step.round);
 }
 

@@ -12,12 +12,7 @@ void Core::create_commit_token() {
     if (timers_.running(Timer::join_delay)) send_join();
     wire::CommitToken token;
     token.ring = {config_.self, ring_seq_seen_ + 4};
-    std::vector<NodeId> members;
-    for (const NodeId node : proc_) {
-        if (!failed_.contains(node)) members.push_back(node);
-    }
-    std::sort(members.begin(), members.end());
-    for (const NodeId node : members) {
+    for (const NodeId node : considered()) {
         wire::CommitMember member;
         member.nodeid = node;
         token.members.push(member);

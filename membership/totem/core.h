@@ -53,6 +53,7 @@ public:
     RingId ring() const { return operational_ring_; }
     std::span<const NodeId> members() const { return memb_; }
     std::vector<NodeId> live_members() const;
+    std::vector<NodeId> considered() const;
     bool waiting_for_sync() const { return wta_receive_; }
     const Counters& counters() const { return counters_; }
     bool motet_ring() const { return motet_ring_; }
@@ -120,7 +121,6 @@ private:
     void delay_join();
     void consensus_expired();
     bool agreed() const;
-    NodeId lowest() const;
     bool process_was_paused();
     void seen_in_ring(NodeId node, std::uint64_t seq);
     bool out_of_date(NodeId node, std::uint64_t seq) const;
@@ -212,7 +212,8 @@ private:
     };
     std::map<NodeId, Seen> seen_;       // at most kNodesMax
     Instant join_sent_at_{};
-    Instant formed_at_{};               // of the present ring
+    Instant formed_at_{};               // of the present ring,
+    bool gave_up_ = false;              // and whether nodes were given up for it
     bool settled_ = false;              // operational, and the token has been round since: so are all members
 
     // Frames. The regular queue's are those of `operational_ring_`.

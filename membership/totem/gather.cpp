@@ -121,10 +121,23 @@ std::vector<NodeId> Core::live_members() const {
     return live;
 }
 
+std::vector<NodeId> Core::considered() const {
+    std::vector<NodeId> nodes;
+    for (const NodeId node : proc_) {
+        if (!failed_.contains(node)) nodes.push_back(node);
+    }
+    std::sort(nodes.begin(), nodes.end());
+    return nodes;
+}
+
 // Whether strangers may break this ring up. Not before every member is operational: one that is torn out of RECOVERY goes on giving up
 // those it gave up before, and two rings that keep tearing each other apart like that never become one. And not before the services have
-// synchronised, or those of a node that is left alone never learn that it is; but they may hang.
-bool Core::calm() const { return settled_ && (!wta_receive_ || now_ - formed_at_ > config_.token); }
+// synchronised, or those of a node that is left alone never learn that it is; but they may hang. After nodes were given up, these need
+// a moment to finish their own rings, or their joins would bring the old quarrel into the next one.
+bool Core::calm() const {
+    const Duration age = now_ - formed_at_;
+    return settled_ && (!wta_receive_ || age > config_.token) && (!gave_up_ || age >= config_.join);
+}
 
 void Core::seen_in_ring(NodeId node, std::uint64_t seq) {
     if (seen_.size() >= kNodesMax && !seen_.contains(node)) return;
@@ -200,7 +213,7 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
                 failed_.clear();
                 return create_commit_token();
             }
-            if (lowest() == config_.self) create_commit_token();
+            if (const std::vector<NodeId> nodes = considered(); !nodes.empty() && nodes.front() == config_.self) create_commit_token();
             return;
         }
     } else if (!(proc_.contains_all(proc) && failed_.contains_all(failed)) && !failed_.contains(from) && from != config_.self) {
@@ -209,6 +222,7 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             ++counters_.dropped_malformed;  // more than kNodesMax nodes between us
             return;
         }
+        if (failed.contains(config_.self) && out_->steps_aside({&from, 1})) return give_up_all();
         NodeSet given_up = failed_;
         if (failed.contains(config_.self) || leave) given_up.add(from);
         if (!failed.contains(config_.self) && contains(memb_, from)) {
@@ -232,14 +246,6 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
 bool Core::agreed() const {
     return std::all_of(proc_.begin(), proc_.end(),
                        [this](NodeId node) { return failed_.contains(node) || consensus_.contains(node); });
-}
-
-NodeId Core::lowest() const {
-    NodeId lowest = 0;
-    for (const NodeId node : proc_) {
-        if (!failed_.contains(node) && (lowest == 0 || node < lowest)) lowest = node;
-    }
-    return lowest;
 }
 
 void Core::consensus_expired() {

@@ -58,7 +58,7 @@ public:
     virtual bool may_merge(NodeId) { return true; }
     // Whether to take over that one member has given up another.
     virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
-    // These nodes have not agreed in time. True: this node leaves all others instead of giving them up.
+    // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.
     virtual bool steps_aside(std::span<const NodeId>) { return false; }
 };
 

@@ -150,6 +150,7 @@ void Core::enter_operational() {
 
     const std::vector<NodeId> left = without(memb_, trans_), joined = without(new_memb_, trans_);
     formed_at_ = now_;
+    gave_up_ = failed_.size() > 0;
     memb_ = new_memb_;
     operational_ring_ = ring_;
     deliver_old_ring();  // up to the first gap, or to a safe message nobody may deliver yet as regular

@@ -240,6 +240,7 @@ State Totem::state() const { return core_->state(); }
 RingId Totem::ring() const { return core_->ring(); }
 std::span<const NodeId> Totem::members() const { return core_->members(); }
 std::vector<NodeId> Totem::live_members() const { return core_->live_members(); }
+std::vector<NodeId> Totem::considered() const { return core_->considered(); }
 bool Totem::waiting_for_sync() const { return core_->waiting_for_sync(); }
 const Counters& Totem::counters() const { return core_->counters(); }
 bool Totem::motet_ring() const { return core_->motet_ring(); }

@@ -103,6 +103,8 @@ public:
     std::span<const NodeId> members() const;
     // The members of the ring that is being committed, or else those of the last one that are not given up; ascending.
     std::vector<NodeId> live_members() const;
+    // The nodes with which this one has a ring, or tries to form one; ascending.
+    std::vector<NodeId> considered() const;
     bool waiting_for_sync() const;
     // The token is on its way and will come by itself: a submission can wait for it. False on an idle or forming ring.
     bool token_rotates() const;

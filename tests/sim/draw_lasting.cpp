@@ -133,11 +133,25 @@ private:
         std::uint32_t node = some_node();
         while (!quorum_without({node})) node = some_node();
         const std::uint64_t loss = chance_.percent(50) ? kAll : kAll / 2 + chance_.below(kAll / 2);
-        const std::vector<std::uint32_t> peers = spoil_links(node, loss, 20'000);
+        const std::uint64_t before = chance_.below(5);
+        if (before == 0) begin_us_ = 0;  // the cluster starts with these links
+        const std::vector<std::uint32_t> peers = spoil_links(node, loss, begin_us_ == 0 ? 0 : 20'000);
+        if (before == 1) blackout();
+        if (before <= 1) plan_.keep.clear();
         std::erase(plan_.keep, node);
         if (peers.size() == 1) std::erase(plan_.keep, peers.front());  // either end of the link may have to go
         plan_.steady_from_us = begin_us_ + 2 * timeout_us_;
         plan_.end_us += timeout_us_;
+    }
+
+    // Every node is alone for a while; the times of Progress count from the end of that.
+    void blackout() {
+        Step& apart = add(begin_us_, Act::partition);
+        for (std::uint32_t node = 1; node <= plan_.nodes; ++node) apart.components.push_back({node});
+        const std::int64_t length_us = chance_.between(timeout_us_, 2 * timeout_us_);
+        begin_us_ += length_us;
+        plan_.end_us += length_us;
+        add(begin_us_, Act::partition).components = {{}};
     }
 
     // Only Order is promised here.

@@ -118,7 +118,7 @@ bool World::converged(std::string* why) {
         } else if (observer_.announced(n->id_) != core.totem().ring()) {
             *why = name + " has not announced its ring";
         } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {
-                       return !each.second.member() || (each.second.link.good() && each.second.held.unbroken(queue_.now()));
+                       return !each.second.member || (each.second.link.good() && each.second.held.unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
         } else if (plan_.votes_of(live) * 2 > plan_.votes_in_all() && !n->quorum_->quorate()) {

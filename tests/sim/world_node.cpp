@@ -254,6 +254,8 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     config.expected_votes = plan_.nodes;
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
+    if (plan_.heavy != 0) config.votes_of[plan_.heavy] = 2;
+    config.votequorum = plan_.by_list == 0;
     config.stay_alone = plan_.timeout();    // within the time that a healed cluster gets
     config.votes = plan_.votes_of({n.id_});
     ++n.generation_;

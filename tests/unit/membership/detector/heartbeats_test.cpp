@@ -15,7 +15,8 @@ constexpr NodeId kBoth[] = {1, 2};
 
 struct End final : Output {
     End(NodeId id, std::uint64_t session, Duration timeout = kTimeout)
-        : self(id), beats({id, {1, 2}, true, 1, timeout, milliseconds(50), milliseconds(200)}, session, 1, *this) {}
+        : self(id),
+          beats({id, {{1, 1}, {2, 1}}, true, 1, timeout, milliseconds(50), milliseconds(200)}, session, 1, *this) {}
     void unicast(NodeId, ByteView frame) override { sent.push_back(*wire::decode_heartbeat(frame)); }
     void lease_table(const wire::LeaseTable& told) override { table = told; }
     void confirm() { beats.on_quorum_state({.epoch = table.epoch}); }
@@ -35,7 +36,10 @@ class Pair : public testing::Test {
 protected:
     void SetUp() override { form(); }
     void form() {
-        for (End* end : {&*a_, &*b_}) end->beats.set_members(kBoth, now_);
+        for (End* end : {&*a_, &*b_}) {
+            end->beats.set_members(kBoth, now_);
+            end->beats.set_considered(kBoth, now_);
+        }
         pass(milliseconds(100));
         for (End* end : {&*a_, &*b_}) end->beats.ring_begins(now_);
         pass(seconds(2));

@@ -26,11 +26,13 @@ struct Ring {
         for (NodeId id = 1; id <= nodes; ++id) {
             if (id == self) continue;
             Peer& peer = peers.emplace(id, Peer(1)).first->second;
-            peer.member_since = {};
+            peer.member = true;
+            peer.considered_since = {};
             peer.heartbeats = true;
+            peer.votes = votes(id);
             peer.link.answered(peer.link.probe(kBegin));
             for (int i = 0; i < 30 && !works(self, id); ++i) peer.link.probe(kBegin);
-            peer.report = {works(self, id) ? kNow : kBegin, votes(id), true, {}};
+            peer.report = {works(self, id) ? kNow : kBegin, true, false, {}};
             for (NodeId other = 1; other <= nodes; ++other)
                 if (!works(self, id) || works(id, other)) peer.report.reachable.push_back(other);
         }
@@ -78,7 +80,7 @@ TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
 
 TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsANodeThatMissesAMember) {
     Peers peers = Ring{3, {{1, 3}}}.seen_by(2);
-    peers.at(3).member_since = kNever;
+    peers.at(3).member = false;
     EXPECT_FALSE(MergePolicy(peers, true, false).may_merge(3));
     EXPECT_TRUE(MergePolicy(peers, false, false).may_merge(3));
     EXPECT_FALSE(MergePolicy(peers, false, true).may_merge(3));
