@@ -50,10 +50,10 @@ def workers_die(checks, parts):
         checks.that(f"{victim} killed on all nodes at once: a value still reaches every node ({round_ // 4 + 1})", through(parts[round_ % 3], parts, f"after-{round_}"),
                     [p.log()[-1500:] for p in parts[:1]])
     checks.that("every Pacemaker daemon has stayed", [p.daemons() for p in parts] == before, (before, [p.daemons() for p in parts]))
-    checks.that("all nodes stay online, the resource where it was", [p.status() for p in parts] == ring, [p.status() for p in parts])
+    checks.steady("all nodes stay online, the resource where it was", [p.status() for p in parts] == ring, [p.status() for p in parts])
     noticed = [line for p, mark in zip(parts, marks) for line in p.log()[mark:].splitlines()
                if any(word in line for word in ("CS_ERR", "onnection to", "is now lost", "eft the cluster", "uorum lost", "isconnect"))]
-    checks.that("and their logs know nothing of it", not noticed, noticed[:5])
+    checks.steady("and their logs know nothing of it", not noticed, noticed[:5])
 
 
 def begin(checks, cluster, name):
@@ -144,7 +144,7 @@ def main():
     checks = Checks()
     motet(checks)
     if shutil.which("corosync") is None:
-        print("# corosync is not installed: without the mixed ring")
+        print("skip - the mixed ring: corosync is not installed")
     else:
         mixed(checks)
     checks.end()
