@@ -1,62 +1,55 @@
 #!/usr/bin/env python3
-"""A node whose processes are all killed is given up at once, one whose processes only stand still is not: the token may take so long here
-that nothing else explains a new ring.
+"""A node whose processes are all killed is given up after token + consensus, over every transport. A Corosync node in the ring complains
+of nothing that it is sent meanwhile: neither of heartbeats nor of the mark in Motet's joins.
 
 dead_node.py [TRANSPORT:KINDS ...]; all cases by default. KINDS: one letter a node, m Motet or c corosync; the last one is killed.
 """
 import re
+import shutil
 import sys
 import time
 
-from knet_cluster import pause, resume, ring_of
-from mixed_ring import members
-from nodes import Checks, Cluster, wait_for
+import nodes
+from cases import cluster_of, side_by_side
+from witness import Witness, upsets, wait_together
 
-TOKEN_MS = 10000
-MIXED_TOKEN_MS = 15000  # corosync takes some quarters of it to bring a link up
-CASES = ["knet:mmm", "udpu:mmm", "udp:mmm", "udps:mmm", "knet:mcm", "udpu:mcm", "knet:mmc"]
-# What a corosync node would say of a question that it does not like.
-COMPLAINTS = re.compile(r"too short|bad magic|Unable to decrypt|unsupported version|wrong message|too long", re.IGNORECASE)
+TOKEN_MS = 2000
+TIMEOUT = 2.2 * TOKEN_MS / 1000  # token + consensus
+LIMIT = TIMEOUT + 0.25 + 1  # the margin of a lease, and a second for the new ring on a busy machine
+CASES = ["knet:mcm", "udpu:mcm", "knet:mmc", "knet:mmm", "udpu:mmm", "udp:mmm", "udps:mmm"]
+# What a corosync node would say of a frame that it does not like.
+COMPLAINTS = re.compile(r"too short|bad magic|Unable to decrypt|unsupported version|wrong message|too long|invalid packet", re.IGNORECASE)
 
 
-def run(checks: Checks, transport: str, kinds: str) -> None:
+def run(checks: nodes.Checks, transport: str, kinds: str) -> None:
     name = f"{transport}, {kinds}"
-    crypto = "aes256/sha256" if transport == "knet" else "none"
-    token = MIXED_TOKEN_MS if "c" in kinds else TOKEN_MS
-    with Cluster(kinds, transport=transport, crypto=crypto, token=token, log="file") as cluster:
-        everybody, victim = range(1, cluster.n + 1), cluster.n
-        survivors = [n for n in everybody if n != victim]
-        whole = wait_for("the whole ring", lambda: all(members(cluster, n) == cluster.n for n in everybody), 30)
-        if not checks.that(f"{name}: all nodes form a ring", whole, cluster.log_tails()):
-            return
-        time.sleep(3)  # a port is believed to be closed only if it has been seen open
-        if "c" not in kinds:
-            before = [ring_of(cluster, n) for n in survivors]
-            stopped = pause(cluster, victim)
-            time.sleep(2)
-            resume(stopped)
-            after = [ring_of(cluster, n) for n in survivors]
-            checks.that(f"{name}: a node that was stopped for a while is not taken for dead", before == after, cluster.log_tails())
-        cluster.sh("kill9", victim)
-        begin = time.monotonic()
-        alone = wait_for("a ring without the dead node", lambda: all(members(cluster, n) == len(survivors) for n in survivors), 9)
-        checks.that(f"{name}: the others go on without a node that was killed", alone, cluster.log_tails())
-        print(f"# seen after {time.monotonic() - begin:.2f} s, the token may take {token / 1000:.0f} s", flush=True)
-        for n in survivors:
-            if kinds[n - 1] == "c":
-                found = [line for line in cluster.log(n).splitlines() if COMPLAINTS.search(line)]
-                checks.that(f"{name}: the corosync node complains of nothing", not found, found[:3])
+    if "c" in kinds and shutil.which("corosync") is None:
+        nodes.skip("corosync is not installed")
+    with cluster_of(kinds, transport, token=TOKEN_MS, token_coefficient=0) as cluster:
+        witnesses = [Witness(cluster, n) for n in range(1, cluster.n + 1)]
+        survivors = witnesses[:-1]
+        whole = wait_together(witnesses)
+        time.sleep(2)  # for heartbeats in a ring that stands
+        cluster.sh("kill9", cluster.n)
+        killed = time.monotonic()
+        took = wait_together(survivors) - killed
+        print(f"# {name}: given up after {took:.2f} s; token + consensus is {TIMEOUT:.1f} s", flush=True)
+        checks.in_time(f"{name}: the others go on without a node that was killed", took <= LIMIT, cluster.log_tails())
+        checks.steady(f"{name}: they keep quorum and each other", not upsets(survivors, whole), upsets(survivors, whole))
+        for node in (n for n, kind in enumerate(kinds, 1) if kind == "c"):
+            found = [line for line in cluster.log(node).splitlines() if COMPLAINTS.search(line)]
+            checks.that(f"{name}: the corosync node complains of nothing", not found, found[:3])
 
 
 def main() -> None:
-    checks = Checks()
-    for case in sys.argv[1:] or CASES:
-        run(checks, *case.split(":"))
+    nodes.need_namespaces()
+    cases = sys.argv[1:] or CASES
+    if len(cases) > 1:
+        sys.exit(side_by_side([[case] for case in cases], jobs=3)[0])
+    checks = nodes.Checks()
+    run(checks, *cases[0].split(":"))
     checks.end()
 
 
 if __name__ == "__main__":
-    from nodes import need_namespaces
-
-    need_namespaces()
     main()

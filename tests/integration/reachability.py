@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Five nodes under load while random pairs of them stop hearing each other: there is one stable majority ring where the network
-allows one, and whoever is not in it does not go on believing that it is quorate.
+"""Five nodes under load while random pairs of them stop hearing each other: whoever is left out of a quorate ring has lost quorum
+before (Order). Where all dead links touch one node, the others also get a ring that stays (Progress). For other networks no ring is
+promised; the test prints for how much of the time a majority's ring carried messages.
 
-reachability.py [GRAPHS [SEED [KINDS]]]: so many networks, drawn from the seed (default 3). KINDS: one letter a node, m this build or o the
-one that MOTET_OTHER_BUILD names.
+reachability.py [GRAPHS [SEED [KINDS [TRANSPORT]]]]: so many networks (default 3), drawn from the seed. KINDS: one letter a node, m this
+build, o the one that MOTET_OTHER_BUILD names, c Corosync. Only this build makes the promises: with others the same is just measured.
 """
 
 from __future__ import annotations
@@ -15,25 +16,30 @@ import sys
 import time
 
 import nodes
-from quorumlib import LINE, Watch
+import verdict
+from witness import Witness, carrying, longest_overlap, overlaps, story, wait_together
 
 NODES = 5
-LASTS = 3.0  # seconds that a ring has to last before it counts as stable
-LIMIT = 60.0  # seconds after which a network that does not come to rest has failed
+TOKEN_MS = 1000
+TIMEOUT = 2.2 * TOKEN_MS / 1000  # token + consensus
+LASTS = 5 * TIMEOUT  # each network
 NOWHERE = "02:00:00:00:00:99"  # no node has this hardware address, so what is sent there is lost without a word
 
 Graph = set[tuple[int, int]]  # (a, b): b does not hear a
-Word = tuple[int, str, tuple[int, ...]]  # quorate, ring, members
 
 
-def draw(rng: random.Random) -> Graph:
+def draw(rng: random.Random, around_one: bool) -> Graph:
     """Pairs that do not hear each other, some of them only in one direction."""
     lost = rng.uniform(0.1, 0.6)
     one_way = rng.random() < 0.3
+    pairs = list(itertools.combinations(range(1, NODES + 1), 2))
+    if around_one:
+        sick = rng.randint(1, NODES)
+        pairs = rng.sample([pair for pair in pairs if sick in pair], rng.randint(1, NODES - 1))
+    else:
+        pairs = [pair for pair in pairs if rng.random() < lost]
     deaf: Graph = set()
-    for a, b in itertools.combinations(range(1, NODES + 1), 2):
-        if rng.random() >= lost:
-            continue
+    for a, b in pairs:
         ways = [(a, b), (b, a)]
         deaf.update([rng.choice(ways)] if one_way and rng.random() < 0.6 else ways)
     return deaf
@@ -63,105 +69,77 @@ def apply(cluster: nodes.Cluster, before: Graph, after: Graph) -> None:
             raise RuntimeError(f"ip: {errors}")
 
 
-def last_word(watch: Watch) -> Word | None:
-    """The last decision that a node's clients heard."""
-    with open(watch.path, "rb") as file:
-        file.seek(0, 2)
-        file.seek(max(0, file.tell() - 8192))
-        lines = file.read().decode().split("\n")[:-1]
-    for line in reversed(lines):
-        match = LINE.match(line)
-        if match and match[1] == "quorum":
-            return int(match[2]), match[3], tuple(int(n) for n in match[4].split())
-    return None
+def touches_one_node(deaf: Graph) -> bool:
+    return any(all(node in link for link in deaf) for node in range(1, NODES + 1))
 
 
-def quorate(words: list[Word | None]) -> dict[str, tuple[set[int], set[int]]]:
-    """Of each ring that somebody calls quorate: its members, and those who say so."""
-    rings: dict[str, tuple[set[int], set[int]]] = {}
-    for node, word in enumerate(words, 1):
-        if word and word[0]:
-            rings.setdefault(word[1], (set(word[2]), set()))[1].add(node)
-    return rings
+def judge_progress(checks: nodes.Checks, name: str, witnesses: list[Witness], begin: float) -> None:
+    def ring() -> list[Witness]:
+        words = [w.last() for w in witnesses]
+        quorate = [word for word in words if word and word.quorate]
+        agreed = len({word.ring for word in quorate}) == 1 and quorate[0].members == tuple(word.node for word in quorate)
+        return [witnesses[word.node - 1] for word in quorate] if agreed and len(quorate) >= NODES - 1 else []
 
-
-class Course:
-    """One network from its change until it has come to rest."""
-
-    def __init__(self, watches: list[Watch], possible: bool) -> None:
-        self.watches, self.possible = watches, possible
-        self.formed = self.two = 0.0  # seconds until the last ring stood; in which two rings had nodes that called them quorate
-        self.words: list[Word | None] = []
-        self.impossible = ""
-
-    def at_rest(self) -> bool:
-        rings = quorate(self.words)
-        whole = all(members == said for members, said in rings.values())
-        return whole and (len(rings) == 1 or (not rings and not self.possible))
-
-    def run(self) -> bool:
-        begin = now = time.monotonic()
-        since, before = begin, None
-        while now < begin + LIMIT:
-            self.words = [last_word(w) for w in self.watches]
-            rings = quorate(self.words)
-            complete = [sorted(members) for members, said in rings.values() if members == said]
-            if len(complete) > 1:
-                self.impossible = f"{complete} at once"
-                return False
-            if before != self.words or not self.at_rest():
-                since, before = now, self.words
-                self.formed = now - begin
-            elif now - since >= LASTS:
-                return True
-            time.sleep(0.05)
-            passed, now = now, time.monotonic()
-            self.two += (now - passed) * (len(rings) > 1)
-        return False
+    verdict.wait_for(f"{name}: a quorate ring of all but one", ring, 30, lambda: story(witnesses, begin))
+    changes = story(ring(), begin + 2 * TIMEOUT)
+    checks.in_time(f"{name}: a ring of all but one stands within twice the time-out, and stays", not changes, (begin, changes))
 
 
 def main() -> None:
     nodes.need_namespaces()
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 3
-    seed = int(sys.argv[2]) if len(sys.argv) > 2 else 3
+    seed = int(sys.argv[2]) if len(sys.argv) > 2 else verdict.seed()
     kinds = sys.argv[3] if len(sys.argv) > 3 else "m" * NODES
-    rng = random.Random(seed)
-    checks = nodes.Checks()
-    with nodes.Cluster(kinds, token=1000, rr="no") as cluster:
-        watches = [Watch(cluster, n, "r") for n in range(1, NODES + 1)]
+    transport = sys.argv[4] if len(sys.argv) > 4 else "udpu"
+    print(f"# seed {seed}")
+    rng, checks, promised = random.Random(seed), nodes.Checks(), set(kinds) == {"m"}
+    cluster = nodes.Cluster(kinds, transport=transport, token=TOKEN_MS, token_coefficient=0, rr="no")
+    lifetime = 1200 + count * 30
+    cluster.env["BENCH_LIFETIME"] = str(lifetime)
+    with cluster:
+        witnesses = [Witness(cluster, n, send_ms=200) for n in range(1, NODES + 1)]
+        if promised:
+            verdict.invariants.append(("Order", lambda: list(map(str, overlaps(witnesses)))))
         logs = {f"node {n}": cluster.file(f"load-{n}.log") for n in range(1, NODES + 1)}
-        options = ("--seconds", 5000, "--rate", 20, "--group", "load", "--linger", 1)
+        options = ("--seconds", lifetime, "--rate", 20, "--group", "load", "--linger", 1)
         load = [cluster.client(n, "tests/integration/ordercheck", "--log", log, *options) for n, log in enumerate(logs.values(), 1)]
-        checks.that("five nodes are one quorate ring", Course(watches, True).run())
         deaf: Graph = set()
-        courses: list[Course] = []
+        shares: dict[bool, list[float]] = {True: [], False: []}  # where a majority is possible, by whether a ring is promised
         for number in range(1, count + 1):
-            graph = draw(rng)
+            graph = draw(rng, around_one=number % 3 == 1)
+            simple = touches_one_node(graph)
+            if simple:  # its time is counted from a whole ring; the other networks follow on whatever the last one left
+                apply(cluster, deaf, set())
+                deaf = set()
+                wait_together(witnesses, 60)
             apply(cluster, deaf, graph)
-            deaf = graph
-            possible = majority_possible(graph)
-            course = Course(watches, possible)
-            courses.append(course)
-            came_to_rest = course.run()
-            lost = " ".join(f"{a}>{b}" for a, b in sorted(graph)) or "any loss"
-            what = "one stable majority ring" if possible else "no two quorate rings"
-            name = f"network {number} of seed {seed} without {lost}: {what}"
-            if not checks.that(name, came_to_rest, course.impossible or course.words):
+            deaf, begin, bad = graph, time.monotonic(), checks.bad
+            time.sleep(LASTS)
+            name = f"network {number} of seed {seed} without {' '.join(f'{a}>{b}' for a, b in sorted(graph)) or 'any loss'}"
+            if promised and simple:
+                judge_progress(checks, name, witnesses, begin)
+            if promised:
+                checks.that(f"{name}: Order", not overlaps(witnesses, begin), overlaps(witnesses, begin))
+            if checks.bad > bad:
                 print(cluster.log_tails(40))
-            elif course.formed > 10:
-                print(f"# only after {course.formed:.1f} s")
+            if majority_possible(graph):
+                shares[simple].append(carrying(witnesses, begin, begin + LASTS) / LASTS)
+                print(f"# {name}: a majority's ring carried messages for {shares[simple][-1]:.0%} of the time", flush=True)
         apply(cluster, deaf, set())
-        healed = Course(watches, True)
-        checks.that("healed, all are one ring", healed.run() and all(word and len(word[2]) == NODES for word in healed.words), healed.words)
+        wait_together(witnesses, 60)
+        if promised:
+            checks.that("healed, all are one ring, and Order has held throughout", not overlaps(witnesses), overlaps(witnesses))
         for client in load:
             nodes.stop_sending(client)
         for client in load:
-            client.wait(30)
+            client.wait(40)
         faults = nodes.order_faults({name: nodes.read_log(log) for name, log in logs.items()})
         checks.that("all delivered in one order", not faults, faults)
-        formed = sorted(c.formed for c in courses if c.possible) or [0.0]
-        print(f"# a majority ring stood after {formed[len(formed) // 2]:.1f} s (median), {formed[-1]:.1f} s (longest);"
-              f" somebody still called an old ring quorate beside it for at most {max(c.two for c in courses):.1f} s")
+        checks.that("no process crashes", not cluster.record.crashes(), cluster.record.crashes())
+        for simple, what in ((True, "whose dead links touch one node"), (False, "of other shapes that allow a majority")):
+            if found := shares[simple]:
+                print(f"# {len(found)} networks {what}: messages for {sum(found) / len(found):.0%} of {LASTS:.0f} s")
+        print(f"# a node called an old ring quorate beside a later one without it for at most {longest_overlap(witnesses):.2f} s")
     checks.end()
 
 
