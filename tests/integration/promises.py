@@ -191,6 +191,27 @@ def votes(t: Trial) -> None:
         t.progress(others, victim)
 
 
+def after_blackout(t: Trial) -> None:
+    """The network comes back after every node has been alone, except for two links of one node. No quorate ring keeps that one out."""
+    with t.ring(5) as (_, *others):
+        for node in (2, 3):
+            t.firewall(node, "ip saddr 10.77.0.1 drop")
+        t.firewall(1, "ip saddr { 10.77.0.2, 10.77.0.3 } drop")
+        for witness in t.all:
+            cable(t.cluster, witness.node, plugged=False)
+        wait_for("five lone nodes", lambda: all((word := w.last()) and word.members == (w.node,) for w in t.all), 40)
+        t.struck = time.monotonic()
+        for witness in t.all:
+            cable(t.cluster, witness.node, plugged=True)
+        complete = time.monotonic()
+        formed = wait_together(others)
+        print(f"# {t.name}: the others had a quorate ring after {formed - complete:.2f} s; token + consensus is {t.timeout:.1f} s")
+        t.in_time("the others have a quorate ring within twice the time-out", formed - complete <= 2 * t.timeout, formed - complete)
+        t.struck = formed
+        time.sleep(2 * t.timeout)
+        t.patience(others)
+
+
 def total_votes(t: Trial, node: int) -> object:
     return field(tool(t.cluster, node, "-s", program=nodes.binary("corosync-quorumtool")).stdout, "Total votes")
 
@@ -306,6 +327,7 @@ CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "slow-device": (slow_device, "udps"),
     "lone-message": (lone_message, "udps"),
     "lossy": (lossy, "udps"),
+    "after-blackout": (after_blackout, "udps"),
     "outage": (outage, "knet"),
     "reject": (reject, "knet"),
     "harmless-reject": (harmless_reject, "knet"),
