@@ -234,17 +234,25 @@ def hang(t: Trial) -> None:
 
 
 def stopped_worker(t: Trial) -> None:
-    """The quorum worker stands still for longer than its leases last, and the ring does not notice."""
+    """The quorum worker stands still for longer than a lease: first while the ring goes on, then while its node is cut off."""
     with t.ring(3) as (*others, victim):
-        before = victim.words[-1].ring
         worker = t.pid(3, QUORUM)
         os.kill(worker, signal.SIGSTOP)
-        time.sleep(t.timeout + 1)
+        time.sleep(t.timeout + 0.3)
         os.kill(worker, signal.SIGCONT)
-        wait_for("a new ring of all", lambda: together(t.all) and victim.words[-1].ring > before, 40, victim.last)
-        words = story([victim], t.struck)
-        t.that("it first says that quorum is lost", not words[0].quorate, words)
-        t.that("only a new ring gives it back", all(word.ring > before for word in words if word.quorate), words)
+        woke = time.monotonic()
+        wait_for("an answer on node 3", lambda: victim.read()[-1].asked > woke, 30)
+        t.patience(t.all)
+        worker = t.pid(3, QUORUM)
+        os.kill(worker, signal.SIGSTOP)
+        cable(t.cluster, 3, plugged=False)
+        wait_together(others)
+        time.sleep(0.3)
+        with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
+            os.kill(worker, signal.SIGCONT)
+        wait_not_quorate(victim)  # Order says that the question which waited for the worker is not answered with "quorate"
+        cable(t.cluster, 3, plugged=True)
+        wait_together(t.all)
         t.patience(others)
 
 
