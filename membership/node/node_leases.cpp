@@ -65,10 +65,12 @@ void Node::detect_failures() {
 }
 
 bool Node::steps_aside(std::span<const NodeId> suspects) {
-    if (!heartbeats_.detector(now_).at_fault(suspects)) return false;
+    const detector::FailureDetector detector = heartbeats_.detector(now_);
+    if (!detector.at_fault(suspects)) return false;
     heartbeats_.step_aside(now_);
     departure_ = "this node leaves the ring: others reach node";
-    for (const NodeId node : suspects) departure_ += " " + std::to_string(node);
+    for (const NodeId node : suspects)
+        if (detector.at_fault({&node, 1})) departure_ += " " + std::to_string(node);
     departure_ += ", and it does not; it comes back when its links are good";
     return true;
 }

@@ -115,6 +115,7 @@ private:
     void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
     bool calm() const;
     void give_up_all();
+    std::vector<NodeId> suspects(NodeId accuser) const;
     void send_join();
     void send_leave(std::uint64_t ring_seq);
     bool plausible(std::uint64_t ring_seq) const;

@@ -114,6 +114,13 @@ void Core::give_up_all() {
     enter_gather();
 }
 
+std::vector<NodeId> Core::suspects(NodeId accuser) const {
+    std::vector<NodeId> nodes = considered();
+    std::erase(nodes, config_.self);
+    if (!contains(nodes, accuser)) nodes.push_back(accuser);
+    return nodes;
+}
+
 std::vector<NodeId> Core::live_members() const {
     if (state_ == State::commit || state_ == State::recovery) return new_memb_;
     std::vector<NodeId> live = memb_;
@@ -222,7 +229,8 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             ++counters_.dropped_malformed;  // more than kNodesMax nodes between us
             return;
         }
-        if (failed.contains(config_.self) && out_->steps_aside({&from, 1})) return give_up_all();
+        // Its sender may only be passing on what the other end of a bad link has decided.
+        if (failed.contains(config_.self) && out_->steps_aside(suspects(from))) return give_up_all();
         NodeSet given_up = failed_;
         if (failed.contains(config_.self) || leave) given_up.add(from);
         if (!failed.contains(config_.self) && contains(memb_, from)) {

@@ -144,14 +144,19 @@ private:
         plan_.end_us += timeout_us_;
     }
 
-    // Every node is alone for a while; the times of Progress count from the end of that.
+    // Every node is alone for a while, then the links come back one by one; the times of Progress count from the last.
     void blackout() {
-        Step& apart = add(begin_us_, Act::partition);
-        for (std::uint32_t node = 1; node <= plan_.nodes; ++node) apart.components.push_back({node});
-        const std::int64_t length_us = chance_.between(timeout_us_, 2 * timeout_us_);
-        begin_us_ += length_us;
-        plan_.end_us += length_us;
-        add(begin_us_, Act::partition).components = {{}};
+        const std::int64_t least_us = chance_.between(timeout_us_, 2 * timeout_us_);
+        const std::int64_t spread_us = chance_.percent(20) ? 0 : chance_.between(0, token_us_);
+        for (std::uint32_t node = 1; node <= plan_.nodes; ++node) {
+            for (std::uint32_t peer = 1; peer <= plan_.nodes; ++peer) {
+                if (peer == node) continue;
+                add(begin_us_, Act::cut, node).other = peer;
+                add(begin_us_ + least_us + chance_.between(0, spread_us), Act::mend, node).other = peer;
+            }
+        }
+        begin_us_ += least_us + spread_us;
+        plan_.end_us += least_us + spread_us;
     }
 
     // Only Order is promised here.
