@@ -304,17 +304,20 @@ def stop(client):
         pass    # it has ended with its node
 
 
-def failover_once(cfg, e, n, token, cut):
+def failover_once(cfg, e, n, token, kind):
     # A bare token time means exactly that: no growth with the node count.
     extra = [f"token={token}", "token_coefficient=0"] if token else []
     with Cluster(cfg, e, n, extra) as c:
         grp = f"g{next(SERIAL)}"
         w = [c.client(i, "watch", "-g", grp, "-t", 60, "-r", 200) for i in range(1, n + 1)]
         time.sleep(1.5)
-        victims = [] if cut else [int(x) for x in c.sh("killpids", n).split()]
+        cut = kind == "cut"
+        victims = [int(x) for x in c.sh("killpids", n).split()] if kind == "failover" else []
         tk = time.monotonic_ns()
         if cut:
             c.sh("isolate", n)
+        if kind == "stop":
+            c.sh("stop", n)
         for v in victims:
             os.kill(v, signal.SIGKILL)
         struck = time.monotonic_ns()
@@ -349,13 +352,13 @@ def failover_once(cfg, e, n, token, cut):
                 "connect_ms": (q["connected"] - t_start) / 1e6}
 
 
-def failover(recs, cfg, engines, cut=False):
-    for token in cfg.tokens or ([1000] if cut else [300] if cfg.quick else [300, 0]):
+def failover(recs, cfg, engines, kind="failover"):
+    for token in cfg.tokens or ([1000] if kind != "failover" else [300] if cfg.quick else [300, 0]):
         for n in cfg.nodes or [3]:
             for rep in range(cfg.reps):
                 for e in engines if rep % 2 == 0 else engines[::-1]:
-                    record(recs, e, {"kind": "cut" if cut else "failover", "n": n, "token": token}, rep,
-                           lambda: failover_once(cfg, e, n, token, cut), cfg)
+                    record(recs, e, {"kind": kind, "n": n, "token": token}, rep,
+                           lambda: failover_once(cfg, e, n, token, kind), cfg)
 
 
 def joins(recs, cfg, engines):
@@ -434,10 +437,12 @@ COLS = {
     "idle": ["cpu_pct", "rss_mib", "pss_mib", "procs", "threads"],
     "failover": ["detect_ms", "gap_ms", "connect_ms", "rejoin_ms"],
     "cut": ["detect_ms", "gap_ms", "rejoin_ms"],
+    "stop": ["detect_ms", "gap_ms", "rejoin_ms"],
     "join": ["connect_us", "join_us", "leave_us", "close_us"],
 }
 KEY = {"throughput": "deliv_s", "zerocopy": "deliv_s", "fanout": "deliv_s", "groups": "deliv_s", "latency": "lat.p50",
-       "startup": "up_ms", "idle": "cpu_pct", "failover": "detect_ms", "cut": "detect_ms", "join": "join_us"}
+       "startup": "up_ms", "idle": "cpu_pct", "failover": "detect_ms", "cut": "detect_ms", "stop": "detect_ms",
+       "join": "join_us"}
 
 
 def report(recs, labels):
@@ -492,7 +497,7 @@ def slowly(factor):
         sys.exit(child.wait())
 
 
-PARTS = ["startup", "idle", "throughput", "latency", "fanout", "zerocopy", "join", "failover", "cut"]
+PARTS = ["startup", "idle", "throughput", "latency", "fanout", "zerocopy", "join", "failover", "cut", "stop"]
 
 
 def main():
@@ -555,8 +560,9 @@ def main():
             joins(recs, cfg, engines)
         if "failover" in cfg.only:
             failover(recs, cfg, engines)
-        if "cut" in cfg.only:
-            failover(recs, cfg, engines, cut=True)
+        for kind in ("cut", "stop"):
+            if kind in cfg.only:
+                failover(recs, cfg, engines, kind)
     finally:
         for c in list(Cluster.live):
             c.down()
