@@ -75,3 +75,56 @@ EXTRA_DIST += tests/integration/abi.sh tests/integration/cmap_api.expected tests
 dist_check_SCRIPTS += $(integration_tests)
 EXTRA_DIST += tests/integration/knet_cluster.py tests/integration/nodes.py tests/integration/verdict.py tests/integration/loopback.py tests/integration/mixed_ring.py
 TESTS += $(integration_tests)
+check_PROGRAMS += tests/integration/quorum_watch
+tests_integration_quorum_watch_SOURCES = tests/integration/quorum_watch.c
+tests_integration_quorum_watch_LDADD = libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcpg.la libs/client/libcorosync_common.la
+dist_check_SCRIPTS += tests/integration/quorum_mixed.py tests/integration/quorum_device.py tests/integration/quorum_tracking.py
+TESTS += tests/integration/quorum_mixed.py tests/integration/quorum_device.py tests/integration/quorum_tracking.py
+
+check_PROGRAMS += tests/integration/quorum_api
+tests_integration_quorum_api_SOURCES = tests/integration/quorum_api.c
+tests_integration_quorum_api_LDADD = libs/client/libquorum.la libs/client/libvotequorum.la
+dist_check_SCRIPTS += tests/integration/quorum_options.py tests/integration/quorum_conformance.py
+TESTS += tests/integration/quorum_options.py tests/integration/quorum_conformance.py
+EXTRA_DIST += tests/integration/quorum_options.expected tests/integration/quorum_api.votes.expected tests/integration/quorum_api.device.expected
+EXTRA_DIST += tests/integration/quorumlib.py
+# libsam and the sam worker.
+check_PROGRAMS += tests/integration/sam_app
+tests_integration_sam_app_SOURCES = tests/integration/sam_app.c
+tests_integration_sam_app_LDADD = libs/client/libsam.la
+
+sam_tests = tests/integration/sam_alone.py tests/integration/sam_node.py tests/integration/sam_cluster.py tests/integration/resources.py
+dist_check_SCRIPTS += $(sam_tests)
+TESTS += $(sam_tests)
+EXTRA_DIST += tests/bench/sam.py tests/integration/lifeline.py
+# Tests of the sealed UDP transport.
+dist_check_SCRIPTS += tests/integration/udps.py
+TESTS += tests/integration/udps.py
+# Tests of what motetctl shows.
+dist_check_SCRIPTS += tests/integration/views.py
+TESTS += tests/integration/views.py
+# Tests of configuration files and motetctl's help with them.
+dist_check_SCRIPTS += tests/integration/config_files.py tests/integration/create.py
+TESTS += tests/integration/config_files.py tests/integration/create.py
+# Tests of the ring and its members.
+dist_check_SCRIPTS += tests/integration/reachability.py
+TESTS += tests/integration/reachability.py
+check_PROGRAMS += tests/integration/quorum_witness
+tests_integration_quorum_witness_SOURCES = tests/integration/quorum_witness.c
+tests_integration_quorum_witness_LDADD = libs/client/libquorum.la libs/client/libcpg.la libs/client/libcorosync_common.la
+dist_check_SCRIPTS += tests/integration/promises.py tests/integration/upgrade.py
+TESTS += tests/integration/promises.py
+EXTRA_DIST += tests/integration/cases.py tests/integration/witness.py
+# Tests of the services.
+dist_check_SCRIPTS += tests/integration/monitoring.py
+TESTS += tests/integration/monitoring.py
+EXTRA_DIST += tests/integration/monitoring_rules.yml
+dist_check_SCRIPTS += tests/integration/successors.py
+TESTS += tests/integration/successors.py
+# Tests of rings, clients and workers.
+# Tests of the service manager, logs and the programs beside the daemon.
+dist_check_SCRIPTS += tests/integration/service_manager.py tests/integration/logs.py tests/integration/log_hang.py tests/integration/corosync_program.py tests/integration/inline_key.py
+TESTS += tests/integration/service_manager.py tests/integration/logs.py tests/integration/log_hang.py tests/integration/corosync_program.py tests/integration/inline_key.py
+# Tests of the networks' libraries and the sandbox on other releases.
+dist_check_SCRIPTS += tests/integration/dead_node.py tests/integration/deaths.py tests/integration/small_path.py
+TESTS += tests/integration/dead_node.py tests/integration/deaths.py tests/integration/small_path.py

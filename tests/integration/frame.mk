@@ -1,1 +1,0 @@
-# Tests of rings, clients and workers.
