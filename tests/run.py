@@ -23,10 +23,13 @@ import subprocess
 import sys
 import time
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "integration"))
+from harness.build import SKIPPED
+from harness.processes import signal_all, tree
+from harness.verdict import LATE
+
 LIMIT_SECONDS = 900  # of one test; then it is stopped with all that it started
 LONG_LIMIT_SECONDS = 4 * 3600  # of one that stands in a list
-SKIPPED = 77
-LATE = 75  # as in integration/verdict.py
 WRONG_LINE = re.compile(r"^(not ok - |\[  FAILED  \])", re.M)
 LATE_LINE = re.compile(r"^late - ", re.M)
 
@@ -101,9 +104,7 @@ class Test:
     def stop(self) -> None:
         if self.process is None or self.process.poll() is not None:
             return
-        for pid in descendants(self.process.pid):
-            with contextlib.suppress(OSError):
-                os.kill(pid, signal.SIGKILL)
+        signal_all(tree(self.process.pid), signal.SIGKILL)
         self.process.wait()
 
 
@@ -118,17 +119,6 @@ def listed(file: pathlib.Path, source: pathlib.Path) -> list[Test]:
             test.again, test.limit = f"make check-long TEST={name}", LONG_LIMIT_SECONDS
             tests.append(test)
     return tests
-
-
-def descendants(pid: int) -> list[int]:
-    """The process and all that it started, as far as they still belong to it."""
-    found = [pid]
-    with contextlib.suppress(OSError):
-        for task in os.listdir(f"/proc/{pid}/task"):
-            children = pathlib.Path(f"/proc/{pid}/task/{task}/children").read_text().split()
-            for child in children:
-                found += descendants(int(child))
-    return found
 
 
 def selected(names: list[str], only: list[str]) -> list[str]:
@@ -146,29 +136,34 @@ def selected(names: list[str], only: list[str]) -> list[str]:
     return chosen
 
 
+def used_by(path: pathlib.Path, text: str, source: pathlib.Path) -> list[pathlib.Path]:
+    """The modules of the harness that a Python file imports, or the scripts beside a shell script that it names. Some may not exist."""
+    if path.suffix == ".sh":
+        return [path.parent / script for script in re.findall(r"\w+\.(?:sh|py)", text)]
+    modules = []
+    for module, names in re.findall(r"^\s*from (?:harness\b\.?|\.)(\w*) import (\([^)]*|.*)", text, re.M):
+        modules += ["__init__", *([module] if module else re.findall(r"\w+", names))]
+    return [source / "tests/integration/harness" / f"{module}.py" for module in modules]
+
+
 def needs(names: list[str], source: pathlib.Path, programs: list[str]) -> list[str]:
     """What has to be built for these tests: themselves, or for a script everything that is installed and the test programs that it,
-    or a module that it imports, names."""
+    or a file that it uses, names in quotes or at the end of a path."""
     targets: list[str] = []
     for name in names:
         if name in programs:
             targets.append(name)
             continue
         targets.append("all")
-        seen: set[pathlib.Path] = set()
-        texts = ""
+        texts: dict[pathlib.Path, str] = {}
         waiting = [source / name]
         while waiting:
             path = waiting.pop()
-            if path in seen or not path.is_file():
-                continue
-            seen.add(path)
-            text = path.read_text(errors="replace")
-            texts += text
-            for module in re.findall(r"^\s*(?:from|import) (\w+)", text, re.M):
-                waiting += [path.parent / f"{module}.py", source / "tests/integration" / f"{module}.py"]
-            waiting += [path.parent / script for script in re.findall(r"[\w]+\.(?:sh|py)", text)]
-        targets += [p for p in programs if re.search(rf"\b{re.escape(os.path.basename(p))}\b", texts)]
+            if path not in texts and path.is_file():
+                texts[path] = path.read_text(errors="replace")
+                waiting += used_by(path, texts[path], source)
+        named = set(re.findall(r"""["'/](\w+)(?=["'\s])""", "\n".join(texts.values())))
+        targets += [p for p in programs if os.path.basename(p) in named]
     return sorted(set(targets))
 
 
@@ -218,6 +213,7 @@ def main() -> int:
         stale.unlink()
     tests = [long.get(name) or Test(name, options.source) for name in names]
     seed = os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
+    os.environ["srcdir"] = str(options.source.resolve())  # as automake's own runner does, for tests that read files of the source tree
     begun = time.monotonic()
     run(tests, options.jobs or 2 * (os.cpu_count() or 1))
     failed = [t for t in tests if t.result == "FAIL"]

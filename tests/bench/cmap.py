@@ -6,7 +6,7 @@ import shutil
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from nodes import Cluster, binary, need_namespaces   # noqa: E402
+from harness import Cluster, binary, need_namespaces   # noqa: E402
 
 # What, clients, sets per second (0: as many as there can be).
 CASES = (("get", 1, 0), ("get", 4, 0), ("set", 1, 0), ("set", 4, 0), ("iterate", 1, 0), ("track", 1, 1000), ("track", 10, 1000), ("track", 1, 0), ("track", 10, 0))

@@ -11,9 +11,8 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from loopback import Loopback, rss_kib  # noqa: E402
-from nodes import wait_for  # noqa: E402
-from sam_node import App  # noqa: E402
+from harness import Cluster as Loopback, rss_kib, wait_for  # noqa: E402
+from harness.sam import App  # noqa: E402
 
 INTERVAL_MS, SECONDS, BATCH = 1000, 10, 25
 SAMPLES = {"killed": 10, "stopped": 3, "supervisor killed": 10, "supervisor stopped": 3}

@@ -9,21 +9,20 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from loopback import Loopback, Node, config_text, program, wait_log  # noqa: E402
-from nodes import Checks, wait_for  # noqa: E402
+from harness import Checks, Cluster, binary, wait_for
+from harness.loopback import config_text
 
 
 def tool(node, name, *args, timeout=15):
     """One of Corosync's tools, ours."""
-    return node.run(program(name), *args, timeout=timeout)
+    return node.run(binary(name), *args, timeout=timeout)
 
 
-class Ring(Loopback):
+class Ring(Cluster):
     """Nodes with a file each."""
 
-    def __init__(self, count, room=0):
-        super().__init__(count + room, start=False)
+    def __init__(self, count, room=0, transport=None):
+        super().__init__(count + room, transport, start=False)
         self.count = count
         self.rewrite(list(range(1, count + 1)))
         for node in self.nodes:
@@ -31,7 +30,7 @@ class Ring(Loopback):
 
     def text(self, members, token=1000, addresses=None, extra=""):
         addresses = addresses or {i: f"127.0.0.{i}" for i in members}
-        text = config_text([addresses[i] for i in members], self.port, extra=extra).replace("token: 1000", f"token: {token}")
+        text = config_text([addresses[i] for i in members], self.network.port, self.transport, token, extra)
         for position, i in enumerate(members, 1):
             text = text.replace(f"  - nodeid: {position}\n    name: node{position}\n", f"  - nodeid: @{i}\n    name: node{i}\n", 1)
         return text.replace("@", "")
@@ -40,16 +39,10 @@ class Ring(Loopback):
         for i in only or range(1, len(self.nodes) + 1):
             self.write(f"node{i}.yaml", self.text(members, **changes))
 
-    def __enter__(self):
-        try:
-            for node in self.nodes[:self.count]:
-                node.start()
-            for node in self.nodes[:self.count]:
-                node.wait_members(self.count, 30)
-        except BaseException:
-            self.__exit__(*sys.exc_info())
-            raise
-        return self
+    def start(self):
+        for node in self.nodes[:self.count]:
+            node.start()
+        self.wait_members(self.count, range(1, self.count + 1), 30)
 
 
 def token_of(node):
@@ -63,12 +56,13 @@ def tokens(nodes):
 
 def looking(checks, ring):
     a = ring.nodes[0]
+    protocol, mtu = {"udps": ("udp", r"\d+"), "udpu": ("", "1410")}[ring.transport]   # udps measures the path
     p = tool(a, "corosync-cfgtool", "-s")
-    checks.that("-s shows the local link and both other nodes", p.returncode == 0 and "Local node ID 1, transport udpu\nLINK ID 0 \n\taddr\t= 127.0.0.1\n" in p.stdout and
+    checks.that("-s shows the local link and both other nodes", p.returncode == 0 and f"Local node ID 1, transport {ring.transport}\nLINK ID 0 {protocol}\n\taddr\t= 127.0.0.1\n" in p.stdout and
                 "\t\tnodeid:          1:\tlocalhost\n\t\tnodeid:          2:\tconnected\n\t\tnodeid:          3:\tconnected\n" in p.stdout, (p.stdout, p.stderr))
     checks.that("-s -b is one character for each node", "\tstatus\t= n33\n" in tool(a, "corosync-cfgtool", "-s", "-b").stdout)
     p = tool(a, "corosync-cfgtool", "-n")
-    checks.that("-n shows the reachable nodes", "nodeid: 2 reachable\n   LINK: 0  (127.0.0.1->127.0.0.2) enabled connected mtu: 1410\n\n" in p.stdout, p.stdout)
+    checks.that("-n shows the reachable nodes", re.search(rf"nodeid: 2 reachable\n   LINK: 0 {protocol} \(127\.0\.0\.1->127\.0\.0\.2\) enabled connected mtu: {mtu}\n\n", p.stdout), p.stdout)
     p = tool(a, "corosync-cfgtool", "-a", "2")
     checks.that("-a shows addresses", (p.returncode, p.stdout) == (0, "127.0.0.2\n"), (p.stdout, p.stderr))
     p = tool(a, "corosync-cfgtool", "-a", "9")
@@ -82,7 +76,7 @@ def looking(checks, ring):
     checks.that("motetctl metrics is OpenMetrics text: every family once, counters with _total, an end", p.returncode == 0 and p.stdout.endswith("# EOF\n") and not odd and
                 len(families) == len(set(families)) > 5 and re.search(r"^motet_process_up\{process=\"membership\"\} 1$", p.stdout, re.M) and
                 re.search(r"^motet_worker_restarts_total\{worker=\"cpg\"\} 0$", p.stdout, re.M), (odd[:5], p.stdout[-800:], p.stderr))
-    member = a.client("tests/integration/ordercheck", "--log", os.path.join(ring.dir, "g"), "--seconds", 60, "--rate", 1, "--group", "gr", "--linger", 0.1)
+    member = a.client("ordercheck", "--log", os.path.join(ring.dir, "g"), "--seconds", 60, "--rate", 1, "--group", "gr", "--linger", 0.1)
     member.stdout.readline()
     p = tool(a, "corosync-cpgtool")
     checks.that("corosync-cpgtool shows groups and members", re.search(r"^Group Name\t {7}PID\t {3}Node ID\ngr(\\x00)?\n\t\t +%d\t +1 \(127\.0\.0\.1\)$" % member.pid, p.stdout, re.M),
@@ -105,8 +99,8 @@ def reloading(checks, ring):
     checks.that("every node has the new token", tokens(nodes) == ["2650"] * 3, (before, tokens(nodes)))
     checks.steady("without a new ring", nodes[0].ring() == ring_before, (ring_before, nodes[0].ring()))
     for n in nodes:
-        checks.that(f"the log of node {n.number} shows the difference and membership has it", wait_log(n, "reload: totem.token: 1000 -> 2000", 5) and
-                    wait_log(n, "token 2650 ms", 5), n.log()[-1500:])
+        checks.that(f"the log of node {n.number} shows the difference and membership has it", n.wait_log("reload: totem.token: 1000 -> 2000", 5) and
+                    n.wait_log("token 2650 ms", 5), n.log()[-1500:])
     time.sleep(0.5)
     watch.communicate("q\n", timeout=10)
 
@@ -135,13 +129,13 @@ def reloading(checks, ring):
     checks.that("one bad file refuses the reload for all", (p.returncode, p.stderr) == (7, "Could not reload configuration. Error CS_ERR_INVALID_PARAM\n") and
                 tokens(nodes) == ["2150"] * 3, (p, tokens(nodes)))
     for n, at in zip(nodes, since):
-        checks.that(f"node {n.number} says which node refused, where and why", wait_log(n, "node 3: ", 5, at) and wait_log(n, "node3.yaml:6:3: totem.token", 5, at), n.log()[at:])
+        checks.that(f"node {n.number} says which node refused, where and why", n.wait_log("node 3: ", 5, at) and n.wait_log("node3.yaml:5:3: totem.token", 5, at), n.log()[at:])
     since = [len(n.log()) for n in nodes]
     ring.rewrite([1, 2, 3], token=3000)
     ring.rewrite([1, 2, 3], only=[2], token=4000)
     p = tool(nodes[0], "corosync-cfgtool", "-R")
     checks.that("files that disagree refuse it, and the setting is named", p.returncode == 7 and tokens(nodes) == ["2150"] * 3 and
-                all(wait_log(n, "totem.token is 3000 on node 1 and 4000 on node 2", 5, at) for n, at in zip(nodes, since)), nodes[0].log()[since[0]:])
+                all(n.wait_log("totem.token is 3000 on node 1 and 4000 on node 2", 5, at) for n, at in zip(nodes, since)), nodes[0].log()[since[0]:])
 
     ring.rewrite([1, 2, 3], token=1000)
     since = [len(n.log()) for n in nodes]
@@ -210,7 +204,7 @@ def stopped(checks, ring):
 
 def ending(checks, ring):
     nodes = ring.nodes[:3]
-    tracker = nodes[1].client("tests/integration/cfg_client", "no")
+    tracker = nodes[1].client("cfg_client", "no")
     tracker.stdout.readline()
     p = tool(nodes[1], "corosync-cfgtool", "-H")
     checks.that("a user's NO keeps the node up, and -H says so with status 0", p.returncode == 0 and p.stdout == "Shutting down corosync\n" and
@@ -218,7 +212,7 @@ def ending(checks, ring):
     p = tool(nodes[1], "corosync-cfgtool", "-H", "--force")
     checks.that("--force stops it all the same", p.returncode == 0 and nodes[1].process.wait(timeout=15) == 0, (p, nodes[1].log()[-600:]))
     tracker.kill()
-    checks.that("the others see it leave", nodes[0].wait_members(2, 5) and wait_log(nodes[0], "node 2 was shut down", 5), nodes[0].log()[-600:])
+    checks.that("the others see it leave", nodes[0].wait_members(2, 5) and nodes[0].wait_log("node 2 was shut down", 5), nodes[0].log()[-600:])
     p = tool(nodes[0], "corosync-cfgtool", "-k", "3")
     checks.that("a node that is killed exits with 255 and says who did it", p.returncode == 0 and nodes[2].process.wait(timeout=10) == 255 and
                 "killed by node 1: " in nodes[2].log(), (p, nodes[2].log()[-800:]))
@@ -235,11 +229,16 @@ def main():
     checks = Checks()
     wanted = sys.argv[1:]
     with Ring(3, room=1) as ring:
+        ring.start()
         for part in (looking, reloading, nodes_and_addresses, stopped, ending):
             if not wanted or part.__name__ in wanted:
                 began = time.monotonic()
                 part(checks, ring)
                 print(f"# {part.__name__}: {time.monotonic() - began:.1f} s", flush=True)
+    if not wanted or "looking" in wanted:
+        with Ring(3, transport="udpu") as ring:   # a transport without links of its own is shown differently
+            ring.start()
+            looking(checks, ring)
     checks.end()
 
 

@@ -7,8 +7,7 @@ import shutil
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from nodes import Checks, Cluster, binary, need_namespaces, skip, wait_for  # noqa: E402
+from harness import Checks, Cluster, binary, need_namespaces, skip, wait_for
 
 COMMANDS = [
     ("corosync-cfgtool", "-s"), ("corosync-cfgtool", "-s", "-b"), ("corosync-cfgtool", "--status", "--brief"), ("corosync-cfgtool", "-n"),
@@ -38,7 +37,7 @@ def normal(p, pid, transport):
 def outputs(kinds, transport, tools):
     """{command: normal output} of node 1, by the tools of `tools`."""
     with Cluster(kinds, transport=transport, token=1000, **({"crypto": "aes256/sha256"} if transport == "knet" else {})) as c:
-        member = c.client(1, "tests/integration/ordercheck", "--log", c.file("g"), "--seconds", 60, "--rate", 1, "--group", "odd group", "--linger", 1)
+        member = c.node(1).client("ordercheck", "--log", c.file("g"), "--seconds", 60, "--rate", 1, "--group", "odd group", "--linger", 1)
         member.stdout.readline()
         time.sleep(1.5)
         pids = [int(x) for x in re.findall(r":(\d+):1$", c.run(1, "corosync-cpgtool", "-d", ":").stdout, re.M)]
@@ -46,7 +45,7 @@ def outputs(kinds, transport, tools):
         for name, program in tools.items():
             found[name] = {}
             for command in COMMANDS:
-                p = c.run(1, program(command[0]), *command[1:])
+                p = c.run(1, binary(command[0]), *command[1:])
                 p.args = command
                 found[name][command] = normal(p, pids[0] if pids else -1, transport)
         return found

@@ -5,11 +5,10 @@ import os
 import signal
 import time
 
-from loopback import Loopback, Member, alive, check_traffic, wait_log
-from nodes import Checks, JOINED, LEFT, VIEW, wait_for
+from harness import Checks, Cluster, Member, alive, check_traffic, wait_for
+from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, VIEW
 
 NAME = "motet-membership"
-NODEDOWN, NODEUP = 3, 4   # cpg_reason_t
 
 
 def restarts(node):
@@ -21,9 +20,9 @@ def strike(checks, area, how, name):
     one, two = area.nodes
     before, other_before, count = one.pids(), two.pids(), restarts(one)
     since = len(one.log())
-    hit = Member(one, area.dir, "the member of node 1", 60, 200, name, linger=60)
-    watcher = Member(two, area.dir, "the member of node 2", 60, 200, name, big_every=53, linger=60)
-    silent = one.client("tests/integration/silent", "--group", "quiet", "--seconds", 120)
+    hit = Member(one, "the member of node 1", 60, 200, name, linger=60)
+    watcher = Member(two, "the member of node 2", 60, 200, name, big_every=53, linger=60)
+    silent = one.client("silent", "--group", "quiet", "--seconds", 120)
     silent.stdout.readline()
     time.sleep(1)
     os.kill(before[NAME], how)
@@ -38,7 +37,7 @@ def strike(checks, area, how, name):
     checks.that(f"{name}: no process of the other node was replaced", two.pids() == other_before, (other_before, two.pids()))
     checks.that(f"{name}: status counts the restart and says how it ended", restarts(one).get("membership") == count["membership"] + 1 and
                 any(c["name"] == "membership" and c["last_exit"] for c in one.status()["supervisor"]["children"]), (count, one.status().get("supervisor")))
-    newcomer = Member(one, area.dir, "a new member of node 1", 1, 200, name, linger=1)
+    newcomer = Member(one, "a new member of node 1", 1, 200, name, linger=1)
     time.sleep(1)
     for m in (hit, watcher):
         m.process.send_signal(signal.SIGUSR1)
@@ -72,7 +71,7 @@ def strike(checks, area, how, name):
 def again_and_again(checks, area):
     """A worker that is killed over and over is not given up. Membership dying over and over is the end."""
     node = area.nodes[0]
-    silent = node.client("tests/integration/silent", "--group", "quiet", "--seconds", 120)
+    silent = node.client("silent", "--group", "quiet", "--seconds", 120)
     silent.stdout.readline()
     lives = node.log().count("motet-cpg is ready")
     for i in range(12):   # more than make a child that dies by itself a failed one
@@ -97,11 +96,11 @@ def again_and_again(checks, area):
 
 def main():
     checks = Checks()
-    with Loopback(2, options=("--hang-ms", "2000")) as area:
+    with Cluster(2, options=("--hang-ms", "2000")) as area:
         strike(checks, area, signal.SIGKILL, "membership killed")
         strike(checks, area, signal.SIGSTOP, "membership stopped")
-        checks.that("the heartbeat's finding of membership too", wait_log(area.nodes[0], "motet-membership has been silent for"), area.nodes[0].log()[-800:])
-    with Loopback(1) as area:
+        checks.that("the heartbeat's finding of membership too", area.nodes[0].wait_log("motet-membership has been silent for"), area.nodes[0].log()[-800:])
+    with Cluster(1) as area:
         again_and_again(checks, area)
     checks.end()
 

@@ -1,16 +1,13 @@
 #!/usr/bin/env python3
 """cmap beside corosync: the library call by call, the tool option by option, the keys of a node; and libconfdb case by case."""
 import os
-import shutil
 import subprocess
 import tempfile
 
-import nodes
-from api_conformance import linked_with_the_distribution, run
-from loopback import Loopback
-from nodes import BUILD, HERE, Checks, Cluster, binary
+from harness import CLIENTS, LIBRARIES, Checks, Cluster, binary, has_corosync, need_namespaces
+from harness.conformance import linked_with_the_distribution, take_over
 
-EXPECTED = os.path.join(HERE, "cmap_api.expected")
+EXPECTED = os.path.join(CLIENTS, "cmap_api.expected")
 DISTRIBUTION_TOOL = "/usr/sbin/corosync-cmapctl"
 # Keys that corosync shows and Motet does not, and why: modules that Motet has not.
 NOT_HERE = ("runtime.services.mon.", "runtime.services.wd.", "runtime.votequorum.", "runtime.services.votequorum.")
@@ -26,7 +23,7 @@ def same(checks, name, wanted, got):
 def cases(runner, tool, directory, name):
     where = os.path.join(directory, name)
     os.mkdir(where)
-    p = runner(os.path.join(HERE, "cmapctl_cases.sh"), tool, where)
+    p = runner(os.path.join(CLIENTS, "cmapctl_cases.sh"), tool, where)
     return p.stdout + p.stderr
 
 
@@ -41,16 +38,16 @@ def main():
         expected = f.read()
     our_tool = binary("corosync-cmapctl")
     have_tool = os.access(DISTRIBUTION_TOOL, os.X_OK)
-    have_corosync = shutil.which("corosync") is not None and os.geteuid() == 0
+    have_corosync = has_corosync() and os.geteuid() == 0
     with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
         foreign = linked_with_the_distribution(checks, directory, "cmap_api", "-lcmap")
-        with Loopback(1) as area:
+        with Cluster(1) as area:
             node = area.nodes[0]
-            same(checks, "libcmap answers every call as corosync does", expected, node.run("tests/integration/cmap_api").stdout)
+            same(checks, "libcmap answers every call as corosync does", expected, node.run("cmap_api").stdout)
             if foreign is not None:
                 same(checks, "a program linked with the distribution's libcmap runs on ours", expected, node.run(foreign).stdout)
-            p = node.run("tests/integration/confdb_api")
-            run(checks, "libconfdb", p)
+            p = node.run("confdb_api")
+            take_over(checks, "libconfdb", p)
             ours = cases(lambda *a: node.run(*a), our_tool, directory, "ours")
             if have_tool:
                 same(checks, "the distribution's corosync-cmapctl and ours say the same", cases(lambda *a: node.run(*a), DISTRIBUTION_TOOL, directory, "theirs"), ours)
@@ -58,15 +55,15 @@ def main():
             checks.that("our tool explains itself", p.returncode == 0 and "usage:" in p.stdout, p)
             listing = keys(node.run(our_tool).stdout)
             checks.that("no restarts", not any(c["restarts"] for c in node.status()["supervisor"]["children"]), node.log()[-800:])
-            p = subprocess.run([our_tool], env=dict(os.environ, MOTET_RUNTIME_DIR="/nonexistent", LD_LIBRARY_PATH=os.path.join(BUILD, "libs/client/.libs")), text=True,
+            p = subprocess.run([our_tool], env=dict(os.environ, MOTET_RUNTIME_DIR="/nonexistent", LD_LIBRARY_PATH=LIBRARIES), text=True,
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             checks.that("without a daemon the tool says so", (p.returncode, p.stderr) == (1, "Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n"), p)
         if not (have_tool and have_corosync):
             print("skip - corosync: not installed, or no root for its namespace")
         else:
-            nodes.need_namespaces()
-            with Cluster("c") as cluster:
-                same(checks, "corosync itself answers as it was recorded", expected, cluster.run(1, foreign or binary("tests/integration/cmap_api")).stdout)
+            need_namespaces()
+            with Cluster("c", transport="udpu") as cluster:
+                same(checks, "corosync itself answers as it was recorded", expected, cluster.run(1, foreign or binary("cmap_api")).stdout)
                 same(checks, "our tool says what the distribution's says of corosync", cases(lambda *a: cluster.run(1, *a), DISTRIBUTION_TOOL, directory, "real"), ours)
                 theirs = keys(cluster.run(1, DISTRIBUTION_TOOL).stdout)
             # Another configuration: only what every node has is compared.

@@ -8,9 +8,7 @@ import signal
 import subprocess
 import time
 
-import loopback
-from loopback import Loopback
-from nodes import BUILD, Checks, binary, wait_for
+from harness import Checks, Cluster, binary, wait_for
 
 KILLS = int(os.environ.get("KILLS", "5"))
 
@@ -25,14 +23,14 @@ def get(node, key, *options):
 
 
 def watchers(checks, node):
-    p = node.run("tests/integration/cmap_watch", 100, 10000, 2, timeout=120)
+    p = node.run("cmap_watch", 100, 10000, 2, timeout=120)
     checks.that("100 watchers hear each of 10000 changes once and in order, beside two that never read", p.returncode == 0, (p.stdout, p.stderr, node.log()[-300:]))
     print(f"# {p.stdout.strip()}")
 
 
 def deaths(checks, node):
     tool(node, "-s", "kept.before", "u32", "77")
-    client = node.client("tests/integration/cmap_watch", 100, 10000, 1, 500 * KILLS)
+    client = node.client("cmap_watch", 100, 10000, 1, 500 * KILLS)
     killed = 0
     wait_for("the watchers", lambda: get(node, "watch.number") is not None, 20)
     for _ in range(KILLS):
@@ -111,7 +109,7 @@ def motetctl(checks, node):
     checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n", ctl("dump", "one").stdout)
     checks.that("and as JSON", '"path":"one.two.key","type":"str","value":"8"' in ctl("dump", "one", "--json").stdout, ctl("dump", "one", "--json").stdout)
     checks.that("a read-only key is refused", ctl("set", "totem.cluster_name=x").returncode == 1)
-    path = os.path.join(node.dir, "load")
+    path = node.cluster.file("load")
     with open(path, "w") as f:
         f.write("# comment\nloaded.a=1\nloaded.b.c=two words\n")
     checks.that("load reads lines", ctl("load", path).returncode == 0 and get(node, "loaded.b.c") == "two words")
@@ -129,7 +127,7 @@ def motetctl(checks, node):
 
 def main():
     checks = Checks()
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         access(checks, node)
         statistics(checks, node)

@@ -7,7 +7,7 @@ import stat
 import subprocess
 import tempfile
 
-from nodes import BUILD, Checks, need_knet
+from harness import BUILD, Checks, need_knet
 
 HERE = "totem:\n  version: 2\n  cluster_name: demo\nnodelist:\n  - nodeid: 1\n    name: alpha\n    ring0_addr: 127.0.0.1\n"
 ELSEWHERE = HERE.replace("127.0.0.1", "192.0.2.77").replace("alpha", "far-away")

@@ -6,53 +6,10 @@ import signal
 import subprocess
 import sys
 
-from loopback import Loopback
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, wait_for
+from harness.confinement import KINDS, OWN, check_process, children, status_of
 
-KINDS = ("mnt", "net", "ipc", "uts", "cgroup")
-OWN = {"membership": ("mnt", "ipc", "uts", "cgroup")}   # its network is the host's
 NOBODY = 65534
-# Membership keeps no capability either once it has opened its sockets; a transport that needs one is listed here.
-KEPT = {"membership": 0}
-
-
-def status_of(pid, task=None):
-    path = f"/proc/{pid}/status" if task is None else f"/proc/{pid}/task/{task}/status"
-    with open(path) as f:
-        return dict(line.rstrip("\n").split(":\t", 1) for line in f if ":\t" in line)
-
-
-def children(node):
-    return {c["name"]: c["pid"] for c in node.status().get("supervisor", {}).get("children", []) if c["pid"]}
-
-
-def check_process(checks, name, pid, supervisor, root, bounds=True):
-    for task in os.listdir(f"/proc/{pid}/task"):
-        s = status_of(pid, task)
-        uids = s["Uid"].split()
-        if root:
-            checks.that(f"{name}: own user, the same four times", len(set(uids)) == 1 and int(uids[0]) != 0, uids)
-            checks.that(f"{name}: no supplementary groups", not s["Groups"].strip(), s["Groups"])
-        for field in ("CapInh", "CapPrm", "CapEff", "CapAmb") + (("CapBnd",) if bounds else ()):
-            checks.that(f"{name}: {field} is {KEPT.get(name, 0)}", int(s[field], 16) == KEPT.get(name, 0), s[field])
-        checks.that(f"{name}: NoNewPrivs 1, Seccomp 2 with a filter of its own", s["NoNewPrivs"] == "1" and s["Seccomp"] == "2" and int(s["Seccomp_filters"]) >= 1,
-                    (s["NoNewPrivs"], s["Seccomp"], s.get("Seccomp_filters")))
-    if not root:
-        return
-    own = OWN.get(name, KINDS)
-    for kind in KINDS:
-        theirs, ours = os.readlink(f"/proc/{pid}/ns/{kind}"), os.readlink(f"/proc/{supervisor}/ns/{kind}")
-        checks.that(f"{name}: {'own' if kind in own else 'the host’s'} {kind} namespace", (theirs != ours) == (kind in own), (theirs, ours))
-    checks.that(f"{name}: its root is empty", os.listdir(f"/proc/{pid}/root/") == [], os.listdir(f"/proc/{pid}/root/")[:5])
-    checks.that(f"{name}: nothing can be made in its root", not writable(f"/proc/{pid}/root/x"), "")
-
-
-def writable(path):
-    try:
-        os.close(os.open(path, os.O_WRONLY | os.O_CREAT))
-        return True
-    except OSError:
-        return False
 
 
 def not_dumpable(checks, name, pid, uid):
@@ -64,7 +21,7 @@ def not_dumpable(checks, name, pid, uid):
 
 
 def as_root(checks):
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         first = children(node)
         uids = {}
@@ -90,13 +47,11 @@ def as_ordinary_user(checks, spaces):
         # A user namespace in which no further one may be made; its own rights are dropped again.
         before += ["unshare", "-U", "--map-current-user", "--keep-caps", "sh", "-c",
                    'echo 0 > /proc/sys/user/max_user_namespaces && exec setpriv --inh-caps=-all --ambient-caps=-all "$@"', "sh"]
-    area = Loopback(1, start=False, before=before)
+    area = Cluster(1, start=False, before=before)
     with area:
         node = area.nodes[0]
-        os.makedirs(node.state_dir)
         if os.geteuid() == 0:
-            for path in (area.dir, node.state_dir):
-                os.chown(path, NOBODY, NOBODY)
+            area.network.give_to(NOBODY, NOBODY)
         node.start()
         checks.that(f"an ordinary user is served, namespaces {'allowed' if spaces else 'forbidden'}", node.wait_members(1, 30))
         for name, pid in children(node).items():

@@ -7,8 +7,7 @@ import re
 import subprocess
 import tempfile
 
-from loopback import Loopback, program
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, binary, wait_for
 
 GOOD = """totem {
   version: 2
@@ -40,8 +39,8 @@ def main() -> None:
     checks = Checks()
     with tempfile.TemporaryDirectory(prefix="motet-test-") as folder:
         ours = os.path.join(folder, "corosync")
-        os.symlink(program("motet"), ours)
-        os.environ["MOTET_LIBEXECDIR"] = os.path.dirname(program("motet-membership"))
+        os.symlink(binary("motet"), ours)
+        os.environ["MOTET_LIBEXECDIR"] = os.path.dirname(binary("motet-membership"))
         version = run(ours, "-v")
         checks.that(
             "-v: a version that pcs and crmsh read",
@@ -80,14 +79,14 @@ def main() -> None:
             )
             if theirs:
                 checks.that(f"-t with {name}: as Debian's corosync", run(theirs, "-t", "-c", path).returncode == status, "")
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         node = area.nodes[0]
         node.start()
         checks.that("a node runs", node.wait_members(1, 30), node.log()[-500:])
         checks.that(
             "a second one on its directories is refused",
             run(
-                program("motet"),
+                binary("motet"),
                 "--foreground",
                 "--config",
                 area.config,

@@ -8,12 +8,10 @@ import os
 import random
 import signal
 import statistics
-import sys
 import time
 
-import verdict
-from loopback import Loopback, Member, check_traffic
-from nodes import DELIVERED, Checks, GAP, LEFT, wait_for
+from harness import Checks, Cluster, Member, check_traffic, verdict
+from harness.traffic import DELIVERED, GAP, LEFT
 
 
 def blackouts_ms(members, strikes):
@@ -64,11 +62,11 @@ def strike(area, victim, how, kills, pause, seed):
 
 
 def run(checks, name, args, how):
-    with Loopback(args.nodes, options=("--hang-ms", "2000")) as area:
+    with Cluster(args.nodes, options=("--hang-ms", "2000")) as area:
         rings = [node.ring() for node in area.nodes]
         others = [{k: v for k, v in node.pids().items() if k != "motet-cpg"} for node in area.nodes]
         seconds = args.kills * args.pause * 1.6 + 300
-        members = [Member(node, area.dir, f"{name}: member {c} of node {node.number}", seconds, args.rate, big_every=41, linger=seconds)
+        members = [Member(node, f"{name}: member {c} of node {node.number}", seconds, args.rate, big_every=41, linger=seconds)
                    for node in area.nodes for c in range(args.clients)]
         time.sleep(1)
         started = time.monotonic()

@@ -4,14 +4,10 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 
-import verdict
-from loopback import Node, program
-from nodes import BUILD, Checks, Record, need_namespaces, wait_for
+from harness import BUILD, LIBRARIES, Checks, Cluster, binary, need_namespaces, wait_for
 
 INSIDE = "MOTET_OWN_NETWORK"
 
@@ -23,17 +19,16 @@ def main() -> None:
         os.environ[INSIDE] = "1"
         os.execvp("unshare", ["unshare", "-n", "sh", "-c", enter, sys.executable, os.path.abspath(__file__)])
     checks = Checks()
-    place = tempfile.mkdtemp(prefix="motet-test-")
-    nodes: list[Node] = []
-    try:
+    with Cluster(3, start=False) as cluster:
+        place, nodes = cluster.file("made"), cluster.nodes
+        os.mkdir(place)
         names = ["a=127.0.0.1", "b=127.0.0.2", "c=127.0.0.3"]
-        command = [program("motetctl"), "create", "--name", "demo", "--directory", place, *names]
-        env = dict(os.environ, MOTET_LIBEXECDIR=BUILD, LD_LIBRARY_PATH=os.path.join(BUILD, "libs/client/.libs"))
+        command = [binary("motetctl"), "create", "--name", "demo", "--directory", place, *names]
+        env = dict(os.environ, MOTET_LIBEXECDIR=BUILD, LD_LIBRARY_PATH=LIBRARIES)
         made = subprocess.run(command, env=env, capture_output=True, text=True)
         checks.that("the files are made", made.returncode == 0 and os.path.exists(f"{place}/authkey"), (made.stdout, made.stderr))
-        nodes = [Node(place, number, f"{place}/motet.yaml") for number in (1, 2, 3)]
-        Record([node.log for node in nodes])
         for node in nodes:
+            node.config = f"{place}/motet.yaml"
             node.start()
         together = wait_for("one ring", lambda: all(node.members() == 3 for node in nodes), 30)
         checks.that("three nodes that start with them form one ring", together, nodes[0].log()[-800:])
@@ -42,11 +37,6 @@ def main() -> None:
         checks.that("over the encrypted transport for Motet nodes", sealed, membership)
         quorate = wait_for("quorum", lambda: nodes[0].status()["membership"]["quorate"] is True, 10)
         checks.that("which is quorate", quorate, nodes[0].log()[-800:])
-    finally:
-        verdict.before_teardown(sys.exc_info()[1])
-        for node in nodes:
-            node.kill()
-        shutil.rmtree(place)
     checks.end()
 
 

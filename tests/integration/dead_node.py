@@ -5,13 +5,12 @@ of nothing that it is sent meanwhile: neither of heartbeats nor of the mark in M
 dead_node.py [TRANSPORT:KINDS ...]; all cases by default. KINDS: one letter a node, m Motet or c corosync; the last one is killed.
 """
 import re
-import shutil
 import sys
 import time
 
-import nodes
-from cases import cluster_of, side_by_side
-from witness import Witness, upsets, wait_together
+from harness import Checks, Cluster, need_namespaces
+from harness.cases import side_by_side
+from harness.witness import Witness, upsets, wait_together
 
 TOKEN_MS = 2000
 TIMEOUT = 2.2 * TOKEN_MS / 1000  # token + consensus
@@ -21,11 +20,10 @@ CASES = ["knet:mcm", "udpu:mcm", "knet:mmc", "knet:mmm", "udpu:mmm", "udp:mmm", 
 COMPLAINTS = re.compile(r"too short|bad magic|Unable to decrypt|unsupported version|wrong message|too long|invalid packet", re.IGNORECASE)
 
 
-def run(checks: nodes.Checks, transport: str, kinds: str) -> None:
+def run(checks: Checks, transport: str, kinds: str) -> None:
     name = f"{transport}, {kinds}"
-    if "c" in kinds and shutil.which("corosync") is None:
-        nodes.skip("corosync is not installed")
-    with cluster_of(kinds, transport, token=TOKEN_MS, token_coefficient=0) as cluster:
+    realtime = "no" if "c" in kinds else ""  # Corosync spins at times, and with real-time priority that starves every other test
+    with Cluster(kinds, transport, token=TOKEN_MS, token_coefficient=0, rr=realtime) as cluster:
         witnesses = [Witness(cluster, n) for n in range(1, cluster.n + 1)]
         survivors = witnesses[:-1]
         whole = wait_together(witnesses)
@@ -42,11 +40,11 @@ def run(checks: nodes.Checks, transport: str, kinds: str) -> None:
 
 
 def main() -> None:
-    nodes.need_namespaces()
+    need_namespaces()
     cases = sys.argv[1:] or CASES
     if len(cases) > 1:
         sys.exit(side_by_side([[case] for case in cases], jobs=3)[0])
-    checks = nodes.Checks()
+    checks = Checks()
     run(checks, *cases[0].split(":"))
     checks.end()
 

@@ -19,23 +19,14 @@ import signal
 import time
 from dataclasses import dataclass, field
 
-import verdict
-from knet_cluster import Member, check_order
-from loopback import alive, tree
-from nodes import Checks, Cluster, holes, need_namespaces, wait_for
+from harness import Checks, Cluster, Member, alive, need_namespaces, tree, verdict, wait_for
+from harness.processes import name_of, parent_of
+from harness.traffic import check_order, holes
 
 NODES = 5
 LOAD_ROUNDS = 20  # then the clients are compared, and new ones start
 LEASE_MARGIN_MS = 250
 LINE = re.compile(r"(\w{3} [ \d]\d [\d:.]{12}) \w+ (?:motet-membership|motet): (.*)")
-
-
-def parent_of(pid: int) -> int:
-    try:
-        with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as file:
-            return int(file.read().rpartition(")")[2].split()[1])
-    except OSError as gone:
-        raise ProcessLookupError from gone
 
 
 @dataclass
@@ -88,13 +79,11 @@ class Area:
 
     def __init__(self, cluster: Cluster, token: int, verbose: bool) -> None:
         self.cluster, self.token, self.verbose = cluster, token, verbose
-        self.place = os.path.join(cluster.env["BENCH_STATE"], cluster.id)
-        self.logs = {n: Log(os.path.join(self.place, f"n{n}", "log")) for n in range(1, NODES + 1)}
+        self.logs = {node.number: Log(node.log_path) for node in cluster.nodes}
         self.clients: list[Member] = []
 
     def pids(self, node: int) -> list[int]:
-        with open(os.path.join(self.place, f"n{node}", "pid"), encoding="ascii") as file:
-            return tree(int(file.read()))
+        return tree(self.cluster.node(node).daemon())
 
     def read(self) -> None:
         for log in self.logs.values():
@@ -105,11 +94,11 @@ class Area:
         return all(log.members == tuple(self.logs) for log in self.logs.values())
 
     def load(self, node: int) -> None:
-        self.clients.append(Member(self.cluster, node, 600, 200, "deaths"))
+        self.clients.append(Member(self.cluster.node(node), f"node {node}", 600, 200, "deaths", big_every=97, linger=1.5, wait=False))
 
     def compare(self, checks: Checks, name: str) -> None:
         """Ends the clients. Those of nodes that were killed have ended already."""
-        running = [m.begun() for m in self.clients]
+        running = [m.wait_joined() for m in self.clients]
         done = [m.finish(stop=True) for m in running]
         self.clients = []
         check_order(checks, name, done)
@@ -146,12 +135,6 @@ def strike(area: Area, chance: random.Random, wanted: Round, pause: float) -> No
                     os.kill(parent, which)
         if deed == "continue":
             wanted.resumed = time.time()
-
-
-def name_of(pid: int) -> str:
-    with contextlib.suppress(OSError), open(f"/proc/{pid}/comm", encoding="ascii") as file:
-        return file.read().strip()
-    return ""
 
 
 @dataclass
@@ -220,10 +203,7 @@ def one_round(area: Area, chance: random.Random, number: int, found: Findings) -
 
 def run(checks: Checks, args: argparse.Namespace, seed: int) -> None:
     chance, found = random.Random(seed), Findings()
-    crypto = "aes256/sha256" if args.transport == "knet" else "none"
-    cluster = Cluster("m" * NODES, transport=args.transport, crypto=crypto, token=args.token, token_coefficient=0, log="file")
-    cluster.env["BENCH_LIFETIME"] = str(1200 + args.kills * 15)
-    with cluster:
+    with Cluster("m" * NODES, args.transport, token=args.token, token_coefficient=0, lifetime=1200 + args.kills * 15) as cluster:
         area = Area(cluster, args.token, args.verbose)
         wait_for("one ring", area.whole, 30)
         verdict.invariants.append(("no living node is excluded", lambda: found.excluded))

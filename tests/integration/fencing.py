@@ -25,10 +25,9 @@ import threading
 import xml.etree.ElementTree as xml
 from typing import Callable
 
-import nodes
-from nodes import Checks, Cluster
-from pacemaker_node import need_pacemaker
-from sbd_node import WATCHDOG_SECONDS, SbdNode, now
+from harness import Checks, Cluster, Late, binary, has_knet, need_namespaces, skip
+from harness.pacemaker import need_pacemaker
+from harness.sbd import WATCHDOG_SECONDS, SbdNode, now
 
 FAULTS = {
     "reject": "the firewall of node 3 rejects the ring's port",
@@ -139,18 +138,18 @@ class Trial:
         self.verdicts: list[tuple[str, bool, object]] = []
         self.times: dict[str, float] = {}
         self.ends_on = "-"
+        self.late = ""  # the wait that ran out before the fault
 
     def run(self) -> Trial:
         case = self.case
         options = {"transport": case.transport, "token": case.token, "rr": "no"}
-        options |= {"crypto": "aes256/sha256"} if case.transport == "knet" else {}
         options |= {"hang_ms": case.hang_ms} if case.fault == "long-hang" else {}
         try:
             with contextlib.ExitStack() as stack:
                 with starting:
                     self.pause(0)
-                    self.cluster = Cluster("ccc" if case.corosync else "mmm", **options)
-                    self.cluster.env["READY_WAIT"] = "75"  # a token that is lost while the links come up costs token + consensus
+                    # A token that is lost while the links come up costs token + consensus.
+                    self.cluster = Cluster("ccc" if case.corosync else "mmm", ready_seconds=75, **options)
                     stack.enter_context(self.cluster)
                     for number in (1, 2, 3):
                         self.parts.append(stack.enter_context(contextlib.closing(SbdNode(self.cluster, number, self.note))))
@@ -158,7 +157,10 @@ class Trial:
                 took_effect = self.strike()
                 self.judge(self.wait(self.settled, case.limit()), took_effect)
         except Exception as e:  # the other cases go on
-            self.verdicts.append(("the case runs to its end", False, repr(e)))
+            if isinstance(e, Late) and self.struck == math.inf:
+                self.late = str(e)
+            else:
+                self.verdicts.append(("the case runs to its end", False, repr(e)))
         return self
 
     def note(self, node: str, text: str) -> None:
@@ -184,7 +186,7 @@ class Trial:
 
     def need(self, what: str, condition: Callable[[], bool]) -> None:
         if not self.wait(condition, START_SECONDS):
-            raise RuntimeError(f"waited {START_SECONDS} s for {what}")
+            raise Late(f"waited {START_SECONDS} s for {what}")
 
     def begin(self) -> None:
         """Who is DC decides how soon node 3 acts on a loss of quorum, so it is not left to chance: that node starts first."""
@@ -317,7 +319,7 @@ class Trial:
         ]
 
     def failed(self) -> bool:
-        return not all(good for _, good, _ in self.verdicts)
+        return bool(self.late) or not all(good for _, good, _ in self.verdicts)
 
     def summary(self) -> str:
         times = [f"{what} {f'{at - self.struck:.1f}' if at < math.inf else '-'}" for what, at in self.times.items()]
@@ -354,27 +356,28 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     options = parse()
-    nodes.need_namespaces()
+    need_namespaces()
     need_pacemaker()
     for tool in ("sbd", "nft", "setpriv", *(["corosync"] if options.corosync else [])):
         if shutil.which(tool) is None:
-            nodes.skip(f"{tool} is not installed")
+            skip(f"{tool} is not installed")
     faults = [f for f in FAULTS if {f, "all"} & set(options.faults) and not (options.corosync and f in OF_MEMBERSHIP)]
-    transports = ["knet"] if options.corosync else [t for t in options.transport if t != "knet" or nodes.has_knet()]
+    transports = ["knet"] if options.corosync else [t for t in options.transport if t != "knet" or has_knet()]
     if not options.corosync and transports != options.transport:
         print("# built without libknet: no case over knet")
     tokens = sorted(options.token, reverse=True)  # the long cases first, so that none is left over at the end
     matrix = itertools.product(tokens, faults, transports, options.dc)
     trials = [Trial(Case(fault, token, transport, dc, options.hang_ms, options.corosync)) for token, fault, transport, dc in matrix]
     if not trials:
-        nodes.skip("none of these cases can be run")
-    nodes.binary("tests/bench/cpgload")  # ends the test if it is missing, which a thread could not
+        skip("none of these cases can be run")
+    binary("tests/bench/cpgload")  # ends the test if it is missing, which a thread could not
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: stopping.set())
     checks = Checks()
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         for trial in pool.map(Trial.run, trials):
             print(f"# {trial.summary()}")
+            checks.in_time(f"{trial.case}: the cluster starts", not trial.late, trial.late)
             for name, good, evidence in trial.verdicts:
                 checks.that(f"{trial.case}: {name}", good, evidence)
             if options.story or trial.failed():

@@ -3,10 +3,8 @@
 import os
 import signal
 import subprocess
-import time
 
-from loopback import Loopback, wait_log
-from nodes import BUILD, Checks, binary, wait_for
+from harness import BUILD, Checks, Cluster, binary, wait_for
 
 
 def client(node, *args):
@@ -31,7 +29,7 @@ def main():
     os.environ["LD_LIBRARY_PATH"] = os.path.join(BUILD, "libs/worker/.libs")   # for the engine, which motet starts
     engine = binary("etc/examples/counter/counter")
     extra = f"services:\n  - name: counter\n    program: {engine}\n    id: 41\n    x-counters-max: 3\n"
-    with Loopback(3, start=False, extra=extra) as area:
+    with Cluster(3, start=False, extra=extra) as area:
         one, two, three = area.nodes
         for node in (one, two):
             node.start()
@@ -71,18 +69,18 @@ def main():
 
     # A program that anybody could have written over is not started.
     if os.geteuid() == 0:
-        with Loopback(1, start=False) as area:
+        with Cluster(1, start=False) as area:
             loose = os.path.join(area.dir, "loose")
             subprocess.run(["cp", engine, loose], check=True)
             os.chmod(loose, 0o777)
             with open(area.config, "a") as f:
                 f.write(f"services:\n  - name: counter\n    program: {loose}\n    id: 41\n")
             node = area.nodes[0].start()
-            checks.that("a program that others may write is not started, and the log says why", wait_log(node, "writable by nobody else", 15), node.log()[-800:])
+            checks.that("a program that others may write is not started, and the log says why", node.wait_log("writable by nobody else", 15), node.log()[-800:])
             checks.that("the node serves without it", node.wait_members(1, 20), node.log()[-800:])
-    with Loopback(1, extra="services:\n  - name: counter\n    program: /bin/false\n    id: 41\n") as area:
+    with Cluster(1, extra="services:\n  - name: counter\n    program: /bin/false\n    id: 41\n") as area:
         node = area.nodes[0]
-        checks.that("a service that never comes up is given up for a while, the node serves", wait_log(node, "it is tried again every 30 s", 20) and node.members() == 1, node.log()[-800:])
+        checks.that("a service that never comes up is given up for a while, the node serves", node.wait_log("it is tried again every 30 s", 20) and node.members() == 1, node.log()[-800:])
     checks.end()
 
 

@@ -10,10 +10,7 @@ import sys
 import textwrap
 import time
 
-import nodes
-from loopback import check_traffic
-from nodes import BUILD, TOP, Checks, Cluster
-from transports import Member, all_see
+from harness import BUILD, TOP, Checks, Cluster, check_traffic, load, need_namespaces
 
 VECTORS = os.path.join(os.environ.get("MOTET_TEST_VECTORS", os.path.join(TOP, "tests", "vectors")), "totem")
 PORT, SEED = 5405, 20
@@ -102,16 +99,10 @@ def throw(cluster, thrower, packets, seconds, targets):
             f.write(len(p).to_bytes(4, "little") + p)
     words = [sys.executable, "-c", THROW, path, PORT, seconds, *[f"10.77.0.{t}" for t in targets]]
     if thrower == OUTSIDE:
-        p = subprocess.run(["nsenter", "-t", hub(cluster), "-n", *map(str, words)], text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=120)
+        p = subprocess.run([*cluster.network.bridge_entry(), *map(str, words)], text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=120)
     else:
         p = cluster.run(thrower, *words, timeout=120)
     return int(p.stdout or 0), p.stderr
-
-
-def hub(cluster):
-    """A process in the namespace of the bridge, which is no node."""
-    with open(os.path.join(cluster.env["BENCH_STATE"], cluster.id, "hub")) as f:
-        return f.read().strip()
 
 
 def raise_ring_sequence(cluster, ring):
@@ -127,8 +118,7 @@ def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_s
     """Throws under load; `rejected_by`: the counter that must account for what reached the nodes."""
     ring = [1, 2]
     before = {n: status(cluster, n) for n in ring}
-    running = [Member(cluster, n, seconds + 4, 300, name.replace(" ", "-")[:40]) for n in ring]
-    running = [m.begun() for m in running]
+    running = load(cluster, name.replace(" ", "-")[:40], seconds + 4, 300, on=ring, linger=3)
     time.sleep(1)
     sent, errors = throw(cluster, thrower, packets, seconds, ring)
     checks.in_time(f"{name}: {sent} packets were thrown", sent > len(packets), errors[-300:])
@@ -142,18 +132,19 @@ def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_s
         grown = {k: after[n]["counters"][k] - before[n]["counters"][k] for k in DROPS if after[n]["counters"][k] != before[n]["counters"][k]}
         checks.in_time(f"{name}: node {n} counts what it drops", sum(grown.get(k, 0) for k in rejected_by) > SURE * sent / len(ring), (grown, sent))
         print(f"# {name}: node {n} of {sent // len(ring)} thrown: {grown}")
-    check_traffic(checks, name, [m.finish() for m in running])
+    check_traffic(checks, name, [m.finish(stop=True) for m in running])
 
 
 def main():
-    nodes.need_namespaces()
+    need_namespaces()
     checks = Checks()
     # Node 3 is in the nodelist, and throws while it runs no daemon; the bridge's own address is in no list.
+    # Over udpu, because Totem's parser sees only what the transport lets through.
     with Cluster("mmm", transport="udpu", token=1000) as cluster:
-        subprocess.run(["nsenter", "-t", hub(cluster), "-n", "ip", "addr", "add", "10.77.0.200/24", "dev", "br0"], check=True)
+        cluster.network.on_bridge("ip", "addr", "add", "10.77.0.200/24", "dev", "br0")
         cluster.sh("stop", 3)
         raise_ring_sequence(cluster, (1, 2))
-        checks.that("two nodes form the ring", all_see(cluster, 2, (1, 2)) and status(cluster, 1)["ring"]["seq"] > 2000, cluster.log_tails())
+        checks.that("two nodes form the ring", cluster.wait_members(2, (1, 2)) and status(cluster, 1)["ring"]["seq"] > 2000, cluster.log_tails())
         parts, others = list(cut(SEED)), list(changed(SEED))
         pids = {n: cluster.sh("pids", n).split() for n in (1, 2)}
         attack(checks, cluster, "from an unlisted host", OUTSIDE, parts + others + list(vectors().values()), 3, ("datagrams_unlisted", "dropped_unlisted"))
@@ -163,10 +154,10 @@ def main():
         sent, errors = throw(cluster, 3, list(vectors().values()), 0, (1, 2))
         checks.that("whole packets of another cluster are thrown", sent > 50, errors[-300:])
         time.sleep(3)
-        checks.that("the ring of two forms again after whole packets of another cluster", all_see(cluster, 2, (1, 2)), cluster.log_tails())
+        checks.that("the ring of two forms again after whole packets of another cluster", cluster.wait_members(2, (1, 2)), cluster.log_tails())
         checks.that("no process was replaced", {n: cluster.sh("pids", n).split() for n in (1, 2)} == pids, pids)
         cluster.sh("start", 3)
-        checks.that("the listed node joins the ring after all that", all_see(cluster, 3, (1, 2, 3)), cluster.log_tails())
+        checks.that("the listed node joins the ring after all that", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
         if checks.bad:
             print(cluster.log_tails())
     checks.end()

@@ -10,8 +10,7 @@ import os
 import re
 import time
 
-from loopback import Loopback, Member, check_traffic, fd_count, rss_kib
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, Member, check_traffic, fd_count, rss_kib, wait_for
 
 # kind: must every connection be cut off?
 KINDS = {"rubbish": True, "heads": True, "tails": True, "lengths": True, "types": True, "half": True, "requests": False, "pads": False,
@@ -34,10 +33,10 @@ def one(checks, area, kind, all_cut, seed):
     node = area.nodes[0]
     pids, since = node.pids(), len(node.log())
     before = {n: (kept(n, p), rss_kib(p)) for n, p in pids.items()}
-    members = [Member(node, area.dir, f"{name} of node {n.number}", 1.5, 150, kind, big_every=71, linger=0.5)
+    members = [Member(node, f"{name} of node {n.number}", 1.5, 150, kind, big_every=71, linger=0.5)
                for name, n in (("a member", node), ("another", node), ("one", area.nodes[1]))]
     started = time.monotonic()
-    p = node.run("tests/integration/hostile_client", kind, seed, timeout=40)
+    p = node.run("hostile_client", kind, seed, timeout=40)
     took = time.monotonic() - started
     done = re.match(r"(\d+) (\d+) (\d+)$", p.stdout.strip())
     checks.that(f"{kind}: the hostile client comes to its end", p.returncode == 0 and done, (p.returncode, p.stdout, p.stderr[-300:]))
@@ -70,7 +69,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     checks = Checks()
-    with Loopback(2) as area:
+    with Cluster(2) as area:
         for kind in args.kinds:
             one(checks, area, kind, KINDS[kind], args.seed)
         children = area.nodes[0].status()["supervisor"]["children"]

@@ -4,8 +4,7 @@ import json
 import os
 import re
 
-from loopback import Loopback
-from nodes import BUILD, Checks, binary, wait_for
+from harness import BUILD, Checks, Cluster, binary, wait_for
 
 LIVES = 6
 SAYS = {1: "forges a message of another service", 2: "moves its own head beyond the ring", 3: "says it has read what was never written",
@@ -19,7 +18,7 @@ def libexec(directory, victim):
     os.makedirs(directory)
     for name in os.listdir(BUILD):
         if name.startswith("motet-") and os.access(os.path.join(BUILD, name), os.X_OK) and os.path.isfile(os.path.join(BUILD, name)):
-            os.symlink(binary("tests/integration/hostile_worker" if name == victim else name), os.path.join(directory, name))
+            os.symlink(binary("hostile_worker" if name == victim else name), os.path.join(directory, name))
     return directory
 
 
@@ -33,7 +32,7 @@ def gone(log):
 
 
 def one_role(checks, role, table):
-    with Loopback(2, start=False) as area:
+    with Cluster(2, start=False) as area:
         one, two = area.nodes
         area.record.crashes_expected = True
         os.environ["MOTET_LIBEXECDIR"] = libexec(os.path.join(area.dir, "libexec"), "motet-" + role)

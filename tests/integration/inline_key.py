@@ -9,8 +9,7 @@ import re
 import secrets
 import signal
 
-from loopback import Loopback, Node, wait_log
-from nodes import Checks, skip, wait_for
+from harness import Checks, Cluster, Node, skip, wait_for
 
 
 def knows(pid: int, secret: bytes) -> bool:
@@ -33,7 +32,7 @@ def knows(pid: int, secret: bytes) -> bool:
 def reload_changes_nothing(checks: Checks, node: Node, name: str) -> None:
     before = len(node.log())
     os.kill(node.daemon(), signal.SIGHUP)
-    said = wait_log(node, "nothing that can change while the node runs has changed", 10, before)
+    said = node.wait_log("nothing that can change while the node runs has changed", 10, before)
     new = node.log()[before:]
     checks.that(f"{name}: a reload of the same file changes nothing", said and "totem.key" not in new, new[-500:])
 
@@ -43,10 +42,11 @@ def main() -> None:
         skip("needs root to look into the memory of other processes")
     checks = Checks()
     secret = secrets.token_hex(64)
-    area = Loopback(2, start=False)
+    area = Cluster(2, start=False)
     with open(area.config) as file:
         text = file.read()
-    area.write("motet.yaml", text.replace("allow_unencrypted: yes\n", "").replace("transport: udpu", f"transport: udps\n  key: {secret}"))
+    area.write("motet.yaml", text.replace("transport: udps", f"transport: udps\n  key: {secret}"))
+    os.unlink(area.network.key)
     with area:
         for node in area.nodes:
             node.start()

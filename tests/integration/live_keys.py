@@ -6,8 +6,7 @@ import re
 import signal
 import time
 
-from loopback import Loopback, wait_log
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, wait_for
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 
@@ -23,7 +22,7 @@ def get(node, key, *options):
 
 def timers(checks, node):
     p = tool(node, "-s", "totem.token", "u32", "5000")
-    checks.that("totem.token is set, and membership uses it", p.returncode == 0 and wait_log(node, "token 5000 ms, consensus 6000 ms from now on"), (p, node.log()[-500:]))
+    checks.that("totem.token is set, and membership uses it", p.returncode == 0 and node.wait_log("token 5000 ms, consensus 6000 ms from now on"), (p, node.log()[-500:]))
     checks.that("what follows from it is shown", (get(node, "runtime.config.totem.token"), get(node, "runtime.config.totem.consensus")) == ("5000", "6000"), tool(node, "runtime.config.totem").stdout)
     checks.that("the log tells who changed what", "changed by a client: totem.token: 1000 -> 5000" in node.log(), node.log()[-500:])
     for what, args, said in (("a value out of range", ("totem.consensus", "u32", "1"), "totem.consensus"),
@@ -36,7 +35,7 @@ def timers(checks, node):
                     (p, node.log()[since:]))
     checks.that("a key that cannot change is refused", "CS_ERR_ACCESS" in tool(node, "-s", "nodelist.node.7.nodeid", "u32", "7").stderr)
     p = node.run("motetctl", "confdb", "set", "totem.token=6000")
-    checks.that("motetctl confdb does the same", p.returncode == 0 and wait_log(node, "token 6000 ms") and get(node, "runtime.config.totem.token") == "6000", (p, node.log()[-300:]))
+    checks.that("motetctl confdb does the same", p.returncode == 0 and node.wait_log("token 6000 ms") and get(node, "runtime.config.totem.token") == "6000", (p, node.log()[-300:]))
     p = node.run("motetctl", "confdb", "set", "totem.token=7")
     checks.that("and is refused the same", p.returncode == 1 and get(node, "totem.token") == "6000", p)
 
@@ -45,16 +44,16 @@ def logging(checks, node):
     since = len(node.log())
     tool(node, "-s", "logging.debug", "str", "on")
     checks.that("logging.debug is heard by every process", wait_for("its key", lambda: get(node, "logging.debug") == "on", 5) and
-                wait_log(node, "changed by a client: logging.debug", 5, since), node.log()[since:])
+                node.wait_log("changed by a client: logging.debug", 5, since), node.log()[since:])
     checks.that("a successor is started with that level", level_of_successor(node, "motet-cpg") == "debug", node.log()[since:][:800])
     tool(node, "-s", "logging.debug", "str", "off")
-    checks.that("and off again", wait_log(node, "logging.debug: on -> off", 5) and level_of_successor(node, "motet-quorum") == "info", node.log()[-500:])
+    checks.that("and off again", node.wait_log("logging.debug: on -> off", 5) and level_of_successor(node, "motet-quorum") == "info", node.log()[-500:])
 
 
 def subsystem(checks, node):
     key = "logging.logger_subsys.VOTEQ.debug"
     tool(node, "-s", key, "str", "on")
-    checks.that("a subsystem's debug is its process's", wait_log(node, key + ": on (new)", 5) and level_of_successor(node, "motet-quorum") == "debug", node.log()[-500:])
+    checks.that("a subsystem's debug is its process's", node.wait_log(key + ": on (new)", 5) and level_of_successor(node, "motet-quorum") == "debug", node.log()[-500:])
     checks.that("and no other's", level_of_successor(node, "motet-cpg") == "info", node.log()[-500:])
     tool(node, "-s", "logging.logger_subsys.CMAP.debug", "str", "on")
     checks.that("there is something to hear", wait_for("it", lambda: tool(node, "-g", "totem.version").returncode == 0 and re.search(r"debug motet-confdb: connection \d+: process \d+ \(corosync-cmapct", node.log()), 5), node.log()[-500:])
@@ -92,7 +91,7 @@ def successors(checks, node):
                     (get(node, "runtime.config.totem.token"), node.log()[since:][-600:]))
     since = len(node.log())
     tool(node, "-s", "totem.merge", "u32", "300")
-    checks.that("and goes on", wait_log(node, "totem.merge: 300 (new)", 5, since), node.log()[since:])
+    checks.that("and goes on", node.wait_log("totem.merge: 300 (new)", 5, since), node.log()[since:])
 
 
 def flood(checks, node):
@@ -100,13 +99,13 @@ def flood(checks, node):
     since = len(node.log())
     for i in range(40):
         node.run("motetctl", "confdb", "set", f"totem.token={6001 + i}")
-    checks.that("the last of many changes is in force", wait_log(node, "token 6040 ms", 10, since) and get(node, "runtime.config.totem.token") == "6040", node.log()[since:][-600:])
+    checks.that("the last of many changes is in force", node.wait_log("token 6040 ms", 10, since) and get(node, "runtime.config.totem.token") == "6040", node.log()[since:][-600:])
 
 
 def reload(checks, node):
     p = node.run("corosync-cfgtool", "-R", timeout=20)
     checks.that("a reload brings the file back", p.returncode == 0 and get(node, "totem.token") == "1000" and get(node, "totem.merge") is None and
-                get(node, "runtime.config.totem.token") == "1000" and wait_log(node, "token 1000 ms"), (p, tool(node, "totem").stdout, node.log()[-600:]))
+                get(node, "runtime.config.totem.token") == "1000" and node.wait_log("token 1000 ms"), (p, tool(node, "totem").stdout, node.log()[-600:]))
 
 
 def late(checks, node):
@@ -123,7 +122,7 @@ def late(checks, node):
 
 def main():
     checks = Checks()
-    with Loopback(1, extra=QUORUM) as area:
+    with Cluster(1, extra=QUORUM) as area:
         node = area.nodes[0]
         timers(checks, node)
         logging(checks, node)

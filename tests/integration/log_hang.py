@@ -13,8 +13,7 @@ import threading
 import time
 import tty
 
-from loopback import Loopback, Node
-from nodes import BUILD, Checks, binary, wait_for
+from harness import BUILD, Checks, Cluster, Node, binary, wait_for
 
 LINES_MAX = 4000  # signals that make the supervisor say something
 
@@ -92,7 +91,7 @@ def start(node: Node, errors: int) -> None:
 
 
 def standard_error(checks: Checks) -> None:
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         node = area.nodes[0]
         reading, writing = os.pipe()
         start(node, writing)
@@ -121,7 +120,7 @@ def log_file(checks: Checks) -> None:
     """A terminal that nobody reads is a device that hangs."""
     ours, theirs = pty.openpty()
     tty.setraw(theirs)
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         with open(area.config, "a") as f:
             f.write(f"logging:\n  to_logfile: yes\n  logfile: {os.ttyname(theirs)}\n")
         node = area.nodes[0].start()

@@ -10,8 +10,7 @@ import signal
 import socket
 import subprocess
 
-from loopback import Loopback, Node
-from nodes import BUILD, Checks, binary, wait_for
+from harness import BUILD, Checks, Cluster, Node, binary, wait_for
 
 # In a mount namespace of its own with a /dev of its own: the system log there is our socket.
 OWN_DEV = """
@@ -34,7 +33,7 @@ def read(path: str) -> str:
 
 
 def files(checks: Checks) -> None:
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         common, own = os.path.join(area.dir, "common.log"), os.path.join(area.dir, "cpg.log")
         with open(area.config, "a") as f:
             f.write(
@@ -80,7 +79,7 @@ def files(checks: Checks) -> None:
         recorder(checks, node)
 
 
-def refused(checks: Checks, area: Loopback, node: Node, common: str) -> None:
+def refused(checks: Checks, area: Cluster, node: Node, common: str) -> None:
     """A client may change levels, not where the supervisor writes."""
     stolen = os.path.join(area.dir, "stolen")
     for key, value in (
@@ -133,7 +132,7 @@ def system_log(checks: Checks) -> None:
     ):
         print("skip - the system log: needs root for a mount namespace")
         return
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         server = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         server.bind(os.path.join(area.dir, "syslog"))
         server.settimeout(0.2)

@@ -11,26 +11,10 @@ import signal
 import sys
 import time
 
-import verdict
-from loopback import Loopback, Member, check_traffic
-from nodes import DELIVERED, GAP, JOINED, LEFT, VIEW, Checks, wait_for
-import quorumlib
+from harness import Checks, Cluster, Member, check_traffic, quorum, verdict, wait_for
+from harness.traffic import DELIVERED, GAP, JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, VIEW
 
-JOIN, NODEDOWN, NODEUP, PROCDOWN = 1, 3, 4, 5   # cpg_reason_t
 NAME = "motet-membership"
-
-
-class Watched:
-    """What quorumlib wants of a cluster."""
-
-    def __init__(self, area):
-        self.area = area
-
-    def file(self, name):
-        return os.path.join(self.area.dir, name)
-
-    def client(self, number, program, *args):
-        return self.area.nodes[number - 1].client(program, *args)
 
 
 def strike(area, args):
@@ -76,18 +60,18 @@ def view_faults(member):
 
 
 def run(checks, args):
-    with Loopback(args.nodes, options=("--hang-ms", "2000"), extra="quorum:\n  provider: corosync_votequorum\n") as area:
+    with Cluster(args.nodes, options=("--hang-ms", "2000"), extra="quorum:\n  provider: corosync_votequorum\n") as area:
         others = [{k: v for k, v in node.pids().items() if k != NAME and not (args.workers and k == "motet-cpg")} for node in area.nodes]
         seconds = args.kills * (args.pause + 20) + 300
-        members = [Member(node, area.dir, f"member {c} of node {node.number}", seconds, args.rate, big_every=41, safe_every=1 + 2 * c, linger=seconds)
+        members = [Member(node, f"member {c} of node {node.number}", seconds, args.rate, big_every=41, safe_every=1 + 2 * c, linger=seconds)
                    for node in area.nodes for c in range(args.clients)]
-        watches = [quorumlib.Watch(Watched(area), node.number, "w") for node in area.nodes]
+        watches = [quorum.Watch(area, node.number, "w") for node in area.nodes]
         numbers = [node.number for node in area.nodes]
-        checks.that("the ring is quorate before", quorumlib.settled(watches, numbers, True))
+        checks.that("the ring is quorate before", quorum.settled(watches, numbers, True))
         started = time.monotonic()
         done = strike(area, args)
         took = time.monotonic() - started
-        checks.that("all nodes are in one ring again and quorate", quorumlib.settled(watches, numbers, True, 60), [w.last() for w in watches])
+        checks.that("all nodes are in one ring again and quorate", quorum.settled(watches, numbers, True, 60), [w.last() for w in watches])
         time.sleep(1)
         for m in members:
             m.process.send_signal(signal.SIGUSR1)   # sends no more
@@ -114,7 +98,7 @@ def run(checks, args):
                 told = all(left.get(n.number, 0) > 0 for n in done if n is not m.node) and (m.node not in done or all(left.get(n.number, 0) > 0 for n in strangers))
                 checks.that(f"{m.name} is told who left", told, (left, {n.number: k for n, k in done.items()}))
         checks.that("every client of quorum is still connected", all(w.alive() for w in watches), [w.lines()[-1:] for w in watches])
-        faults = quorumlib.faults(watches)
+        faults = quorum.faults(watches)
         checks.that("quorum is told as it should be", not faults, faults[:5])
         after = [{k: v for k, v in node.pids().items() if k != NAME and not (args.workers and k == "motet-cpg")} for node in area.nodes]
         checks.that("every other process has stayed", after == others, (others, after))

@@ -8,12 +8,9 @@ import re
 import signal
 import socket
 import subprocess
-import sys
-import time
 
-from confinement import check_process, children
-from loopback import Loopback, program, wait_log
-from nodes import Checks, skip, wait_for
+from harness import Checks, Cluster, binary, skip, wait_for
+from harness.confinement import check_process, children
 
 SAMPLE = re.compile(r'^([a-zA-Z_][a-zA-Z0-9_]*)(?:\{((?:[a-z_]+="(?:[^"\\\n]|\\.)*",?)*)\})? (-?[0-9][0-9.e+-]*)$')
 CONNECTIONS_MAX = 32
@@ -159,7 +156,7 @@ def killed(checks, where, node):
     checks.that("nobody else was disturbed", now["motet-metrics"] != before and node.members() == 1 and
                 re.search(r"motet-metrics \(pid %d\) ended" % before, node.log()), node.log()[-500:])
     node.process.send_signal(signal.SIGUSR2)
-    checks.that("a new supervisor takes it over", wait_log(node, "has taken over", 15) and ask(where)[0].status == 200 and
+    checks.that("a new supervisor takes it over", node.wait_log("has taken over", 15) and ask(where)[0].status == 200 and
                 node.pids()["motet-metrics"] == now["motet-metrics"], node.log()[-800:])
 
 
@@ -169,39 +166,39 @@ def reloads(checks, area, node, where):
     for listen, said in (("0.0.0.0:9664", "not a loopback address"), ("192.0.2.1:80", "not a loopback address"), ("127.0.0.1", "neither a path nor"),
                          ("127.0.0.1:0", "neither a path nor"), ("localhost:80", "neither a path nor"), ("[::]:80", "not a loopback address"), ("metrics.sock", "neither a path nor")):
         area.write("motet.yaml", re.sub("listen: .*", f'listen: "{listen}"', text))
-        p = node.run(program("corosync-cfgtool"), "-R", timeout=20)
+        p = node.run(binary("corosync-cfgtool"), "-R", timeout=20)
         checks.that(f"a reload with {listen} is refused and says why", p.returncode != 0 and said in node.log(), (p.stdout, p.stderr, node.log()[-400:]))
-        p = subprocess.run([program("motet"), "--check", "--config", node.config, "--node", "1"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        p = subprocess.run([binary("motet"), "--check", "--config", node.config, "--node", "1"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         checks.that(f"--check with {listen} names line and key", p.returncode == 1 and re.search(r"motet\.yaml:\d+:\d+: metrics\.listen: .*" + said, p.stderr), p.stderr)
     area.write("motet.yaml", re.sub("listen: .*", "listen: 127.0.0.1:9", text))
-    p = node.run(program("corosync-cfgtool"), "-R", timeout=20)
+    p = node.run(binary("corosync-cfgtool"), "-R", timeout=20)
     checks.that("another place is kept for a restart", p.returncode == 0 and node.status()["supervisor"]["restart_needed_for"] == ["metrics.listen"] and
                 ask(where)[0].status == 200, (p.stderr, node.status().get("supervisor")))
     area.write("motet.yaml", text)
-    node.run(program("corosync-cfgtool"), "-R", timeout=20)
+    node.run(binary("corosync-cfgtool"), "-R", timeout=20)
 
 
 def over_tcp(checks):
     with contextlib.closing(socket.socket()) as probe:
         probe.bind(("127.0.0.1", 0))
         where = f"127.0.0.1:{probe.getsockname()[1]}"
-    with Loopback(1, extra=f"metrics:\n  listen: {where}\n") as area:
+    with Cluster(1, extra=f"metrics:\n  listen: {where}\n") as area:
         node = area.nodes[0]
         served(checks, where, node)
         hanging(checks, where, node)
         crowded(checks, where, node)
         killed(checks, where, node)
         reloads(checks, area, node, where)
-        second = Loopback(1, start=False, extra=f"metrics:\n  listen: {where}\n")
+        second = Cluster(1, start=False, extra=f"metrics:\n  listen: {where}\n")
         with second:
             second.nodes[0].start()
-            said = wait_log(second.nodes[0], f"metrics.listen: {where}: Address already in use", 15)
+            said = second.nodes[0].wait_log(f"metrics.listen: {where}: Address already in use", 15)
             checks.that("a place that is taken is said, and the node serves", said and second.nodes[0].wait_members(1, 20), second.nodes[0].log()[-400:])
         checks.that("it stops in order", node.stop() == 0, node.log()[-300:])
 
 
 def over_unix(checks):
-    area = Loopback(1, start=False)
+    area = Cluster(1, start=False)
     path = os.path.join(area.dir, "m.sock")
     with open(area.config, "a") as f:
         f.write(f"metrics:\n  listen: {path}\n")
@@ -210,7 +207,7 @@ def over_unix(checks):
         with open(path, "w") as f:
             f.write("mine")
         node.start()
-        checks.that("a file of that name is not replaced", wait_log(node, "is no socket", 15) and open(path).read() == "mine", node.log()[-300:])
+        checks.that("a file of that name is not replaced", node.wait_log("is no socket", 15) and open(path).read() == "mine", node.log()[-300:])
         node.stop()
         os.unlink(path)
         with contextlib.closing(socket.socket(socket.AF_UNIX)) as stale:

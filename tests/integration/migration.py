@@ -5,32 +5,20 @@
 migration.py [CRYPTO]: aes256/sha256 by default, or none. Only the first node goes there and back; MOTET_LONG=1: all three, with and without encryption.
 """
 import os
-import shutil
 import sys
 import time
 
-import nodes
-from knet_cluster import LEFT, PROCDOWN, all_see, check_complete, check_order, load, view_events
-from nodes import Checks, Cluster
+from harness import Checks, Cluster, load, need_corosync, need_namespaces
+from harness.traffic import LEFT, PROCDOWN, check_complete, check_order, view_events
 
 
 LONG = os.environ.get("MOTET_LONG")
 NOT_PRIMARY = "within the non-primary component"
 
 
-def become(cluster, node, kind):
-    """What runs on `node` from its next start on; its configuration, key and namespaces stay."""
-    path = os.path.join(cluster.env["BENCH_STATE"], cluster.id, "vars")
-    cluster.kinds = cluster.kinds[:node - 1] + kind + cluster.kinds[node:]
-    with open(path) as f:
-        lines = f.readlines()
-    with open(path, "w") as f:
-        f.writelines(f'declare -g OPT_kinds="{cluster.kinds}"\n' if " OPT_kinds=" in line else line for line in lines)
-
-
 def migrate(checks, crypto):
     with Cluster("ccc", transport="knet", crypto=crypto, token=1000) as cluster:
-        checks.that(f"{crypto}: three corosync nodes form one ring", all_see(cluster, 3, (1, 2, 3)), cluster.log_tails())
+        checks.that(f"{crypto}: three corosync nodes form one ring", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
         for turn, (node, kind) in enumerate([(n, k) for k in "mc" for n in ((1, 2, 3) if LONG else (1,))]):
             name = f"{crypto}, node {node} becomes {'Motet' if kind == 'm' else 'corosync'}"
             stay = [n for n in (1, 2, 3) if n != node]
@@ -38,10 +26,10 @@ def migrate(checks, crypto):
             running = load(cluster, f"turn{turn}", 120, on=(1, 2, 3))
             time.sleep(0.5)
             cluster.sh("stop", node)
-            checks.that(f"{name}: the others go on", all_see(cluster, 2, stay), cluster.log_tails())
-            become(cluster, node, kind)
+            checks.that(f"{name}: the others go on", cluster.wait_members(2, stay), cluster.log_tails())
+            cluster.node(node).become(kind)
             cluster.sh("start", node)
-            checks.that(f"{name}: one ring again", all_see(cluster, 3, (1, 2, 3), 30), cluster.log_tails())
+            checks.that(f"{name}: one ring again", cluster.wait_members(3, (1, 2, 3), 30), cluster.log_tails())
             time.sleep(0.5)
             done = [m.finish(stop=True) for m in running]
             stayed = [m for m in done if m.number in stay]
@@ -61,9 +49,8 @@ def migrate(checks, crypto):
 
 
 def main():
-    nodes.need_namespaces()
-    if shutil.which("corosync") is None:
-        nodes.skip("corosync is not installed")
+    need_namespaces()
+    need_corosync()
     checks = Checks()
     for crypto in sys.argv[1:] or (("aes256/sha256", "none") if LONG else ("aes256/sha256",)):
         migrate(checks, crypto)

@@ -6,14 +6,11 @@ mixed_knet.py [KINDS CARRIER SECONDS [STEP...]]: kinds as ccm; carrier: knet's c
 split, each followed by the kind it befalls: kill-m. Without arguments the short form; MOTET_LONG=1: five minutes for each ring.
 """
 import os
-import shutil
 import sys
 import time
 
-import nodes
-from knet_cluster import (JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, all_see, check_complete, check_order, load, pause, resume,
-                          view_events)
-from nodes import Checks, Cluster
+from harness import Checks, Cluster, load, need_corosync, need_namespaces
+from harness.traffic import JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, check_complete, check_order, view_events
 
 SHORT = (("mcc", "aes256/sha256", 0, ("kill-m", "split-c")),)
 LONG = [(kinds, carrier, 300, ("kill-m", "kill-c", "pause-m", "pause-c", "split-m", "split-c"))
@@ -26,27 +23,27 @@ def step(checks, cluster, name, what, victim):
     others = [i for i in range(1, n + 1) if i != victim]
     if what == "kill":
         cluster.sh("kill9", victim)
-        checks.that(f"{name}: the others go on without it", all_see(cluster, n - 1, others), cluster.log_tails())
+        checks.that(f"{name}: the others go on without it", cluster.wait_members(n - 1, others), cluster.log_tails())
         cluster.sh("start", victim)
     elif what == "pause":
-        stopped = pause(cluster, victim)
+        cluster.node(victim).pause()
         try:
-            checks.that(f"{name}: the others go on without it", all_see(cluster, n - 1, others), cluster.log_tails())
+            checks.that(f"{name}: the others go on without it", cluster.wait_members(n - 1, others), cluster.log_tails())
         finally:
-            resume(stopped)
+            cluster.node(victim).resume()
     else:
         cluster.sh("isolate", victim)
-        apart = all_see(cluster, n - 1, others) and all_see(cluster, 1, [victim])
+        apart = cluster.wait_members(n - 1, others) and cluster.wait_members(1, [victim])
         checks.that(f"{name}: both sides go on alone", apart, cluster.log_tails())
         cluster.sh("heal", victim)
-    checks.that(f"{name}: one ring again", all_see(cluster, n, range(1, n + 1), 30), cluster.log_tails())
+    checks.that(f"{name}: one ring again", cluster.wait_members(n, range(1, n + 1), 30), cluster.log_tails())
 
 
 def run(checks, kinds, carrier, seconds, steps):
     ring = f"{kinds} {carrier}"
     transport, crypto = ("udpu", "none") if carrier == "udpu" else ("knet", carrier)
     with Cluster(kinds, transport=transport, crypto=crypto, token=1000) as cluster:
-        checks.that(f"{ring}: all nodes share one ring", all_see(cluster, len(kinds), range(1, len(kinds) + 1)), cluster.log_tails())
+        checks.that(f"{ring}: all nodes share one ring", cluster.wait_members(len(kinds), range(1, len(kinds) + 1)), cluster.log_tails())
         end, turn = time.monotonic() + seconds, 0
         while turn < len(steps) or time.monotonic() < end:
             what, kind = steps[turn % len(steps)].split("-")
@@ -74,9 +71,8 @@ def run(checks, kinds, carrier, seconds, steps):
 
 
 def main():
-    nodes.need_namespaces()
-    if shutil.which("corosync") is None:
-        nodes.skip("corosync is not installed")
+    need_namespaces()
+    need_corosync()
     checks = Checks()
     if len(sys.argv) > 3:
         runs = [(sys.argv[1], sys.argv[2], float(sys.argv[3]), sys.argv[4:] or LONG[0][3])]

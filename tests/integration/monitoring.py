@@ -7,8 +7,7 @@ import re
 import shutil
 import subprocess
 
-from loopback import Loopback
-from nodes import Checks, need_knet, wait_for
+from harness import Checks, Cluster, need_knet, wait_for
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 MONITORING = os.path.join(HERE, "..", "..", "etc", "monitoring")
@@ -82,9 +81,9 @@ def check_with_promtool(checks: Checks, text: str) -> None:
 def main() -> None:
     need_knet()
     checks = Checks()
-    with Loopback(2, start=False) as area:
+    with Cluster(2, transport="knet", start=False) as area:
         with open(area.config, encoding="utf-8") as file:
-            config = file.read().replace("  transport: udpu\n", "  transport: knet\n  crypto_cipher: none\n  crypto_hash: none\n")
+            config = file.read()
         area.write("motet.yaml", config + "quorum:\n  provider: corosync_votequorum\n")
         for node in area.nodes:
             node.start()

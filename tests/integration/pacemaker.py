@@ -1,17 +1,14 @@
 #!/usr/bin/env python3
 # Runs first: Pacemaker takes its time.
-"""Debian's Pacemaker, unmodified, on three Motet nodes: it finds its cluster, starts a resource, does not notice the deaths of our
-workers, moves the resource when a node dies, stops it without quorum and leaves in order. Then the same on a ring with a corosync
+"""Debian's Pacemaker, unmodified, on three Motet nodes over udps: it finds its cluster, starts a resource, does not notice the deaths of
+our workers, moves the resource when a node dies, stops it without quorum and leaves in order. Then over knet, on a ring with a corosync
 node, which is what a cluster is while it is moved from one to the other. Skipped where it is not installed."""
 import os
-import shutil
 import signal
 
-import nodes
-from nodes import BUILD, Checks, Cluster, wait_for
-from pacemaker_node import DAEMONS, WORKERS, Pacemaker, need_pacemaker
+from harness import LIBRARIES, Checks, Cluster, binary, has_corosync, need_namespaces, wait_for
+from harness.pacemaker import DAEMONS, WORKERS, Pacemaker, need_pacemaker
 
-LIBRARIES = os.path.join(BUILD, "libs/client/.libs")
 # Those that speak to the cluster themselves, each with its connection to cpg.
 SPEAKERS = {"pacemakerd", "pacemaker-based", "pacemaker-fenced", "pacemaker-attrd", "pacemaker-controld"}
 PATIENCE = 90
@@ -92,7 +89,7 @@ def node_dies(checks, name, parts, everyone):
 
 
 def motet(checks):
-    with Cluster("mmm", transport="knet", crypto="aes256/sha256", token=1000, rr="no") as cluster:
+    with Cluster("mmm", token=1000, rr="no") as cluster:
         parts, everyone = begin(checks, cluster, "Motet")
         for p in parts:
             maps = {name: open(f"/proc/{pid}/maps").read() for name, pid in p.daemons().items()}
@@ -111,7 +108,7 @@ def motet(checks):
             p.start()
         checks.that("with quorum it is started again", agree("quorum again", parts, everyone, True, True), [p.status() for p in parts])
 
-        cfgtool = nodes.binary("corosync-cfgtool")
+        cfgtool = binary("corosync-cfgtool")
         refused = parts[2].run(cfgtool, "-H")
         checks.that("while Pacemaker runs it refuses an orderly stop of the node", "Could not shutdown" in refused.stdout + refused.stderr and
                     agree("no change", parts, everyone, True, True), refused)
@@ -139,11 +136,11 @@ def mixed(checks):
 
 
 def main():
-    nodes.need_namespaces()
+    need_namespaces()
     need_pacemaker()
     checks = Checks()
     motet(checks)
-    if shutil.which("corosync") is None:
+    if not has_corosync():
         print("skip - the mixed ring: corosync is not installed")
     else:
         mixed(checks)

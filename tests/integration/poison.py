@@ -4,9 +4,7 @@ line in the log, and nothing for anybody else. The victim is a service of the te
 import os
 import signal
 
-from loopback import Loopback
-from nodes import BUILD, Checks, binary, wait_for
-from events import events
+from harness import BUILD, Checks, Cluster, binary, wait_for
 
 
 def child(node, name):
@@ -19,10 +17,10 @@ def others(node):
 
 def poison(checks, node, what, how):
     before, stay, ring, since = child(node, "fragile"), others(node), node.ring(), len(node.log())
-    good = [node.client("tests/integration/fragile_client", "count") for _ in range(3)]
+    good = [node.client("fragile_client", "count") for _ in range(3)]
     for g in good:
         g.stdout.readline()
-    bad = node.client("tests/integration/fragile_client", what)
+    bad = node.client("fragile_client", what)
     code = bad.wait(timeout=60)
     checks.that(f"{what}: its client is cut off", code == 0, (code, bad.stderr.read(), node.log()[since:][-1500:]))
     for g in good:
@@ -34,7 +32,7 @@ def poison(checks, node, what, how):
     log = node.log()[since:]
     checks.that(f"{what}: the log names connection and reason, once", log.count("will be disconnected: the same request crashed two workers") == 1 and
                 log.count("fragile died while handling a request of connection") == 2 and log.count("is cut off: its request that ends at position") == 1, log[-1500:])
-    exits = [e for e in events(node, process="fragile", kind="exit") if e["signal"] == signal.SIGABRT]
+    exits = [e for e in node.events(process="fragile", kind="exit") if e["signal"] == signal.SIGABRT]
     checks.that(f"{what}: both deaths are recorded {how}", len(exits) >= 2 and all(e["last"] for e in exits), exits)
     checks.that(f"{what}: nobody else was replaced", others(node) == stay, (stay, others(node)))
     checks.steady(f"{what}: the ring is the same", node.ring() == ring, (ring, node.ring()))
@@ -44,17 +42,17 @@ def poison(checks, node, what, how):
 def main():
     checks = Checks()
     os.environ["LD_LIBRARY_PATH"] = os.path.join(BUILD, "libs/worker/.libs")   # for the engine, which motet starts
-    extra = f"services:\n  - name: fragile\n    program: {binary('tests/integration/fragile')}\n    id: 42\n"
-    with Loopback(1, options=("--hang-ms", "1000"), extra=extra) as area:
+    extra = f"services:\n  - name: fragile\n    program: {binary('fragile')}\n    id: 42\n"
+    with Cluster(1, options=("--hang-ms", "1000"), extra=extra) as area:
         node = area.nodes[0]
         checks.that("the service is ready", wait_for("it", lambda: child(node, "fragile").get("state") == "ready", 20), node.log()[-1500:])
         poison(checks, node, "abort", "with the last words")
         poison(checks, node, "loop", "as SIGABRT of one that hung")
-        hung = events(node, process="fragile", kind="hung")
+        hung = node.events(process="fragile", kind="hung")
         checks.that("a worker that does not come back is found by its heartbeat, with the request it had in hand", len(hung) == 2 and
                     all("request of connection" in e["text"] for e in hung), hung)
         # Killed from outside, with nobody to blame.
-        good = node.client("tests/integration/fragile_client", "count")
+        good = node.client("fragile_client", "count")
         good.stdout.readline()
         for _ in range(5):
             pid = child(node, "fragile")["pid"]

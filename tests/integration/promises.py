@@ -21,14 +21,11 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-import nodes
-import verdict
-from cases import cable, cluster_of, must, place, side_by_side
-from loopback import tree
-from nodes import Checks, wait_for
-from quorum_device import Arbiter, start_device, voting
-from quorumlib import field, tool
-from witness import Witness, overlaps, story, together, upsets, wait_not_quorate, wait_together
+from harness import Checks, Cluster, binary, has_knet, need_namespaces, skip, tree, verdict, wait_for
+from harness.cases import side_by_side
+from harness.qdevice import start_arbiter, start_device, voting
+from harness.quorum import field, tool
+from harness.witness import Witness, overlaps, story, together, upsets, wait_not_quorate, wait_together
 
 TRANSPORTS = ("udps", "knet")
 MEMBERSHIP, QUORUM = "motet-membership", "motet-quorum"
@@ -52,7 +49,7 @@ class Trial:
     def ring(self, size: int, token: int = 1000, ask: bool = True, send_ms: int = 0, **options: object) -> Iterator[list[Witness]]:
         """Every case ends with the same question about Order; verdict.py asks it of a case that is late."""
         self.token, self.timeout = token / 1000, 2.2 * token / 1000
-        with cluster_of(self.kind * size, self.transport, token=token, token_coefficient=0, **options) as self.cluster:
+        with Cluster(self.kind * size, self.transport, token=token, token_coefficient=0, **options) as self.cluster:
             self.all = [Witness(self.cluster, node, ask, send_ms) for node in range(1, size + 1)]
             # With two_node both sides are rightly quorate when the machine keeps one of them waiting for too long.
             strict = "two_node" not in str(options.get("quorum"))
@@ -98,11 +95,11 @@ class Trial:
         self.patience(healthy)
 
     def firewall(self, node: int, rules: str) -> None:
-        must(self.cluster, node, "nft", table(rules))
+        self.cluster.must(node, "nft", table(rules))
 
     def heal(self, *which: int) -> None:
         for node in which:
-            must(self.cluster, node, "nft", "delete table ip test")
+            self.cluster.must(node, "nft", "delete table ip test")
 
     def pid(self, node: int, program: str) -> int:
         for pid in self.cluster.sh("pids", node).split():
@@ -114,13 +111,13 @@ class Trial:
     def reload(self, old: str, new: str) -> bool:
         """Changes the file of every node; whether the reload is accepted."""
         for witness in self.all:
-            with open(place(self.cluster, f"n{witness.node}", "etc", "corosync.conf"), "r+", encoding="ascii") as file:
+            with open(self.cluster.node(witness.node).config, "r+", encoding="ascii") as file:
                 text = file.read()
                 assert old in text
                 file.seek(0)
                 file.write(text.replace(old, new))
                 file.truncate()
-        return bool(self.cluster.run(1, nodes.binary("corosync-cfgtool"), "-R").returncode == 0)
+        return bool(self.cluster.run(1, binary("corosync-cfgtool"), "-R").returncode == 0)
 
     def replace_membership(self, node: int) -> None:
         before = self.all[0].words[-1].ring
@@ -146,7 +143,7 @@ def reject(t: Trial) -> None:
 def harmless_reject(t: Trial) -> None:
     """It does so for a moment; then it lets the ring's frames pass and rejects everything else."""
     with t.ring(3, token=3000):
-        must(t.cluster, 3, "sh", "-ec", f"nft '{table('iif eth0 udp dport 5405 reject')}'; sleep 0.3; nft delete table ip test")
+        t.cluster.must(3, "sh", "-ec", f"nft '{table('iif eth0 udp dport 5405 reject')}'; sleep 0.3; nft delete table ip test")
         took = time.monotonic() - t.struck
         t.firewall(3, "udp sport 5405 udp dport 5405 accept; iif eth0 meta l4proto udp reject")
         time.sleep(t.timeout + 1)
@@ -198,11 +195,11 @@ def after_blackout(t: Trial) -> None:
             t.firewall(node, "ip saddr 10.77.0.1 drop")
         t.firewall(1, "ip saddr { 10.77.0.2, 10.77.0.3 } drop")
         for witness in t.all:
-            cable(t.cluster, witness.node, plugged=False)
+            t.cluster.node(witness.node).cable(plugged=False)
         wait_for("five lone nodes", lambda: all((word := w.last()) and word.members == (w.node,) for w in t.all), 40)
         t.struck = time.monotonic()
         for witness in t.all:
-            cable(t.cluster, witness.node, plugged=True)
+            t.cluster.node(witness.node).cable(plugged=True)
         complete = time.monotonic()
         formed = wait_together(others)
         print(f"# {t.name}: the others had a quorate ring after {formed - complete:.2f} s; token + consensus is {t.timeout:.1f} s")
@@ -213,7 +210,7 @@ def after_blackout(t: Trial) -> None:
 
 
 def total_votes(t: Trial, node: int) -> object:
-    return field(tool(t.cluster, node, "-s", program=nodes.binary("corosync-quorumtool")).stdout, "Total votes")
+    return field(tool(t.cluster, node, "-s", program=binary("corosync-quorumtool")).stdout, "Total votes")
 
 
 def hang(t: Trial) -> None:
@@ -245,13 +242,13 @@ def stopped_worker(t: Trial) -> None:
         t.patience(t.all)
         worker = t.pid(3, QUORUM)
         os.kill(worker, signal.SIGSTOP)
-        cable(t.cluster, 3, plugged=False)
+        t.cluster.node(3).cable(plugged=False)
         wait_together(others)
         time.sleep(0.3)
         with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
             os.kill(worker, signal.SIGCONT)
         wait_not_quorate(victim)  # Order says that the question which waited for the worker is not answered with "quorate"
-        cable(t.cluster, 3, plugged=True)
+        t.cluster.node(3).cable(plugged=True)
         wait_together(t.all)
         t.patience(others)
 
@@ -277,9 +274,9 @@ def lone_message(t: Trial) -> None:
         os.setpriority(os.PRIO_PROCESS, t.pid(3, QUORUM), 10)
 
         def cut() -> None:
-            cable(t.cluster, 3, plugged=False)
+            t.cluster.node(3).cable(plugged=False)
             wait_for("a message to node 3 alone", lambda: victim.read() and victim.deliveries[-1].group_size == 1, 40)
-            cable(t.cluster, 3, plugged=True)
+            t.cluster.node(3).cable(plugged=True)
             wait_together(t.all)
 
         early = []
@@ -298,7 +295,7 @@ def lone_message(t: Trial) -> None:
 def address(t: Trial) -> None:
     """A running node gets another address by a reload. Pacemaker fences who leaves, so it stays in the ring or the reload is refused."""
     with t.ring(3):
-        must(t.cluster, 3, "ip", "address", "add", "10.77.0.33/32", "dev", "eth0")
+        t.cluster.must(3, "ip", "address", "add", "10.77.0.33/32", "dev", "eth0")
         accepted = t.reload("ring0_addr: 10.77.0.3\n", "ring0_addr: 10.77.0.33\n")
         print(f"# {t.name}: the reload is {'accepted' if accepted else 'refused'}")
         time.sleep(2 * t.timeout + 1)
@@ -310,9 +307,9 @@ def slow_device(t: Trial) -> None:
     """A quorum device takes longer over a new ring than a worker may take over anything else."""
     for program in ("corosync-qdevice", "corosync-qnetd", "corosync-quorumtool"):
         if shutil.which(program) is None:
-            nodes.skip(f"{program} is not installed")
+            skip(f"{program} is not installed")
     with t.ring(2, quorum=SLOW_DEVICE) as everybody:
-        Arbiter(t.cluster)
+        start_arbiter(t.cluster)
         device, _ = [start_device(t.cluster, node) for node in (1, 2)]
         wait_for("the votes of the device", lambda: voting(t.cluster, 1) and voting(t.cluster, 2), 40)
         processes = tree(device.pid)
@@ -353,12 +350,12 @@ def main() -> None:
     parser.add_argument("--kind", choices="mo", default="m", help="o: the nodes run the build that MOTET_OTHER_BUILD names")
     parser.add_argument("--jobs", type=int, default=5)
     args = parser.parse_args()
-    nodes.need_namespaces()
+    need_namespaces()
     if shutil.which("nft") is None:
-        nodes.skip("nft is not installed")
+        skip("nft is not installed")
     wanted = []
     for name, _, transport in (case.partition(":") for case in args.cases or CASES):
-        usual = TRANSPORTS if os.environ.get("MOTET_LONG") else [CASES[name][1] if nodes.has_knet() else "udps"]
+        usual = TRANSPORTS if os.environ.get("MOTET_LONG") else [CASES[name][1] if has_knet() else "udps"]
         wanted += [(name, each) for each in ([transport] if transport else usual)]
     if len(wanted) > 1:
         sys.exit(side_by_side([[f"{name}:{transport}", "--kind", args.kind] for name, transport in wanted], args.jobs)[0])

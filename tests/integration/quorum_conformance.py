@@ -6,20 +6,18 @@ quorum_conformance.py [--record]: --record writes what the installed corosync an
 """
 import difflib
 import os
-import shutil
 import sys
 import tempfile
 
-import nodes
-from api_conformance import linked_with_the_distribution
-from nodes import HERE, Checks, Cluster, binary
+from harness import CLIENTS, Checks, Cluster, binary, has_corosync, need_namespaces
+from harness.conformance import linked_with_the_distribution
 
 LONG = bool(os.environ.get("MOTET_LONG"))
 MODES = {"votes": "", "device": "device {; model: net; votes: 1; timeout: 3000; sync_timeout: 5000; net {; host: 127.0.0.1; }; }"}
 
 
 def expected(mode):
-    return os.path.join(HERE, f"quorum_api.{mode}.expected")
+    return os.path.join(CLIENTS, f"quorum_api.{mode}.expected")
 
 
 def same(checks, name, wanted, got):
@@ -32,14 +30,14 @@ def same(checks, name, wanted, got):
 
 
 def answers(kind, mode, program):
-    with Cluster(kind, token=1000, rr="no", quorum=MODES[mode]) as cluster:
+    with Cluster(kind, transport="udpu" if kind == "c" else "udps", token=1000, rr="no", quorum=MODES[mode]) as cluster:
         p = cluster.run(1, program, mode, timeout=120)
         return p.stdout + p.stderr + (cluster.log_tails(12) if p.returncode != 0 else "")
 
 
 def main():
-    nodes.need_namespaces()
-    have_corosync = shutil.which("corosync") is not None
+    need_namespaces()
+    have_corosync = has_corosync()
     checks = Checks()
     with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
         foreign = linked_with_the_distribution(checks, directory, "quorum_api", "-lvotequorum", "-lquorum")
@@ -51,7 +49,7 @@ def main():
             with open(expected(mode)) as f:
                 wanted = f.read()
             if LONG or mode == "device" or foreign is None:
-                same(checks, f"{mode}: every call is answered as corosync does", wanted, answers("m", mode, binary("tests/integration/quorum_api")))
+                same(checks, f"{mode}: every call is answered as corosync does", wanted, answers("m", mode, binary("quorum_api")))
             if foreign is not None and (LONG or mode == "votes"):
                 same(checks, f"{mode}: a program linked with the distribution's libraries gets the same", wanted, answers("m", mode, foreign))
             if foreign is not None and have_corosync and LONG:

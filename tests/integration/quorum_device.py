@@ -1,52 +1,24 @@
 #!/usr/bin/env python3
 """Two Motet nodes with the distribution's corosync-qdevice and corosync-qnetd, unmodified: the surviving side keeps quorum."""
-import os
 import re
 import shutil
-import subprocess
 
-import nodes
-from nodes import Checks, Cluster, binary, wait_for
-from quorumlib import Watch, cut, faults, field, join, settled, tool
+from harness import Checks, Cluster, need_namespaces, skip, wait_for
+from harness.qdevice import start_arbiter, start_device, voting
+from harness.quorum import Watch, cut, faults, field, join, settled, tool
 
 DEVICE = ("device {; model: net; votes: 1; timeout: 3000; sync_timeout: 6000; net {; host: 10.77.0.200; tls: off; "
           "algorithm: ffsplit; tie_breaker: lowest; connect_timeout: 1000; }; }")
 
 
-class Arbiter:
-    """corosync-qnetd on the bridge that joins the nodes, in a mount namespace of its own."""
-
-    def __init__(self, cluster):
-        with open(os.path.join(cluster.env["BENCH_STATE"], cluster.id, "hub")) as f:
-            hub = f.read().strip()
-        subprocess.run(["nsenter", "-t", hub, "-n", "ip", "addr", "add", "10.77.0.200/24", "dev", "br0"], check=True)
-        self.process = subprocess.Popen(
-            ["nsenter", "-t", hub, "-n", "unshare", "-m", "sh", "-c",
-             "mount -t tmpfs tmpfs /run && mkdir -p /run/corosync-qnetd && exec corosync-qnetd -f -s off -m 0"],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        cluster.clients.append(self.process)
-
-
-def start_device(cluster, node):
-    p = subprocess.Popen([nodes.CLUSTER, "exec", cluster.id, str(node), "sh", "-c", "mkdir -p /run/corosync-qdevice && exec corosync-qdevice -f"],
-                         env=cluster.env, stdout=open(cluster.file(f"qdevice-{node}"), "w"), stderr=subprocess.STDOUT)
-    cluster.clients.append(p)
-    return p
-
-
-def voting(cluster, node):
-    row = tool(cluster, node, "-p").stdout
-    return "A,V" in row
-
-
 def main():
-    nodes.need_namespaces()
+    need_namespaces()
     for program in ("corosync-qdevice", "corosync-qnetd", "corosync-quorumtool"):
         if shutil.which(program) is None:
-            nodes.skip(f"{program} is not installed")
+            skip(f"{program} is not installed")
     checks = Checks()
     with Cluster("mm", token=1000, rr="no", quorum=DEVICE) as cluster:
-        Arbiter(cluster)
+        start_arbiter(cluster)
         watches = [Watch(cluster, n, "w") for n in (1, 2)]
         for n in (1, 2):
             start_device(cluster, n)

@@ -13,9 +13,8 @@ import os
 import sys
 import time
 
-import nodes
-from nodes import BUILD, Checks, Cluster, binary, wait_for
-from quorumlib import Watch, cut, faults, field, join, settled, tool
+from harness import BUILD, Checks, Cluster, binary, need_namespaces, skip, wait_for
+from harness.quorum import Watch, faults, field, settled, tool
 
 OURS = os.path.join(BUILD, ".libs", "corosync-quorumtool")
 OURS = OURS if os.path.exists(OURS) else os.path.join(BUILD, "corosync-quorumtool")
@@ -115,7 +114,7 @@ def partitions(cluster, checks, watches, rounds):
     """Random pairs are cut and joined under load while quorum workers die; at the end all agree again."""
     rng = random.Random(int(os.environ.get("SEED", "1")))
     for n in range(1, cluster.n + 1):
-        cluster.client(n, "tests/integration/ordercheck", "--log", cluster.file(f"load-{n}.log"), "--seconds", rounds * 4 + 60, "--rate", 300,
+        cluster.node(n).client("ordercheck", "--log", cluster.file(f"load-{n}.log"), "--seconds", rounds * 4 + 60, "--rate", 300,
                        "--group", "load", "--linger", 1)
     motets = [n + 1 for n, kind in enumerate(cluster.kinds) if kind == "m"]
     kills = 0
@@ -136,15 +135,15 @@ def partitions(cluster, checks, watches, rounds):
 
 
 def main():
-    nodes.need_namespaces()
+    need_namespaces()
     if shutil.which("corosync-quorumtool") is None:
-        nodes.skip("corosync is not installed")
+        skip("corosync is not installed")
     words = [w for w in sys.argv[1:] if not w.startswith("--")]
     kinds = words[0] if words else "mcm"
     rounds = int(words[1]) if len(words) > 1 else 0
     checks = Checks()
-    binary("tests/integration/quorum_watch")
-    with Cluster(kinds, token=1000, rr="no") as cluster:
+    binary("quorum_watch")
+    with Cluster(kinds, transport="udpu" if "c" in kinds else "udps", token=1000, rr="no") as cluster:
         watches = [Watch(cluster, n, "w") for n in range(1, cluster.n + 1)]
         short(cluster, checks, watches)
         if rounds:

@@ -12,9 +12,8 @@ import shutil
 import sys
 import time
 
-import nodes
-from nodes import Checks, Cluster, wait_for
-from quorumlib import field, tool
+from harness import Checks, Cluster, need_namespaces, skip, wait_for
+from harness.quorum import field, tool
 
 FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "quorum_options.expected")
 LABELS = ("Nodes", "Quorate", "Expected votes", "Highest expected", "Total votes", "Quorum", "Flags")
@@ -52,7 +51,7 @@ class Run:
     def reload(self, change):
         """New configuration files on all nodes, then a reload."""
         for n in range(1, self.cluster.n + 1):
-            path = os.path.join(self.cluster.env["BENCH_STATE"], self.cluster.id, f"n{n}", "etc", "corosync.conf")
+            path = self.cluster.node(n).config
             with open(path) as f:
                 text = f.read()
             with open(path, "w") as f:
@@ -165,7 +164,7 @@ def record(names):
     for name in names:
         count, lines, steps = SCENARIOS[name]
         book[name] = []
-        with Cluster("c" * count, token=1000, rr="no", quorum=lines) as cluster:
+        with Cluster("c" * count, transport="udpu", token=1000, rr="no", quorum=lines) as cluster:
             run = Run(cluster)
             for what, how in steps:
                 status = how(run)
@@ -202,10 +201,10 @@ def compare(checks, name, book):
 
 
 def main():
-    nodes.need_namespaces()
+    need_namespaces()
     for program in ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl"):
         if shutil.which(program) is None:
-            nodes.skip(f"{program} is not installed")
+            skip(f"{program} is not installed")
     everything = "--record" in sys.argv or os.environ.get("MOTET_LONG")
     names = [w for w in sys.argv[1:] if not w.startswith("--")] or list(SCENARIOS if everything else CHECKED)
     if "--record" in sys.argv:

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """quorum.expected_votes_tracking: the most votes ever seen are kept on disk; a node that starts alone afterwards is not quorate with the
 smaller number of its file."""
-from loopback import Loopback
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, wait_for
 
 TRACKED = "quorum:\n  provider: corosync_votequorum\n  expected_votes: 2\n  expected_votes_tracking: 1\n"
 
@@ -15,7 +14,7 @@ def shown(node):
 
 def main():
     checks = Checks()
-    with Loopback(3, extra=TRACKED) as area:
+    with Cluster(3, extra=TRACKED) as area:
         one = area.nodes[0]
         checks.that("three nodes expect three votes, whatever the file says", wait_for("three votes", lambda: shown(one) == ("3", "Yes"), 20), (shown(one), one.log()[-800:]))
         for node in area.nodes:

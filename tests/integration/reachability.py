@@ -15,9 +15,9 @@ import subprocess
 import sys
 import time
 
-import nodes
-import verdict
-from witness import Witness, carrying, longest_overlap, overlaps, story, wait_together
+from harness import Checks, Cluster, need_namespaces, verdict
+from harness.traffic import order_faults, read_log, stop_sending
+from harness.witness import Witness, carrying, longest_overlap, overlaps, story, wait_together
 
 NODES = 5
 TOKEN_MS = 1000
@@ -53,15 +53,14 @@ def majority_possible(deaf: Graph) -> bool:
     return False
 
 
-def apply(cluster: nodes.Cluster, before: Graph, after: Graph) -> None:
+def apply(cluster: Cluster, before: Graph, after: Graph) -> None:
     """Changes all links at about the same moment."""
     changes = []
     for a in range(1, NODES + 1):
         lines = [f"neigh replace 10.77.0.{b} lladdr {NOWHERE} nud permanent dev eth0" for x, b in after - before if x == a]
         lines += [f"neigh del 10.77.0.{b} dev eth0" for x, b in before - after if x == a]
         if lines:
-            command = [nodes.CLUSTER, "exec", cluster.id, str(a), "ip", "-force", "-batch", "-"]
-            process = subprocess.Popen(command, env=cluster.env, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            process = cluster.node(a).client("/usr/bin/env", "ip", "-force", "-batch", "-", stdin=subprocess.PIPE)
             changes.append((process, lines))
     for process, lines in changes:
         _, errors = process.communicate("\n".join(lines) + "\n", timeout=20)
@@ -73,7 +72,7 @@ def touches_one_node(deaf: Graph) -> bool:
     return any(all(node in link for link in deaf) for node in range(1, NODES + 1))
 
 
-def judge_progress(checks: nodes.Checks, name: str, witnesses: list[Witness], begin: float) -> None:
+def judge_progress(checks: Checks, name: str, witnesses: list[Witness], begin: float) -> None:
     def ring() -> list[Witness]:
         words = [w.last() for w in witnesses]
         quorate = [word for word in words if word and word.quorate]
@@ -86,23 +85,21 @@ def judge_progress(checks: nodes.Checks, name: str, witnesses: list[Witness], be
 
 
 def main() -> None:
-    nodes.need_namespaces()
+    need_namespaces()
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 3
     seed = int(sys.argv[2]) if len(sys.argv) > 2 else verdict.seed()
     kinds = sys.argv[3] if len(sys.argv) > 3 else "m" * NODES
-    transport = sys.argv[4] if len(sys.argv) > 4 else "udpu"
+    transport = sys.argv[4] if len(sys.argv) > 4 else None
     print(f"# seed {seed}")
-    rng, checks, promised = random.Random(seed), nodes.Checks(), set(kinds) == {"m"}
-    cluster = nodes.Cluster(kinds, transport=transport, token=TOKEN_MS, token_coefficient=0, rr="no")
+    rng, checks, promised = random.Random(seed), Checks(), set(kinds) == {"m"}
     lifetime = 1200 + count * 30
-    cluster.env["BENCH_LIFETIME"] = str(lifetime)
-    with cluster:
+    with Cluster(kinds, transport, token=TOKEN_MS, token_coefficient=0, rr="no", lifetime=lifetime) as cluster:
         witnesses = [Witness(cluster, n, send_ms=200) for n in range(1, NODES + 1)]
         if promised:
             verdict.invariants.append(("Order", lambda: list(map(str, overlaps(witnesses)))))
         logs = {f"node {n}": cluster.file(f"load-{n}.log") for n in range(1, NODES + 1)}
         options = ("--seconds", lifetime, "--rate", 20, "--group", "load", "--linger", 1)
-        load = [cluster.client(n, "tests/integration/ordercheck", "--log", log, *options) for n, log in enumerate(logs.values(), 1)]
+        load = [cluster.node(n).client("ordercheck", "--log", log, *options) for n, log in enumerate(logs.values(), 1)]
         deaf: Graph = set()
         shares: dict[bool, list[float]] = {True: [], False: []}  # where a majority is possible, by whether a ring is promised
         for number in range(1, count + 1):
@@ -130,10 +127,10 @@ def main() -> None:
         if promised:
             checks.that("healed, all are one ring, and Order has held throughout", not overlaps(witnesses), overlaps(witnesses))
         for client in load:
-            nodes.stop_sending(client)
+            stop_sending(client)
         for client in load:
             client.wait(40)
-        faults = nodes.order_faults({name: nodes.read_log(log) for name, log in logs.items()})
+        faults = order_faults({name: read_log(log) for name, log in logs.items()})
         checks.that("all delivered in one order", not faults, faults)
         checks.that("no process crashes", not cluster.record.crashes(), cluster.record.crashes())
         for simple, what in ((True, "whose dead links touch one node"), (False, "of other shapes that allow a majority")):

@@ -7,8 +7,7 @@ import signal
 import socket
 import time
 
-from loopback import Loopback, Member, alive, check_traffic, program, wait_log
-from nodes import BUILD, Checks, wait_for
+from harness import LIBRARIES, Checks, Cluster, Member, alive, binary, check_traffic, wait_for
 
 ROUNDS = int(os.environ.get("REPLACE_ROUNDS", "5"))
 
@@ -16,9 +15,9 @@ ROUNDS = int(os.environ.get("REPLACE_ROUNDS", "5"))
 def own_copy(area, node):
     """Lets the node run a copy of motet that can be exchanged."""
     path = os.path.join(area.dir, "motet")
-    shutil.copy(program("motet"), path)
+    shutil.copy(binary("motet"), path)
     command = node.command
-    node.command = lambda *more: [path if word == program("motet") else word for word in command(*more)]
+    node.command = lambda *more: [path if word == binary("motet") else word for word in command(*more)]
     return path
 
 
@@ -29,15 +28,15 @@ def fds(pid):
 def replace(checks, node, expect="has taken over"):
     since = len(node.log())
     node.process.send_signal(signal.SIGUSR2)
-    return checks.that(f"USR2: {expect}", wait_log(node, expect, 10, since), node.log()[since:][-800:])
+    return checks.that(f"USR2: {expect}", node.wait_log(expect, 10, since), node.log()[since:][-800:])
 
 
 def under_load(checks, area, path):
     one, two = area.nodes
     before, ring = one.pids(), one.ring()
-    members = [Member(node, area.dir, f"member {i} of node {node.number}", ROUNDS * 0.6 + 2, 300, "replacing", big_every=41, linger=4)
+    members = [Member(node, f"member {i} of node {node.number}", ROUNDS * 0.6 + 2, 300, "replacing", big_every=41, linger=4)
                for node in area.nodes for i in (1, 2)]
-    silent = one.client("tests/integration/silent", "--group", "quiet", "--seconds", 4)
+    silent = one.client("silent", "--group", "quiet", "--seconds", 4)
     silent.stdout.readline()
     first = None
     for _ in range(ROUNDS):
@@ -61,7 +60,7 @@ def under_load(checks, area, path):
                 one.wait_members(2, 20), one.log()[-800:])
     since = len(one.log())
     one.process.send_signal(signal.SIGUSR1)
-    checks.that("and signals are still heard", wait_log(one, "state: cpg", 10, since), one.log()[since:][-500:])
+    checks.that("and signals are still heard", one.wait_log("state: cpg", 10, since), one.log()[since:][-500:])
 
 
 def broken_programs(checks, node, path):
@@ -114,7 +113,7 @@ def started_at_once(checks, area):
     one.kill()
     wait_for("the end of all processes", lambda: not any(map(alive, before)), 5)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as other:
-        other.bind((area.addresses[0], area.port))
+        other.bind((area.network.addresses[0], area.network.port))
         one.start()
         time.sleep(0.3)
     checks.that("a node that is started again at once waits for its port", one.wait_members(2, 20), one.log()[-800:])
@@ -122,9 +121,9 @@ def started_at_once(checks, area):
 
 def main():
     checks = Checks()
-    os.environ["MOTET_LIBEXECDIR"] = os.path.dirname(program("motet-membership"))
-    os.environ["LD_LIBRARY_PATH"] = os.path.join(BUILD, "libs/client/.libs")
-    with Loopback(2, start=False) as area:
+    os.environ["MOTET_LIBEXECDIR"] = os.path.dirname(binary("motet-membership"))
+    os.environ["LD_LIBRARY_PATH"] = LIBRARIES
+    with Cluster(2, start=False) as area:
         path = own_copy(area, area.nodes[0])
         for node in area.nodes:
             node.start()

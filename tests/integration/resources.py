@@ -9,10 +9,8 @@ import signal
 import sys
 import time
 
-import nodes
-from loopback import Loopback
-from nodes import Checks, wait_for
-from sam_node import App, PATIENCE, kill_worker
+from harness import Checks, Cluster, Late, skip, wait_for
+from harness.sam import PATIENCE, App, kill_worker
 
 NEWNS, NEWUSER, NEWPID = 0x20000, 0x10000000, 0x20000000
 
@@ -37,7 +35,7 @@ class Config:
 
 def forgotten(checks):
     """An application with the cmap flag that fails for good starves the watchdog until an administrator says to forget it."""
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         device = area.write("watchdog", "")
         Config(area).set(f"resources:\n  watchdog_device: {device}\n  watchdog_timeout: 2\n")
         node = area.nodes[0].start()
@@ -74,7 +72,7 @@ def forgotten(checks):
 
 
 def shut_down(checks):
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         config = Config(area)
         config.set("resources:\n" + limit(100, "shutdown"))
         node = area.nodes[0].start()
@@ -97,7 +95,7 @@ def first_process(area, outer):
     node = area.nodes[0].start()
     try:
         node.wait_members(1, 30)
-    except nodes.Late:
+    except Late:
         os._exit(97)
     area.write("ready", "")
     config.set("resources:\n" + limit(0, "reboot"), node)
@@ -107,7 +105,7 @@ def first_process(area, outer):
 
 def reboots(checks):
     outer = [os.readlink(f"/proc/self/ns/{kind}") for kind in ("pid", "user")]
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         (there, here), (go, went) = os.pipe(), os.pipe()
         outside = os.fork()
         if outside == 0:
@@ -135,7 +133,7 @@ def reboots(checks):
             print("skip - reboot: no user namespaces here")
             return
         if status == 97:
-            raise nodes.Late("waited 30 s for the node that is to reboot")
+            raise Late("waited 30 s for the node that is to reboot")
         checks.that("with recovery reboot the node ran", os.path.exists(os.path.join(area.dir, "ready")), (status, log[-1500:]))
         checks.that("said so", "its recovery is reboot" in log, log[-800:])
         checks.that("and rebooted: the namespace ended by SIGHUP", status == 128 + signal.SIGHUP, (status, log[-800:]))
@@ -143,7 +141,7 @@ def reboots(checks):
 
 def main():
     if os.geteuid() != 0:
-        nodes.skip("needs root for a namespace to reboot")
+        skip("needs root for a namespace to reboot")
     checks = Checks()
     forgotten(checks)
     shut_down(checks)

@@ -7,8 +7,8 @@ import shutil
 import tempfile
 import time
 
-from lifeline import start_tied
-from nodes import BUILD, Checks, binary
+from harness import BUILD, Checks, binary
+from harness.sam import start_tied
 
 SCENARIOS = ("calls", "deaths", "hangs", "stopped", "second_hang", "no_interval", "quit_exit", "quit_killed", "quit_hang", "quit_leaves",
              "quit_finalized", "dies_stopped", "dies_registered", "callback", "callback_keeps_alive", "parent_dies", "big_data", "leaks")
@@ -25,7 +25,7 @@ def start_all(directory, library_path):
     running = {}
     for scenario in SCENARIOS:
         trace = os.path.join(directory, scenario)
-        running[scenario], _ = start_tied([binary("tests/integration/sam_app"), scenario, trace, str(INTERVAL_MS)], env)
+        running[scenario], _ = start_tied([binary("sam_app"), scenario, trace, str(INTERVAL_MS)], env)
     return running
 
 

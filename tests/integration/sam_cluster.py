@@ -5,9 +5,8 @@ import os
 import signal
 import time
 
-from loopback import Loopback, Node
-from nodes import BUILD, Checks, wait_for
-from sam_node import App, PATIENCE
+from harness import BUILD, Checks, Cluster, wait_for
+from harness.sam import PATIENCE, App
 
 # Ours, else another one: both speak through our libcmap here.
 CMAPCTL = next((path for path in (os.path.join(BUILD, ".libs", "corosync-cmapctl"), "/usr/sbin/corosync-cmapctl") if os.access(path, os.X_OK)), None)
@@ -83,7 +82,7 @@ def cmap(checks, area):
 def connections(checks):
     """An ordinary user has so many connections, two for every application; the log says which key lifts that, and a reload does."""
     limit = lambda n: f"ipc:\n  connections_per_user_max: {n}\nuidgid:\n  - uid: {NOBODY}\n"
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         with open(area.config) as f:
             base = f.read()
         area.write("motet.yaml", base + limit(3))
@@ -110,7 +109,7 @@ def connections(checks):
 
 
 def watchdog(checks):
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         device = area.write("watchdog", "")
         limit = lambda value: f"resources:\n  watchdog_device: {device}\n  watchdog_timeout: 2\n  system:\n    memory_used:\n      max: {value}\n      recovery: watchdog\n      poll_period: 500\n"
         with open(area.config) as f:
@@ -135,7 +134,7 @@ def watchdog(checks):
 
 def main():
     checks = Checks()
-    with Loopback(3, extra=QUORUM) as area:
+    with Cluster(3, extra=QUORUM) as area:
         quorum(checks, area)
         if CMAPCTL:
             cmap(checks, area)

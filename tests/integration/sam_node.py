@@ -13,9 +13,8 @@ import subprocess
 import threading
 import time
 
-from loopback import Loopback, alive
-from lifeline import start_tied
-from nodes import Checks, Late, binary, wait_for
+from harness import Checks, Cluster, Late, alive, binary, wait_for
+from harness.sam import INTERVAL_MS, PATIENCE, App, kill_worker
 
 ROUNDS = int(os.environ.get("MOTET_SAM_ROUNDS", "12"))
 SEED = int(os.environ.get("MOTET_SAM_SEED", "1"))
@@ -23,78 +22,7 @@ LONG = ROUNDS > 50
 WORKER_KILLS = int(os.environ.get("MOTET_SAM_WORKER_KILLS", "100" if LONG else "2"))
 SUPERVISOR_KILLS = int(os.environ.get("MOTET_SAM_SUPERVISOR_KILLS", "50" if LONG else "1"))
 LIMIT_S = 1800
-INTERVAL_MS = 400
 DEATHS = ("crash", "exit", "hang", "deaf", "stop", "leak")
-PATIENCE = 60
-
-
-class App:
-    """sam_app in its scenario `obeys`, and what its trace says."""
-
-    def __init__(self, node, directory, name, scenario="obeys", interval_ms=INTERVAL_MS, before=()):
-        self.node, self.trace = node, os.path.join(directory, name)
-        words = [*before, binary("tests/integration/sam_app"), scenario, self.trace, str(interval_ms)]
-        self.process, self.lifeline = start_tied(words, node.env())
-
-    def lines(self):
-        try:
-            with open(self.trace) as f:
-                return f.read().splitlines()
-        except OSError:
-            return []
-
-    def instances(self):
-        """[(instance, pid, supervisor then, data found)]"""
-        found = []
-        for line in self.lines():
-            words = line.split()
-            if len(words) >= 7 and words[1] == "pid":
-                found.append((int(words[0]), int(words[2]), int(words[4]), words[6]))
-        return found
-
-    def started(self):
-        return sum(line.endswith(" started") for line in self.lines())
-
-    def do(self, word):
-        with open(self.trace + ".new", "w") as f:
-            f.write(word)
-        os.rename(self.trace + ".new", self.trace + ".do")
-
-    def leaked(self):
-        return [int(line.split()[2]) for line in self.lines() if " leaked " in line]
-
-    def shown(self):
-        """What the node knows of it, by the pid of the current instance."""
-        p = self.node.ctl("sam", "show", str(self.instances()[-1][1]), "--json")
-        return json.loads(p.stdout)["application"] if p.returncode == 0 else {}
-
-    def watched(self, other_than=0):
-        """Supervised, known to the node, and with a standby."""
-        shown = self.shown()
-        return shown.get("supervision") == "watched" and shown.get("standby", 0) != 0 and shown.get("supervisor") != other_than
-
-    def processes(self):
-        found = []
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            with contextlib.suppress(OSError):
-                with open(f"/proc/{pid}/cmdline") as f:
-                    if self.trace in f.read().split("\0"):
-                        found.append(int(pid))
-        return found
-
-    def kill(self):
-        """All of it. Whoever is not hit yet may be making a successor, so one pass is not enough."""
-        if self.lifeline is not None:
-            os.close(self.lifeline)
-            self.lifeline = None
-        for _ in range(200):
-            pids = self.processes()
-            if not pids:
-                return
-            for pid in pids:
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
-            time.sleep(0.05)
 
 
 def die(checks, app, word):
@@ -132,12 +60,6 @@ def survives(checks, app, what, strike):
         checks.that(f"{what} goes by without a restart", False, (app.shown(), app.lines()[-6:], app.node.log()[-1500:]))
         return None
     return took
-
-
-def kill_worker(node):
-    pid = node.pids().get("motet-sam")
-    if pid:
-        os.kill(pid, signal.SIGKILL)
 
 
 def rounds(checks, area):
@@ -343,7 +265,7 @@ def programs(checks, area):
 
 def main():
     checks = Checks()
-    with Loopback(1, extra="sam:\n  restart_burst: 100000\n") as area:
+    with Cluster(1, extra="sam:\n  restart_burst: 100000\n") as area:
         orders(checks, area)
         outlived(checks, area)
         programs(checks, area)

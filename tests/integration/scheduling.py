@@ -8,8 +8,7 @@ import signal
 import subprocess
 import sys
 
-from loopback import Loopback, alive
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, alive, wait_for
 
 LOOPS_FOR = 60      # seconds; they end with the test
 RESET_ON_FORK = 0x40000000
@@ -22,7 +21,7 @@ def scheduled(pid):
 
 
 def as_configured(checks, text, name, expected):
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         with open(area.config) as f:
             base = f.read()
         area.write("motet.yaml", base + text)
@@ -34,7 +33,7 @@ def as_configured(checks, text, name, expected):
 
 def the_rest(checks):
     """The supervisor has to be able to help; what it starts is ordinary."""
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         node.wait_members(1, 30)
         pids = node.pids()
@@ -58,7 +57,7 @@ def busy(processor):
 
 
 def when_it_waits(checks):
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         node.wait_members(1, 30)
         membership = node.pids()["motet-membership"]

@@ -9,8 +9,8 @@ import socket
 import stat
 import urllib.request
 
-from loopback import Loopback, Node, free_port, program, wait_log
-from nodes import BUILD, Checks, wait_for
+from harness import BUILD, Checks, Cluster, Node, binary, wait_for
+from harness.loopback import free_port
 
 
 class Manager:
@@ -37,7 +37,7 @@ class Manager:
 
 
 def life(checks: Checks) -> None:
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         node, manager = area.nodes[0], Manager(area.dir)
         manager.start(node)
         checks.that("readiness is said", wait_for("READY=1", lambda: "READY=1" in manager.read(), 30), node.log()[-800:])
@@ -58,7 +58,7 @@ def life(checks: Checks) -> None:
 
 
 def what_comes_later(checks: Checks) -> None:
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         port, folder = free_port(["127.0.0.1"]), os.path.join(area.dir, "logs")
         taken = socket.socket()
         taken.bind(("127.0.0.1", port))
@@ -80,7 +80,7 @@ def what_comes_later(checks: Checks) -> None:
         os.mkdir(folder)
         checks.that(
             "the log file is opened when it can be",
-            wait_log(node, f"{folder}/motet.log is open now", 15),
+            node.wait_log(f"{folder}/motet.log is open now", 15),
             node.log()[-500:],
         )
         checks.that("and is written", wait_for("a line", lambda: os.path.getsize(f"{folder}/motet.log") > 0, 5), "")
@@ -104,7 +104,7 @@ def fetched(port: int) -> bool:
 
 def names(checks: Checks) -> None:
     """A reader that finds no addresses at first, in the place of the real one."""
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         libexec = os.path.join(area.dir, "libexec")
         os.mkdir(libexec)
         for name in os.listdir(BUILD):
@@ -113,13 +113,13 @@ def names(checks: Checks) -> None:
                 and os.path.isfile(os.path.join(BUILD, name))
                 and os.access(os.path.join(BUILD, name), os.X_OK)
             ):
-                os.symlink(program(name), os.path.join(libexec, name))
+                os.symlink(binary(name), os.path.join(libexec, name))
         reader = os.path.join(libexec, "motet-config")
         os.unlink(reader)
         with open(reader, "w") as f:
             f.write(
                 f"""#!/bin/sh
-[ -e {area.dir}/resolves ] && exec {program("motet-config")} "$@"
+[ -e {area.dir}/resolves ] && exec {binary("motet-config")} "$@"
 echo "{area.config}:12:17: nodelist.node.0.ring0_addr: n1 has no address" >&2
 exit 4
 """
@@ -133,7 +133,7 @@ exit 4
             del os.environ["MOTET_LIBEXECDIR"]
         checks.that(
             "names that do not resolve yet are waited for",
-            wait_log(node, "waiting until this configuration can be used", 10),
+            node.wait_log("waiting until this configuration can be used", 10),
             node.log(),
         )
         extended = wait_for(

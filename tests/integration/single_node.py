@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """One node and its administrator: checking, starting, refusing, answering while children hang, reloading, stopping."""
-import contextlib
 import json
 import os
 import pwd
@@ -11,9 +10,8 @@ import socket
 import subprocess
 import time
 
-import loopback
-from loopback import Loopback, alive, config_text, program, wait_log
-from nodes import Checks, binary, wait_for
+from harness import Checks, Cluster, alive, binary, tree, wait_for
+from harness.loopback import config_text, free_port
 
 GOOD = config_text(["127.0.0.1"], 26405)
 
@@ -24,14 +22,14 @@ BAD = [
     ("not-a-number.yaml", GOOD.replace("token: 1000", "token: soon"), "token"),
     ("range.yaml", GOOD.replace("token: 1000", "token: 1"), "token"),
     ("twice.yaml", config_text(["127.0.0.1", "127.0.0.2"], 26405).replace("nodeid: 2", "nodeid: 1"), "nodeid"),
-    ("transport.yaml", GOOD.replace("udpu", "carrier-pigeon"), "transport"),
-    ("unencrypted.yaml", GOOD.replace("allow_unencrypted: yes\n", ""), "allow_unencrypted"),
+    ("transport.yaml", GOOD.replace("udps", "carrier-pigeon"), "transport"),
+    ("unencrypted.yaml", GOOD.replace("udps", "udpu"), "allow_unencrypted"),
     ("brace.conf", "totem {\n  version: 2\n  transport: udpu\n", ""),
 ]
 
 
 def motet(*args, before=(), timeout=20):
-    return subprocess.run([*before, program("motet"), *args], text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout)
+    return subprocess.run([*before, binary("motet"), *args], text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout)
 
 
 def options_and_checks(checks, area):
@@ -63,7 +61,7 @@ def options_and_checks(checks, area):
         checks.that(f"{args[0]} is status 0 on stdout", p.returncode == 0 and word in p.stdout and not p.stderr, (p.returncode, p.stdout[:100], p.stderr))
 
     busy = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    port = loopback.free_port(["127.0.0.1"])
+    port = free_port(["127.0.0.1"])
     busy.bind(("127.0.0.1", port))
     config = area.write("busy.yaml", config_text(["127.0.0.1"], port))
     p = motet("--foreground", "--config", config, "--runtime-dir", os.path.join(area.dir, "busy-run"), "--state-dir", os.path.join(area.dir, "busy-state"), timeout=60)
@@ -91,11 +89,11 @@ def administration(checks, node):
     checks.that("status names the pids that run", (status["supervisor"]["pid"], children["membership"]["pid"], children["cpg"]["pid"]) ==
                 (pids["motet"], pids["motet-membership"], pids["motet-cpg"]), (status["supervisor"]["pid"], children, pids))
     m = status["membership"]
-    checks.that("status says ring, members and encryption", m["node"] == 1 and m["ring"]["rep"] == 1 and m["ring"]["seq"] > 0 and m["encrypted"] is False and
+    checks.that("status says ring, members and encryption", m["node"] == 1 and m["ring"]["rep"] == 1 and m["ring"]["seq"] > 0 and m["encrypted"] is True and
                 [(x["id"], x["name"], x["address"], x["state"]) for x in m["members"]] == [(1, "node1", "127.0.0.1", "joined")], m)
-    checks.that("status text marks the lack of encryption", "UNENCRYPTED" in answers(checks, node, "in peace"), "")
+    checks.that("status text names the encryption", ", encrypted" in answers(checks, node, "in peace"), "")
     checks.that("members lists the node", "node1" in answers(checks, node, "in peace", ("members",)), "")
-    member = node.client("tests/integration/ordercheck", "--log", "/dev/null", "--seconds", 20, "--rate", 10, "--group", 'a"b\\c')
+    member = node.client("ordercheck", "--log", "/dev/null", "--seconds", 20, "--rate", 10, "--group", 'a"b\\c')
     member.stdout.readline()
     wait_for("the group", lambda: (json.loads(node.ctl("--json", "groups").stdout).get("group_count") or 0) == 1, 5)
     groups = json.loads(node.ctl("--json", "groups").stdout)
@@ -136,7 +134,7 @@ def signals(checks, area, node):
     pids = node.pids()
     since = len(node.log())
     node.process.send_signal(signal.SIGUSR1)
-    checks.that("USR1 writes the state of every process to the log", wait_log(node, "state: membership", 5, since) and wait_log(node, "state: cpg", 5, since) and
+    checks.that("USR1 writes the state of every process to the log", node.wait_log("state: membership", 5, since) and node.wait_log("state: cpg", 5, since) and
                 wait_for("dump of cpg", lambda: "clients" in node.log()[since:], 5), node.log()[since:])
     with open(node.config) as f:
         good = f.read()
@@ -145,16 +143,16 @@ def signals(checks, area, node):
         with open(node.config, "w") as f:
             f.write(text)
         node.process.send_signal(signal.SIGHUP)
-        checks.that(f"HUP with {name} is refused in the log", wait_log(node, "refused", 10, since), node.log()[since:])
+        checks.that(f"HUP with {name} is refused in the log", node.wait_log("refused", 10, since), node.log()[since:])
     os.unlink(node.config)
     since = len(node.log())
     node.process.send_signal(signal.SIGHUP)
-    checks.that("HUP without a file is refused in the log", wait_log(node, "the configuration in force stays", 10, since), node.log()[since:])
+    checks.that("HUP without a file is refused in the log", node.wait_log("the configuration in force stays", 10, since), node.log()[since:])
     with open(node.config, "w") as f:
         f.write(good)
     since = len(node.log())
     node.process.send_signal(signal.SIGHUP)
-    checks.that("HUP with the same file changes nothing", wait_log(node, "the new configuration is in force", 10, since), node.log()[since:])
+    checks.that("HUP with the same file changes nothing", node.wait_log("the new configuration is in force", 10, since), node.log()[since:])
     checks.that("reloads leave all processes alone", node.pids() == pids and node.members() == 1, (pids, node.pids()))
 
 
@@ -170,7 +168,7 @@ def second_start(checks, node):
 
 def stop(checks, node, name="TERM", number=signal.SIGTERM):
     pids = list(node.pids().values())
-    client = node.client("tests/integration/ordercheck", "--log", "/dev/null", "--seconds", 30, "--rate", 100)
+    client = node.client("ordercheck", "--log", "/dev/null", "--seconds", 30, "--rate", 100)
     client.stdout.readline()
     started = time.monotonic()
     node.process.send_signal(number)
@@ -197,7 +195,7 @@ def background(checks, area):
         checks.that("in the background: the node is served", node.members() == 1, p.stderr)
     finally:
         if pid > 0:
-            pids = loopback.tree(pid)
+            pids = tree(pid)
             os.kill(pid, signal.SIGTERM)
             try:
                 checks.that("in the background: TERM ends all processes", wait_for("the end", lambda: not any(alive(x) for x in pids), 8))
@@ -247,7 +245,7 @@ def access(checks, node):
         with open(node.config, "w") as f:
             f.write(text + extra)
         node.process.send_signal(signal.SIGHUP)
-        wait_log(node, "the new configuration is in force", 10, since)
+        node.wait_log("the new configuration is in force", 10, since)
         served, out = result()
         checks.that(f"after a reload {'with uidgid' if listed else 'without it'} the user is {'served' if listed else 'refused'}", served == listed, (extra, out, node.log()[since:]))
 
@@ -260,16 +258,13 @@ def unprivileged(checks):
         return
     user = pwd.getpwnam("nobody")
     before = ("setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups")
-    if subprocess.run([*before, "test", "-x", program("motet")]).returncode != 0:
+    if subprocess.run([*before, "test", "-x", binary("motet")]).returncode != 0:
         print("skip - as an ordinary user: the build tree is not readable for everybody")
         return
-    area = Loopback(1, start=False, before=before)
-    os.chown(area.dir, user.pw_uid, user.pw_gid)
-    node = area.nodes[0]
-    os.makedirs(node.state_dir)
-    os.chown(node.state_dir, user.pw_uid, user.pw_gid)
-    with contextlib.ExitStack() as stack:
-        stack.push(area.__exit__)
+    area = Cluster(1, start=False, before=before)
+    with area:
+        area.network.give_to(user.pw_uid, user.pw_gid)
+        node = area.nodes[0]
         node.start()
         checks.that("as an ordinary user: the node is served", node.wait_members(1), node.log()[-1500:])
         status = node.status()
@@ -280,11 +275,18 @@ def unprivileged(checks):
         stop(checks, node, "TERM as an ordinary user")
 
 
+def unencrypted(checks):
+    with Cluster(1, transport="udpu") as area:
+        node = area.nodes[0]
+        checks.that("status says when there is no encryption", node.status()["membership"]["encrypted"] is False, node.status())
+        checks.that("status text marks the lack of encryption", "UNENCRYPTED" in answers(checks, node, "over udpu"), "")
+
+
 def main():
     checks = Checks()
-    with Loopback(1, start=False) as area:
+    with Cluster(1, start=False) as area:
         options_and_checks(checks, area)
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         said = [node.log().count(f"{child} is ready") for child in ("motet-membership", "motet-cpg")]
         checks.that("readiness of every child is said once", said == [1, 1], node.log())
@@ -296,6 +298,7 @@ def main():
         stop(checks, node)
         crash_leftovers(checks, area)
         background(checks, area)
+    unencrypted(checks)
     unprivileged(checks)
     checks.end()
 

@@ -8,8 +8,8 @@ import argparse
 import threading
 import time
 
-from loopback import Loopback, Member, check_traffic, rss_kib
-from nodes import ACCEPTED, Checks
+from harness import Checks, Cluster, Member, check_traffic, rss_kib
+from harness.traffic import ACCEPTED
 
 SILENT_S, SLOW_S = 10, 6
 # KiB above what a process had with its clients connected and idle. What may come to it under load:
@@ -45,7 +45,7 @@ class Memory:
 
 def load(node, area, seconds, rate):
     """A flooder and a bystander to their end; also how much the flooder could send."""
-    members = [Member(node, area.dir, "the flooder", seconds, rate, "slow", big_every=40), Member(node, area.dir, "a bystander", seconds, 50, "slow")]
+    members = [Member(node, "the flooder", seconds, rate, "slow", big_every=40), Member(node, "a bystander", seconds, 50, "slow")]
     for m in members:
         m.finish()
     return members, sum(1 for r in members[0].records if r[0] == ACCEPTED)
@@ -53,7 +53,7 @@ def load(node, area, seconds, rate):
 
 def silent_round(checks, area, number, rate):
     node, name, since = area.nodes[0], f"round {number}, a silent member", len(area.nodes[0].log())
-    silent = node.client("tests/integration/silent", "--group", "slow", "--seconds", 60)
+    silent = node.client("silent", "--group", "slow", "--seconds", 60)
     silent.stdout.readline()
     members, sent = load(node, area, SILENT_S, rate)
     check_traffic(checks, name, members)
@@ -69,7 +69,7 @@ def silent_round(checks, area, number, rate):
 def slow_round(checks, area, number, rate):
     """One that reads, but slower than is sent, holds the senders back instead: nobody is cut off."""
     node, name = area.nodes[0], f"round {number}, a slow member"
-    slow = node.client("tests/integration/silent", "--group", "slow", "--seconds", SLOW_S + 3, "--take", 200)
+    slow = node.client("silent", "--group", "slow", "--seconds", SLOW_S + 3, "--take", 200)
     slow.stdout.readline()
     members, sent = load(node, area, SLOW_S, rate)
     check_traffic(checks, name, members)
@@ -84,7 +84,7 @@ def main():
     parser.add_argument("--rate", type=float, default=2000)
     args = parser.parse_args()
     checks = Checks()
-    with Loopback(1) as area:
+    with Cluster(1) as area:
         node = area.nodes[0]
         pids, started, number = node.pids(), time.monotonic(), 0
         memory = Memory(pids)

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """A path that drops large packets without a word: the ring forms with small ones, everything arrives, and the log names the size."""
 import re
-import subprocess
 
-from knet_cluster import all_see, check_complete, check_order, load
-from nodes import Checks, Cluster, need_namespaces, wait_for
+from harness import Checks, Cluster, load, need_namespaces, wait_for
+from harness.traffic import check_complete, check_order
 
 PATH_MTU = 1200
 
@@ -15,13 +14,11 @@ def main() -> None:
         # The nodes' interfaces take 1500 bytes, the port of the switch between them less.
         for node in (1, 2):
             cluster.sh("stop", node)
-        with open(f"{cluster.env['BENCH_STATE']}/{cluster.id}/hub", encoding="ascii") as file:
-            hub = file.read().strip()
         for port, mtu in (("h2", PATH_MTU), ("br0", 1500)):
-            subprocess.run(["nsenter", "-t", hub, "-n", "ip", "link", "set", port, "mtu", str(mtu)], check=True, timeout=10)
+            cluster.network.on_bridge("ip", "link", "set", port, "mtu", mtu)
         for node in (1, 2):
             cluster.sh("start", node)
-        checks.that("the ring forms", all_see(cluster, 2, (1, 2), 30), cluster.log_tails())
+        checks.that("the ring forms", cluster.wait_members(2, (1, 2), 30), cluster.log_tails())
         done = [member.finish() for member in load(cluster, "small", 3)]
         check_order(checks, "messages", done)
         check_complete(checks, "messages", done)

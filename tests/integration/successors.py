@@ -4,8 +4,7 @@
 import os
 import signal
 
-from loopback import Loopback, Node
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, Node, wait_for
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 
@@ -22,7 +21,7 @@ def replace(node: Node, worker: str) -> bool:
     return bool(wait_for("a successor", lambda: node.pids().get(worker[:15], before) != before, 10))
 
 
-def set_token(area: Loopback, token: int) -> None:
+def set_token(area: Cluster, token: int) -> None:
     with open(area.config, encoding="utf-8") as file:
         lines = [f"  token: {token}" if line.startswith("  token: ") else line for line in file.read().splitlines()]
     area.write("motet.yaml", "\n".join(lines) + "\n")
@@ -41,7 +40,7 @@ def check(checks: Checks, node: Node, token: int, when: str) -> None:
 
 def main() -> None:
     checks = Checks()
-    with Loopback(2, extra=QUORUM) as area:
+    with Cluster(2, extra=QUORUM) as area:
         one, two = area.nodes
         for token in (2000, 3000):
             set_token(area, token)

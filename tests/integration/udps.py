@@ -10,39 +10,39 @@ import signal
 import sys
 import time
 
-from knet_cluster import all_see, check_complete, check_order, links, load, motetctl, ring_of
-from nodes import Checks, Cluster, binary, has_knet, need_namespaces, wait_for
+from harness import Checks, Cluster, binary, has_knet, load, need_namespaces, wait_for
+from harness.traffic import check_complete, check_order
 
 LONG = os.environ.get("MOTET_LONG")
 ALL = (1, 2, 3)
 
 
 def up(cluster: Cluster, node: int, peer: int, link: int) -> bool:
-    return links(cluster, node).get((peer, link), {"connected": False})["connected"]
+    return cluster.node(node).links().get((peer, link), {"connected": False})["connected"]
 
 
 def rejected(cluster: Cluster, node: int) -> dict[str, int]:
-    return motetctl(cluster, node, "links").get("rejected", {})
+    return cluster.node(node).report("links").get("rejected", {})
 
 
 def conf_of(cluster: Cluster, node: int) -> str:
-    return os.path.join(cluster.env["BENCH_STATE"], cluster.id, f"n{node}", "etc")
+    return cluster.node(node).file("etc")
 
 
 # Three nodes, load on all of them: complete, in one order, and nothing refused. Links are shown as knet shows them.
 def forming(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
-        checks.that("forming: one ring", all_see(cluster, 3, ALL), cluster.log_tails())
+        checks.that("forming: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         done = [m.finish() for m in load(cluster, "all", 3, 1000)]
         check_order(checks, "forming", done)
         check_complete(checks, "forming", done)
-        seen = links(cluster, 1)
+        seen = cluster.node(1).links()
         checks.that("forming: a link to each peer, up",
                     sorted(seen) == [(2, 0), (3, 0)] and all(e["connected"] for e in seen.values()), seen)
         checks.that("forming: datagrams as large as Ethernet carries", all(e["mtu"] == 1424 for e in seen.values()), seen)
         checks.that("forming: latency is measured", all(e["latency_ave"] > 0 for e in seen.values()), seen)
         checks.that("forming: nothing is refused", not any(rejected(cluster, 1).values()), rejected(cluster, 1))
-        told = motetctl(cluster, 1, "status").get("membership", {})
+        told = cluster.node(1).report("status").get("membership", {})
         checks.that("forming: the status says that it is encrypted",
                     '"encrypted": true' in str(told).replace("'", '"').replace("True", "true"), told)
 
@@ -50,28 +50,28 @@ def forming(checks: Checks) -> None:
 # One of two links is cut under load, and nobody notices but the links' watch.
 def failover(checks: Checks) -> None:
     with Cluster("mmm", transport="udps", token=1000, links=2) as cluster:
-        checks.that("failover: one ring", all_see(cluster, 3, ALL), cluster.log_tails())
+        checks.that("failover: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         wait_for("all links up", lambda: all(up(cluster, n, p, lk) for n in ALL for p in ALL if p != n for lk in (0, 1)), 10)
-        before = [ring_of(cluster, n) for n in ALL]
+        before = [cluster.node(n).ring() for n in ALL]
         running = load(cluster, "one", 60)
         time.sleep(0.5)
         for _ in range(2):
             cluster.sh("isolate", 3, 0)
             checks.that("failover: the cut link is shown as down",
-                        wait_for("link 0 down", lambda: not up(cluster, 1, 3, 0), 10) and up(cluster, 1, 3, 1), links(cluster, 1))
+                        wait_for("link 0 down", lambda: not up(cluster, 1, 3, 0), 10) and up(cluster, 1, 3, 1), cluster.node(1).links())
             cluster.sh("heal", 3, 0)
-            checks.that("failover: it comes back", wait_for("link 0 up", lambda: up(cluster, 1, 3, 0), 15), links(cluster, 1))
+            checks.that("failover: it comes back", wait_for("link 0 up", lambda: up(cluster, 1, 3, 0), 15), cluster.node(1).links())
         done = [m.finish(stop=True) for m in running]
         check_order(checks, "failover", done)
         check_complete(checks, "failover", done)
-        checks.steady("failover: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("failover: the ring is the same", [cluster.node(n).ring() for n in ALL] == before, cluster.log_tails(20))
 
 
 # New keys in a row under load: no packet is refused, no node leaves.
 def keys(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
-        checks.that("keys: one ring", all_see(cluster, 3, ALL), cluster.log_tails())
-        before = [ring_of(cluster, n) for n in ALL]
+        checks.that("keys: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        before = [cluster.node(n).ring() for n in ALL]
         running = load(cluster, "keys", 120, 1000 if LONG else 300)
         rounds, bad = (100 if LONG else 10), ""
         for _ in range(rounds):
@@ -90,7 +90,7 @@ def keys(checks: Checks) -> None:
                     all(cluster.log(n).count("the old key is forgotten") == rounds for n in ALL), cluster.log_tails(20))
         check_order(checks, "keys", done)
         check_complete(checks, "keys", done)
-        checks.steady("keys: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("keys: the ring is the same", [cluster.node(n).ring() for n in ALL] == before, cluster.log_tails(20))
         checks.that("keys: nothing is refused",
                     not any(v for n in ALL for v in rejected(cluster, n).values()), [rejected(cluster, n) for n in ALL])
 
@@ -132,8 +132,8 @@ print(len(recorded), sent)
 # Node 2's machine sends rubbish and replays what it has recorded, from its own address and from one that is in no nodelist.
 def rubbish(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
-        checks.that("rubbish: one ring", all_see(cluster, 3, ALL), cluster.log_tails())
-        before = [ring_of(cluster, n) for n in ALL]
+        checks.that("rubbish: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        before = [cluster.node(n).ring() for n in ALL]
         cluster.run(2, "ip", "address", "add", "10.77.0.99/24", "dev", "eth0")
         running = load(cluster, "rubbish", 60)
         p = cluster.run(2, sys.executable, "-c", SENDER, "10.77.0.1", "10.77.0.2,10.77.0.99", 3 if LONG else 1)
@@ -145,27 +145,27 @@ def rubbish(checks: Checks) -> None:
             checks.in_time(f"rubbish: {kind} is counted", seen.get(kind, 0) > 100, seen)  # of what could be sent in a second
         check_order(checks, "rubbish", done)
         check_complete(checks, "rubbish", done)
-        checks.steady("rubbish: the ring is the same", [ring_of(cluster, n) for n in ALL] == before, cluster.log_tails(20))
+        checks.steady("rubbish: the ring is the same", [cluster.node(n).ring() for n in ALL] == before, cluster.log_tails(20))
         checks.that("rubbish: not a line per packet", cluster.log(1).count("authenticate") < 5, cluster.log_tails(20))
 
 
 # Membership dies and comes back; a whole node dies and comes back; a node with another key stays outside.
 def deaths(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
-        checks.that("deaths: one ring", all_see(cluster, 3, ALL), cluster.log_tails())
+        checks.that("deaths: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         for pid in cluster.sh("killpids", 3).split():
             with open(f"/proc/{pid}/comm", encoding="ascii") as f:
                 if f.read().startswith("motet-membershi"):
                     os.kill(int(pid), signal.SIGKILL)
         checks.that("deaths: membership comes back into the ring",
-                    wait_for("a new life", lambda: cluster.log(3).count("starts on udps") == 2, 10) and all_see(cluster, 3, ALL),
+                    wait_for("a new life", lambda: cluster.log(3).count("starts on udps") == 2, 10) and cluster.wait_members(3, ALL),
                     cluster.log_tails())
         cluster.sh("kill9", 3)
-        checks.that("deaths: a node that died has left", all_see(cluster, 2, (1, 2)), cluster.log_tails())
+        checks.that("deaths: a node that died has left", cluster.wait_members(2, (1, 2)), cluster.log_tails())
         cluster.sh("start", 3)
-        checks.that("deaths: it comes back", all_see(cluster, 3, ALL), cluster.log_tails())
+        checks.that("deaths: it comes back", cluster.wait_members(3, ALL), cluster.log_tails())
         cluster.sh("stop", 3)
-        all_see(cluster, 2, (1, 2))
+        cluster.wait_members(2, (1, 2))
         path = os.path.join(conf_of(cluster, 3), "authkey")
         os.unlink(path)
         with open(path, "wb") as f:
@@ -174,7 +174,7 @@ def deaths(checks: Checks) -> None:
         cluster.sh("start", 3)
         checks.that("deaths: another key is named as the cause",
                     wait_for("the cause", lambda: "do not authenticate" in cluster.log(1), 10), cluster.log_tails())
-        checks.that("deaths: it stays outside", all_see(cluster, 2, (1, 2)) and all_see(cluster, 1, (3,)), cluster.log_tails())
+        checks.that("deaths: it stays outside", cluster.wait_members(2, (1, 2)) and cluster.wait_members(1, (3,)), cluster.log_tails())
 
 
 # A ring moves from knet to udps: every node restarts twice, one at a time, and the others stay quorate.
@@ -182,7 +182,7 @@ def moving(checks: Checks) -> None:
     both = "transport: knet\n  transport_next: udps"
     after = "transport: udps\n  interface {\n    linknumber: 0\n    mcastport: 5415\n  }"
     with Cluster("mmm", transport="knet", crypto="aes256/sha256") as cluster:
-        checks.that("moving: one ring over knet", all_see(cluster, 3, ALL), cluster.log_tails())
+        checks.that("moving: one ring over knet", cluster.wait_members(3, ALL), cluster.log_tails())
         for before, wanted in (("transport: knet", both), (both, after)):
             for n in ALL:
                 path = os.path.join(conf_of(cluster, n), "corosync.conf")
@@ -196,10 +196,10 @@ def moving(checks: Checks) -> None:
                 cluster.sh("stop", n)
                 cluster.sh("start", n)
                 name = wanted.split("\n")[-1 if wanted is both else 0].strip()
-                checks.that(f"moving: node {n} is back with {name}", all_see(cluster, 3, ALL, 30), cluster.log_tails())
+                checks.that(f"moving: node {n} is back with {name}", cluster.wait_members(3, ALL, 30), cluster.log_tails())
                 now = [cluster.log(other).count("not quorate") for other in others]
                 checks.steady("moving: the others stayed quorate", now == lost, cluster.log_tails())
-        told = [motetctl(cluster, n, "status").get("membership", {}).get("transport") for n in ALL]
+        told = [cluster.node(n).report("status").get("membership", {}).get("transport") for n in ALL]
         checks.that("moving: all speak udps only", told == ["udps"] * 3, told)
 
 

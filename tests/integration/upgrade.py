@@ -9,16 +9,13 @@ MOTET_OTHER_BUILD names, with colons between them.
 from __future__ import annotations
 
 import os
-import shutil
 import sys
 import time
 
-import nodes
-from cases import cable, cluster_of, side_by_side
-from knet_cluster import Member, check_complete, check_order, load
-from migration import become
-from nodes import Checks, Cluster
-from witness import Witness, longest_overlap, overlaps, story, upsets, wait_not_quorate, wait_together
+from harness import Checks, Cluster, Member, has_corosync, load, need_knet, need_namespaces, skip
+from harness.cases import side_by_side
+from harness.traffic import check_complete, check_order, stop_sending
+from harness.witness import Witness, longest_overlap, overlaps, story, upsets, wait_not_quorate, wait_together
 
 NODES = (1, 2, 3)
 TOKEN_MS = 1000  # the coefficient stays: a release that leaves it out would go on too early
@@ -57,7 +54,7 @@ class Upgrade:
         case = f"{kinds[: node - 1]}[{kinds[node - 1]}]{kinds[node:]}"
         name, members = f"{self.name}, cut {case}", self.under_load(f"cut-{kinds}-{node}")
         begin = time.monotonic()
-        cable(self.cluster, node, plugged=False)
+        self.cluster.node(node).cable(plugged=False)
         wait_together(self.but(node))
         wait_not_quorate(self.witnesses[node - 1])
         self.both[case] = longest_overlap(self.witnesses, begin)
@@ -66,7 +63,7 @@ class Upgrade:
             self.checks.steady(f"{name}: the others keep quorum and each other", not found, (found, self.cluster.log_tails(20)))
         if set(kinds) == {"m"}:
             self.checks.that(f"{name}: Order", not overlaps(self.witnesses, begin), overlaps(self.witnesses, begin))
-        cable(self.cluster, node, plugged=True)
+        self.cluster.node(node).cable(plugged=True)
         wait_together(self.witnesses, 60)
         finish(members)
         check_order(self.checks, name, members)
@@ -77,7 +74,7 @@ class Upgrade:
         begin = time.monotonic()
         self.cluster.sh("stop", node)
         wait_together(self.but(node))
-        become(self.cluster, node, "m")
+        self.cluster.node(node).become("m")
         self.cluster.sh("start", node)
         self.witnesses[node - 1] = Witness(self.cluster, node)
         wait_together(self.witnesses, 60)
@@ -102,7 +99,7 @@ class Upgrade:
 
 def finish(members: list[Member]) -> None:
     for member in members:
-        nodes.stop_sending(member.process)
+        stop_sending(member.process)
     for member in members:
         member.finish()
 
@@ -111,11 +108,13 @@ def one(older: str, transport: str) -> None:
     checks, name = Checks(), f"{os.path.basename(older)}, {transport}"
     if older != "corosync":
         os.environ["MOTET_OTHER_BUILD"] = older
-    elif shutil.which("corosync") is None:
-        nodes.skip("corosync is not installed")
+    elif not has_corosync():
+        skip("corosync is not installed")
     if transport == "knet":
-        nodes.need_knet()
-    with cluster_of("ccc" if older == "corosync" else "ooo", transport, token=TOKEN_MS) as cluster:
+        need_knet()
+    # Corosync spins at times, and with real-time priority that starves every other test.
+    kinds, realtime = ("ccc", "no") if older == "corosync" else ("ooo", "")
+    with Cluster(kinds, transport, token=TOKEN_MS, rr=realtime) as cluster:
         upgrade = Upgrade(checks, cluster, name)
         try:
             upgrade.run()
@@ -125,7 +124,7 @@ def one(older: str, transport: str) -> None:
 
 
 def main() -> None:
-    nodes.need_namespaces()
+    need_namespaces()
     builds = [build for build in os.environ.get("MOTET_OTHER_BUILD", "").split(":") if build]
     if not builds and len(sys.argv) == 1:
         print("skip - older releases of Motet: MOTET_OTHER_BUILD names no build tree")

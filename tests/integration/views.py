@@ -7,10 +7,10 @@ from __future__ import annotations
 import os
 import pty
 import select
+import signal
 import time
 
-from loopback import Loopback, program, wait_log
-from nodes import Checks, wait_for
+from harness import Checks, Cluster, Late, binary, wait_for
 
 
 def on_terminal(node: object, keys: list[str]) -> tuple[str, int]:
@@ -18,7 +18,7 @@ def on_terminal(node: object, keys: list[str]) -> tuple[str, int]:
     pid, terminal = pty.fork()
     if pid == 0:
         os.environ.update(node.env(), TERM="xterm")  # type: ignore[attr-defined]
-        os.execv(program("motetctl"), ["motetctl", "--runtime-dir", node.run_dir, "top", "--interval", "0.2"])  # type: ignore[attr-defined]
+        os.execv(binary("motetctl"), ["motetctl", "--runtime-dir", node.run_dir, "top", "--interval", "0.2"])  # type: ignore[attr-defined]
     drawn = b""
     end = time.monotonic() + 30
     waiting = list(keys)
@@ -32,6 +32,9 @@ def on_terminal(node: object, keys: list[str]) -> tuple[str, int]:
         if drawn.count(b"q quit") > seen and waiting:  # a whole screen since the last key
             seen = drawn.count(b"q quit")
             os.write(terminal, waiting.pop(0).encode())
+    else:
+        os.kill(pid, signal.SIGKILL)
+        raise Late(f"waited 30 s for the end of motetctl top, which drew {drawn[-300:]!r}")
     status = os.waitpid(pid, 0)[1]
     os.close(terminal)
     return drawn.decode(errors="replace"), os.waitstatus_to_exitcode(status)
@@ -39,9 +42,9 @@ def on_terminal(node: object, keys: list[str]) -> tuple[str, int]:
 
 def main() -> None:
     checks = Checks()
-    with Loopback(3, extra="quorum:\n  provider: corosync_votequorum\n") as area:
+    with Cluster(3, extra="quorum:\n  provider: corosync_votequorum\n") as area:
         first, second, third = area.nodes
-        wait_log(first, "quorate: ")
+        first.wait_log("quorate: ")
         once = first.ctl("top", "--once").stdout
         wanted = ("Node 1 node1", "QUORATE: ", "3 of 3 nodes", "cpg          ready", "EVENTS")
         checks.that("top --once shows node, quorum, ring, processes and events", all(w in once for w in wanted), once)
@@ -57,7 +60,7 @@ def main() -> None:
         # A node whose membership is killed leaves the ring for a moment and comes back; the others can ask it why.
         os.kill(third.pids()["motet-membership"], 9)
         wait_for("its return", lambda: "left: 3" in first.log() and first.members() == 3, 30)
-        programs = os.path.dirname(program("motetctl"))
+        programs = os.path.dirname(binary("motetctl"))
         fake = area.write("ssh", f"#!/bin/sh\nfor command; do :; done\nexec {programs}/$command\n")
         os.chmod(fake, 0o755)
         env = dict(first.env(), PATH=f"{area.dir}:{os.environ['PATH']}", MOTET_RUNTIME_DIR=third.run_dir)

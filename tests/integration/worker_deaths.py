@@ -8,9 +8,9 @@ import socket
 import struct
 import time
 
-from loopback import Loopback, Member, check_traffic
-from nodes import LEFT, DELIVERED, Checks, wait_for
-from sam_node import App, PATIENCE
+from harness import Checks, Cluster, Member, check_traffic, wait_for
+from harness.sam import PATIENCE, App
+from harness.traffic import DELIVERED, LEFT
 
 KILLS, STOPS = int(os.environ.get("KILLS", "16")), int(os.environ.get("STOPS", "1"))
 SOCKETS = {"motet-cpg": "cpg.sock", "motet-confdb": "confdb.sock", "motet-quorum": "quorum.sock", "motet-sam": "sam.sock"}
@@ -47,16 +47,16 @@ def strike(node, worker, how):
 
 def main():
     checks = Checks()
-    with Loopback(2, options=("--hang-ms", "2000"), extra=QUORUM) as area:
+    with Cluster(2, options=("--hang-ms", "2000"), extra=QUORUM) as area:
         one, two = area.nodes
         wait_for("quorum", lambda: all("quorate: 2 of 2" in n.log() for n in area.nodes), 20)
         rings, before = [n.ring() for n in area.nodes], [n.pids() for n in area.nodes]
         app = App(one, area.dir, "application", interval_ms=3000)  # a busy machine answers late
         checks.that("an application is supervised", wait_for("it", lambda: app.started() == 1 and app.watched(), PATIENCE), app.lines())
-        loads = [n.client("tests/integration/service_load", n.daemon(), n.number) for n in area.nodes for _ in range(3)]
+        loads = [n.client("service_load", n.daemon(), n.number) for n in area.nodes for _ in range(3)]
         for p in loads:
             p.stdout.readline()
-        flood = [Member(n, area.dir, f"member of node {n.number}", 600, 1000, big_every=41, linger=600) for n in area.nodes]
+        flood = [Member(n, f"member of node {n.number}", 600, 1000, big_every=41, linger=600) for n in area.nodes]
         time.sleep(1)
         for worker in SOCKETS:
             peers, stops = [], []

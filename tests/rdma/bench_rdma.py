@@ -5,11 +5,13 @@ bench_rdma.py [--rounds N] [--mtu BYTES]      of the Ethernet; three rounds of a
 """
 import argparse
 import json
+import os
 import statistics
 import sys
 
-import check_rdma
-import nodes
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from harness import Checks
+from harness.rdma import Machine
 
 TIME_LIMIT = 1200   # seconds in the machine
 BASE = "udpu"
@@ -54,8 +56,8 @@ def main():
     parser.add_argument("--mtu", type=int, default=1500)
     parser.add_argument("--keep", help="directory for the logs")
     options = parser.parse_args()
-    checks = nodes.Checks()
-    with check_rdma.Machine(options.keep) as machine:
+    checks = Checks()
+    with Machine(options.keep) as machine:
         status, output = machine.run(("./guest_bench.sh", str(options.rounds)), TIME_LIMIT, options.mtu)
     found, wrong = figures(output)
     checks.that("the machine ran to its end", status == 0, f"status {status}: {output[-2000:]}")

@@ -11,8 +11,8 @@ import threading
 import time
 from typing import Callable
 
-from nodes import Cluster
-from pacemaker_node import Pacemaker
+from .cluster import Cluster
+from .pacemaker import Pacemaker
 
 WATCHDOG_SECONDS = 5
 CAP_SYS_BOOT = 22
@@ -64,7 +64,7 @@ class SbdNode(Pacemaker):
         self.armed = False  # sbd has seen a healthy cluster; before that it feeds the watchdog whatever happens
         self.reset_at: float | None = None
         self.sbd: int | None = None
-        self.first = os.pidfd_open(self.init())
+        self.first = os.pidfd_open(self.cluster.node(self.number).init())
         self.syslog = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.closing = threading.Event()
         self.watchdog = threading.Thread(target=self._watch, daemon=True)
@@ -86,7 +86,7 @@ class SbdNode(Pacemaker):
 
     def path(self, name: str) -> str:
         """A file of the node, from outside."""
-        return f"/proc/{self.init()}/root{name}"
+        return f"/proc/{self.cluster.node(self.number).init()}/root{name}"
 
     def start_both(self) -> None:
         self.must(*HARMLESS, *SBD)
@@ -104,7 +104,7 @@ class SbdNode(Pacemaker):
 
     def _watch(self) -> None:
         sbd_seen = now()
-        end = sbd_seen + float(self.cluster.env["BENCH_LIFETIME"])
+        end = sbd_seen + self.cluster.network.lifetime
         while now() < end and not self.closing.is_set():
             line = ""
             with contextlib.suppress(socket.timeout):

@@ -7,7 +7,8 @@ import shutil
 import subprocess
 import xml.etree.ElementTree as xml
 
-from nodes import Cluster, skip
+from .build import skip
+from .cluster import Cluster
 
 DAEMONS = {"pacemakerd"} | {f"pacemaker-{name}" for name in ("based", "fenced", "execd", "attrd", "schedulerd", "controld")}
 WORKERS = ("motet-cpg", "motet-confdb", "motet-quorum", "motet-sam")
@@ -37,17 +38,14 @@ class Pacemaker:
         self.must("sh", "-ec", PREPARE)
 
     def start(self, *wrapper: str) -> None:
-        self.daemon = self.cluster.client(self.number, *wrapper, "/usr/sbin/pacemakerd")
+        self.daemon = self.cluster.node(self.number).client(*wrapper, "/usr/sbin/pacemakerd")
 
     def run(self, *command: str, timeout: float = 30) -> subprocess.CompletedProcess[str]:
         return self.cluster.run(self.number, *command, timeout=timeout)
 
     def must(self, *command: str) -> str:
         """What a command prints that has to succeed."""
-        p = self.run(*command)
-        if p.returncode != 0:
-            raise RuntimeError(f"{self.name}: {command[0]} ended with status {p.returncode}: {p.stderr.strip()}")
-        return p.stdout
+        return self.cluster.must(self.number, *command)
 
     def processes(self) -> dict[int, str]:
         """{pid: program} of all that runs on the node, as seen from outside."""
@@ -65,13 +63,8 @@ class Pacemaker:
         """{daemon or worker: pid}"""
         return {name: pid for pid, name in self.processes().items() if name in DAEMONS or name in WORKERS}
 
-    def init(self) -> int:
-        """The first process of the node, with which all others end."""
-        with open(os.path.join(self.cluster.env["BENCH_STATE"], self.cluster.id, self.name, "init")) as f:
-            return int(f.read())
-
     def namespace(self) -> str:
-        return os.readlink(f"/proc/{self.init()}/ns/pid")
+        return os.readlink(f"/proc/{self.cluster.node(self.number).init()}/ns/pid")
 
     def daemons(self) -> dict[str, int]:
         return {k: v for k, v in self.pids().items() if k in DAEMONS}

@@ -1,9 +1,7 @@
 """Watchers of quorum on the nodes of a cluster, and what must hold of everything they heard (Q1 to Q6)."""
 import re
-import subprocess
-import time
 
-import verdict
+from . import verdict
 
 LINE = re.compile(r"(\w+) (?:(\d) )?(\d+\.\d+) \[([\d ]*)\](?: \[([\d ]*)\] \[([\d ]*)\])?$")
 
@@ -13,7 +11,7 @@ class Watch:
 
     def __init__(self, cluster, node, name):
         self.node, self.path = node, cluster.file(f"watch-{name}-{node}")
-        self.process = cluster.client(node, "tests/integration/quorum_watch", self.path)
+        self.process = cluster.node(node).client("quorum_watch", self.path)
         self.process.stdout.readline()
         verdict.invariants.append((f"what node {node} is told of quorum fits together", lambda: faults([self], decisions_may_change=True)))
 

@@ -1,4 +1,4 @@
-// fragile_client count | abort | loop: a client of tests/integration/fragile.
+// fragile_client count | abort | loop: a client of tests/integration/clients/fragile.
 // count: asks until SIGTERM; every answer and every event must be the next number. Prints the number and the longest wait.
 // abort, loop: counts to three, then asks for what kills; 0 if it was cut off for it.
 #include <motet/service/client.h>

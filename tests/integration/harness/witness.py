@@ -7,8 +7,9 @@ import time
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-import verdict
-from nodes import Cluster, stop_sending
+from . import verdict
+from .cluster import Cluster
+from .traffic import stop_sending
 
 PAUSE = 1.0  # seconds without a delivery after which a ring does not count as carrying messages
 
@@ -47,7 +48,7 @@ class Witness:
         self.group_size = self.offset = 0
         self.gone = False
         open(self.path, "wb").close()
-        self.process = cluster.client(node, "tests/integration/quorum_witness", self.path, "ask" if ask else "listen", send_ms)
+        self.process = cluster.node(node).client("quorum_witness", self.path, "ask" if ask else "listen", send_ms)
 
     def begin_to_ask(self) -> None:
         stop_sending(self.process)

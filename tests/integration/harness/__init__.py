@@ -1,0 +1,40 @@
+"""What the integration tests share (docs/testing.md).
+
+The names below serve most tests. Helpers for one service are imported from their modules, so that `make check TEST=name` builds a
+module's client program only for the tests that use it.
+"""
+
+from . import verdict
+from .build import BUILD, CLIENTS, LIBRARIES, TOP, binary, has_corosync, has_knet, need_corosync, need_knet, need_namespaces, skip
+from .cluster import Cluster
+from .node import Node
+from .processes import alive, fd_count, rss_kib, tree
+from .traffic import Member, check_traffic, load
+from .verdict import Checks, Late, wait_for
+
+__all__ = [
+    "BUILD",
+    "CLIENTS",
+    "LIBRARIES",
+    "TOP",
+    "Checks",
+    "Cluster",
+    "Late",
+    "Member",
+    "Node",
+    "alive",
+    "binary",
+    "check_traffic",
+    "fd_count",
+    "has_corosync",
+    "has_knet",
+    "load",
+    "need_corosync",
+    "need_knet",
+    "need_namespaces",
+    "rss_kib",
+    "skip",
+    "tree",
+    "verdict",
+    "wait_for",
+]

@@ -1,0 +1,145 @@
+"""The fixture of all tests that run nodes."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+from . import verdict
+from .build import need_corosync, need_knet, need_namespaces
+from .loopback import Loopback
+from .namespaces import Namespaces
+from .node import Node
+from .traffic import DELIVERED, holes, order_faults, read_log
+
+
+def crashes(log: str) -> list[str]:
+    """The lines of a node's log in which one of Motet's processes ends by itself. Tests send KILL; the supervisor aborts what hangs."""
+    found, hung = [], set()
+    for line in log.splitlines():
+        if said := re.search(r"(motet-\w+) has (not moved|been silent) for ", line):
+            hung.add(said[1])
+        elif ended := re.search(r"(motet-(?:membership|cpg|confdb|quorum|sam|metrics)) \(pid \d+\) ended after \d+ ms: (.*)", line):
+            ordered = ("exit code 0", "killed by signal 9 ") + (("killed by signal 6 ",) if ended[1] in hung else ())
+            hung.discard(ended[1])
+            if not ended[2].startswith(ordered):
+                found.append(line)
+    return found
+
+
+class Record:
+    """What the nodes of a cluster and its ordercheck clients have written down. A late test is judged by it."""
+
+    def __init__(self, logs: list[Callable[[], str]]) -> None:
+        self.logs, self.crashes_expected = logs, False
+        self.deliveries: list[str] = []
+        verdict.at_setup(logs)
+        verdict.invariants += [("no process crashes", self.crashes), ("all deliver in one order and miss nothing", self.delivery_faults)]
+
+    def client(self, program: str, args: Sequence[object]) -> None:
+        if os.path.basename(program) == "ordercheck":
+            self.deliveries.append(str(args[args.index("--log") + 1]))
+
+    def crashes(self) -> list[str]:
+        return [] if self.crashes_expected else [line for log in self.logs for line in crashes(log())]
+
+    def delivery_faults(self) -> list[str]:
+        logs = {os.path.basename(path): read_log(path) for path in self.deliveries if os.path.isfile(path)}
+        faults = order_faults(logs)
+        for name, records in logs.items():
+            senders = {r[1:3] for r in records if r[0] == DELIVERED}
+            faults += [f"{name} misses {missing[:3]} of {sender}" for sender in senders if (missing := holes(records, *sender))]
+        return faults
+
+
+class Cluster:
+    """Nodes that form one ring when the `with` block begins, and end with it, as do their clients and files.
+
+    `nodes` is a count of Motet nodes, which run on loopback unless `namespaces` is set. Or it has one letter for each node, and they run in
+    namespaces: m for Motet, c for Corosync, o for the release of Motet that is built in MOTET_OTHER_BUILD. The transport is udps, or knet
+    with a Corosync node. `options` are those of Loopback or Namespaces. The test is skipped if the machine lacks what this takes."""
+
+    def __init__(self, nodes: int | str = 1, transport: str | None = None, namespaces: bool = False, **options: Any) -> None:
+        self.kinds = nodes if isinstance(nodes, str) else "m" * nodes
+        self.n = len(self.kinds)
+        self.transport = transport or ("knet" if "c" in self.kinds else "udps")
+        namespaces = namespaces or isinstance(nodes, str)
+        if namespaces:
+            need_namespaces()
+        if "c" in self.kinds:
+            need_corosync()
+        if self.transport == "knet" and "m" in self.kinds:
+            need_knet()
+        self.dir = tempfile.mkdtemp(prefix="motet-test-")
+        os.chmod(self.dir, 0o755)  # some clients run as other users
+        self.clients: list[subprocess.Popen[Any]] = []
+        self.network = (Namespaces if namespaces else Loopback)(self, self.transport, **options)
+        self.nodes = self.network.nodes
+        self.record = Record([node.log for node in self.nodes])
+
+    def __enter__(self) -> Cluster:
+        try:
+            self.network.up()
+        except BaseException:
+            self.__exit__(*sys.exc_info())
+            raise
+        return self
+
+    def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
+        try:
+            verdict.before_teardown(error)
+        finally:
+            for client in self.clients:
+                client.kill()
+            self.network.down()
+            shutil.rmtree(self.dir, ignore_errors=True)
+
+    def node(self, number: int) -> Node:
+        return self.nodes[number - 1]
+
+    def wait_members(self, count: int, on: Iterable[int] | None = None, seconds: float = 20) -> bool:
+        """Until these nodes, by default all, see a ring of that size."""
+        numbers = list(on or range(1, self.n + 1))
+        return verdict.wait_for(f"a ring of {count} on {numbers}", lambda: all(self.node(n).members() == count for n in numbers), seconds)
+
+    def run(self, number: int, *command: object, timeout: float = 30) -> subprocess.CompletedProcess[str]:
+        """Runs a command of the machine on a node; Node.run is for the built programs."""
+        node = self.node(number)
+        return subprocess.run([*node.entry(), *map(str, command)], env=node.env(), capture_output=True, text=True, timeout=timeout)
+
+    def must(self, number: int, *command: object) -> str:
+        """What a command prints that has to succeed."""
+        done = self.run(number, *command)
+        if done.returncode != 0:
+            raise RuntimeError(f"node {number}: {command} ended with status {done.returncode}: {done.stdout}{done.stderr}")
+        return done.stdout
+
+    def sh(self, command: str, *args: object, **options: Any) -> str:
+        """A command of tests/bench/cluster.sh, such as isolate or heal; in namespaces only."""
+        return self.network.sh(command, *args, **options)
+
+    @property
+    def config(self) -> str:
+        """The configuration file of node 1, which on loopback is that of all."""
+        return self.nodes[0].config
+
+    def file(self, name: str) -> str:
+        return os.path.join(self.dir, name)
+
+    def write(self, name: str, text: str) -> str:
+        with open(self.file(name), "w") as file:
+            file.write(text)
+        return self.file(name)
+
+    def log(self, number: int) -> str:
+        return self.node(number).log()
+
+    def log_tails(self, lines: int = 8) -> str:
+        tails = ("\n".join(node.log().splitlines()[-lines:]) for node in self.nodes)
+        return "".join(f"\n--- node {n} ({self.kinds[n - 1]})\n{tail}" for n, tail in enumerate(tails, 1))

@@ -1,0 +1,134 @@
+"""What a test can do with a node, whether it runs on loopback or in namespaces."""
+
+from __future__ import annotations
+
+import abc
+import json
+import signal
+import subprocess
+from typing import TYPE_CHECKING, Any
+
+from .build import binary
+from .processes import name_of, parent_of, signal_all, tree
+from .verdict import wait_for
+
+if TYPE_CHECKING:
+    from .cluster import Cluster
+
+LONG_NAMES = {"motet-membershi": "motet-membership"}  # the kernel keeps 15 letters
+
+
+class Node(abc.ABC):
+    """One node of a Cluster; its number is its node id."""
+
+    config: str  # the path of its configuration file
+    log_path: str
+    run_dir: str  # as its clients see it
+
+    def __init__(self, cluster: Cluster, number: int) -> None:
+        self.cluster, self.number = cluster, number
+        self._paused: list[int] = []
+
+    @abc.abstractmethod
+    def start(self) -> Node:
+        """Does not wait for the node to serve."""
+
+    @abc.abstractmethod
+    def stop(self) -> int | None:
+        """An orderly stop; the exit status, where the test is the node's parent."""
+
+    @abc.abstractmethod
+    def kill(self) -> None:
+        """SIGKILL to all its processes at once."""
+
+    @abc.abstractmethod
+    def daemon(self) -> int:
+        """The pid of the supervisor, or of corosync."""
+
+    @abc.abstractmethod
+    def entry(self) -> list[str]:
+        """The words before a command that run it on this node."""
+
+    @abc.abstractmethod
+    def env(self) -> dict[str, str]:
+        """The environment for such a command."""
+
+    def pause(self) -> None:
+        """SIGSTOP to all its processes, until resume()."""
+        self._paused = tree(self.daemon())
+        parent = parent_of(self._paused[0])
+        signal_all(self._paused, signal.SIGSTOP)
+        if name_of(parent) == "nsenter":  # it stops with what it has started, and does not continue with it
+            self._paused.append(parent)
+
+    def resume(self) -> None:
+        signal_all(self._paused, signal.SIGCONT)
+
+    def pids(self) -> dict[str, int]:
+        """{program: pid} of the supervisor and its running children."""
+        return {LONG_NAMES.get(name, name): pid for pid in tree(self.daemon()) if (name := name_of(pid))}
+
+    def client(self, program: str, *args: object, **options: Any) -> subprocess.Popen[str]:
+        """Starts a built program, or any with an absolute path, as a client; it ends with the cluster. `options` are those of Popen."""
+        self.cluster.record.client(program, args)
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, "env": self.env(), **options}
+        process = subprocess.Popen([*self.entry(), binary(program), *map(str, args)], **options)
+        self.cluster.clients.append(process)
+        return process
+
+    def run(self, program: str, *args: object, timeout: float = 60) -> subprocess.CompletedProcess[str]:
+        """The same, and waits for its end."""
+        try:
+            return self.cluster.run(self.number, binary(program), *args, timeout=timeout)
+        except subprocess.TimeoutExpired as late:
+            print(*((text or b"").decode(errors="replace") for text in (late.stdout, late.stderr)), sep="\n", flush=True)
+            raise
+
+    def ctl(self, *args: object, timeout: float = 10) -> subprocess.CompletedProcess[str]:
+        return self.run("motetctl", "--runtime-dir", self.run_dir, *args, timeout=timeout)
+
+    def report(self, command: str) -> dict[str, Any]:
+        """What `motetctl --json COMMAND` prints, whatever its exit status; empty if it prints nothing."""
+        text = self.ctl("--json", command, timeout=30).stdout
+        return json.loads(text) if text.startswith("{") else {}
+
+    def status(self) -> dict[str, Any]:
+        """Empty unless motetctl succeeds."""
+        done = self.ctl("--json", "status")
+        return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    def counters(self) -> dict[str, int]:
+        return (self.status().get("membership") or {}).get("counters") or {}
+
+    def ring(self) -> object:
+        """The ring's id; of a node that does not answer, something that equals nothing."""
+        return self.report("members").get("ring") or object()
+
+    def links(self) -> dict[tuple[int, int], dict[str, Any]]:
+        """{(peer, link): what `motetctl links` says of it}"""
+        return {(entry["node"], entry["link"]): entry for entry in self.report("links").get("links", [])}
+
+    def events(self, **wanted: object) -> list[dict[str, Any]]:
+        """Those of `motetctl events` whose fields have these values."""
+        done = self.ctl("--json", "events")
+        found = json.loads(done.stdout)["events"] if done.returncode == 0 else []
+        return [event for event in found if all(event.get(field) == value for field, value in wanted.items())]
+
+    def members(self) -> int:
+        """The size of the ring as a client sees it; 0 while none is served."""
+        text = self.run("tests/bench/cpgload", "ready", "-E", 1, "-W", 10, timeout=30).stdout
+        return int(text.split('"view":')[1].split("}")[0]) if '"view":' in text else 0
+
+    def wait_members(self, count: int, seconds: float = 20) -> bool:
+        return wait_for(f"a ring of {count} at node {self.number}", lambda: self.members() == count, seconds)
+
+    def log(self) -> str:
+        try:
+            with open(self.log_path, errors="replace") as file:
+                return file.read()
+        except OSError:
+            return ""
+
+    def wait_log(self, text: str, seconds: float = 5, since: int = 0) -> bool:
+        """`since`: a length that the log had before."""
+        return wait_for(f"'{text}' in the log of node {self.number}", lambda: text in self.log()[since:], seconds)

@@ -1,0 +1,65 @@
+"""What /proc says of processes."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Iterable
+
+
+def children(pid: int) -> list[int]:
+    found: list[int] = []
+    with contextlib.suppress(OSError):
+        for task in os.listdir(f"/proc/{pid}/task"):
+            with contextlib.suppress(OSError), open(f"/proc/{pid}/task/{task}/children") as file:
+                found += map(int, file.read().split())
+    return found
+
+
+def tree(pid: int) -> list[int]:
+    """The process and its descendants, each before its children."""
+    return [pid] + [below for child in children(pid) for below in tree(child)]
+
+
+def signal_all(pids: Iterable[int], number: int) -> None:
+    """Those that have ended are passed over."""
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def _stat(pid: int) -> list[str]:
+    """The fields after the name; none if the process is gone."""
+    with contextlib.suppress(OSError), open(f"/proc/{pid}/stat", errors="replace") as file:
+        return file.read().rpartition(")")[2].split()
+    return []
+
+
+def alive(pid: int) -> bool:
+    """Whether the process exists and is no zombie."""
+    return _stat(pid)[:1] not in ([], ["Z"])
+
+
+def parent_of(pid: int) -> int:
+    """0 if the process is gone."""
+    return int(fields[1]) if (fields := _stat(pid)) else 0
+
+
+def name_of(pid: int) -> str:
+    """The first 15 letters of the program's name; empty if the process is gone."""
+    with contextlib.suppress(OSError), open(f"/proc/{pid}/comm", errors="replace") as file:
+        return file.read().strip()
+    return ""
+
+
+def rss_kib(pid: int) -> int:
+    """Resident memory; 0 if the process is gone."""
+    with contextlib.suppress(OSError), open(f"/proc/{pid}/status") as file:
+        for line in file:
+            if line.startswith("VmRSS:"):
+                return int(line.split()[1])
+    return 0
+
+
+def fd_count(pid: int) -> int:
+    return len(os.listdir(f"/proc/{pid}/fd"))
