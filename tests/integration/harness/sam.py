@@ -40,7 +40,7 @@ class App:
         self, node: Node, directory: str, name: str, scenario: str = "obeys", interval_ms: int = INTERVAL_MS, before: Sequence[str] = ()
     ) -> None:
         self.node, self.trace = node, os.path.join(directory, name)
-        words = [*before, binary("tests/integration/sam_app"), scenario, self.trace, str(interval_ms)]
+        words = [*before, binary("sam_app"), scenario, self.trace, str(interval_ms)]
         self.lifeline: int | None
         self.process, self.lifeline = start_tied(words, node.env())
 
