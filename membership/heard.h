@@ -39,14 +39,23 @@ public:
     // "2 (last heard 1043 ms before)" of those who left, and when the token was last here.
     std::string why_left(const std::vector<NodeId>& left, Instant now) const {
         std::string out;
-        for (const NodeId id : left) {
-            std::string when = "never heard";
-            for (const Node& node : nodes_)
-                if (node.id == id) when = "last heard " + std::to_string((now - node.at).ms()) + " ms before";
-            out += (out.empty() ? "" : ", ") + std::to_string(id) + " (" + when + ")";
+        const std::vector<std::int64_t> silent = silent_ms(left, now);
+        for (std::size_t i = 0; i < left.size(); ++i) {
+            const std::string when = silent[i] < 0 ? "never heard" : "last heard " + std::to_string(silent[i]) + " ms before";
+            out += (out.empty() ? "" : ", ") + std::to_string(left[i]) + " (" + when + ")";
         }
         if (leave_recent(now)) out += "; a leave was announced " + std::to_string((now - leave_).ms()) + " ms before";
         else if (token_.ns != 0) out += "; the token was last here " + std::to_string((now - token_).ms()) + " ms before";
+        return out;
+    }
+
+    // For how long nothing has come of each; -1: nothing ever has.
+    std::vector<std::int64_t> silent_ms(const std::vector<NodeId>& ids, Instant now) const {
+        std::vector<std::int64_t> out;
+        for (const NodeId id : ids) {
+            const auto node = std::find_if(nodes_.begin(), nodes_.end(), [id](const Node& n) { return n.id == id; });
+            out.push_back(node == nodes_.end() ? -1 : (now - node->at).ms());
+        }
         return out;
     }
 

@@ -1,5 +1,5 @@
 # Parts of the membership process that look after links and peers.
-motet_membership_SOURCES += membership/give_way.h
+motet_membership_SOURCES += membership/yield_policy.h
 if HAVE_KNET
 membership_transport_knet_libmotetknet_la_SOURCES += membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h \
 	membership/transport/knet/blank.cpp membership/transport/knet/blank.h \

@@ -13,12 +13,9 @@
 
 namespace {
 
-void log_to_supervisor(motet::log::Level level, std::string_view line) {
-    constexpr std::size_t kLineMax = 448;
+void log_to_supervisor(motet::log::Level level, std::string_view line, const motet::EventFields& fields) {
     motet::metrics::record_text(line);
-    const motet::control::Header header{.type = static_cast<std::uint32_t>(motet::control::Type::log),
-                                        .a = static_cast<std::uint64_t>(level)};
-    motet::control::send(motet::control::kChildFd, header, motet::as_bytes(line.substr(0, kLineMax)));
+    motet::control::send_line(motet::control::Type::log, static_cast<int>(level), line, fields);
 }
 
 }  // namespace

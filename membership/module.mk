@@ -19,8 +19,8 @@ membership_transport_sealed_libsealed_la_SOURCES = membership/transport/sealed/e
 
 noinst_LTLIBRARIES += membership/transport/udps/libmotetudps.la
 membership_transport_udps_libmotetudps_la_SOURCES = membership/transport/udps/core.cpp membership/transport/udps/core.h \
-	membership/transport/udps/core_links.cpp membership/transport/udps/life.cpp membership/transport/udps/life.h \
-	membership/transport/udps/moving.h membership/transport/udps/network.h membership/transport/udps/parts.cpp membership/transport/udps/parts.h \
+	membership/transport/udps/core_links.cpp membership/transport/udps/session.cpp membership/transport/udps/session.h \
+	membership/transport/udps/dual_transport.h membership/transport/udps/network.h membership/transport/udps/reassembly.cpp membership/transport/udps/reassembly.h \
 	membership/transport/udps/path.cpp membership/transport/udps/path.h membership/transport/udps/sockets.cpp membership/transport/udps/sockets.h \
 	membership/transport/udps/udps.cpp membership/transport/udps/udps.h membership/transport/udps/wire.cpp membership/transport/udps/wire.h
 udps_objects = membership/transport/udps/libmotetudps.la membership/transport/sealed/libsealed.la -lcrypto
@@ -43,7 +43,7 @@ membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/no
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la
 
 pkglibexec_PROGRAMS += motet-membership
-motet_membership_SOURCES = membership/main.cpp membership/carrier.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/link.h \
+motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/link.h \
 	membership/memory.cpp membership/memory.h membership/ring_file.cpp membership/ring_file.h membership/settings.cpp membership/settings.h \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h

@@ -308,7 +308,7 @@ bool Process::round() {
     worked |= delivered;
     // Where no other node waits for the token, a client that waits for its own message comes first.
     if (nobody_waited || node_->totem().token_rests_here()) wake_workers();
-    if (nobody_waited && delivered && node_->totem().members().size() > 1) give_way();
+    if (nobody_waited && delivered && node_->totem().members().size() > 1) yield();
     transport_->flush();
     wake_workers();
     log_events();
@@ -331,13 +331,13 @@ void Process::wake_workers() {
     for (auto& [number, link] : links_) link->wake();
 }
 
-void Process::give_way() {
+void Process::yield() {
     // Who has sent the next message already does not wait for this one.
     if (std::any_of(links_.begin(), links_.end(), [](auto& l) { return l.second->submitted(); })) return;
     const Instant before = loop::monotonic_now();
-    if (!way_.worthwhile(before)) return;
+    if (!yield_policy_.worthwhile(before)) return;
     ::sched_yield();
-    way_.took(before, loop::monotonic_now());
+    yield_policy_.took(before, loop::monotonic_now());
 }
 
 bool Process::unpublished() const {
@@ -575,10 +575,9 @@ bool Process::report_broken_links() {
 }
 
 // For the administrator's list of events; as a log line it may be lost.
-void Process::tell_event(const std::string& text) {
-    constexpr std::size_t kTextMax = 448;
+void Process::tell_event(const std::string& text, const EventFields& fields) {
     metrics::record_text(text);
-    control::send(control::kChildFd, {.type = static_cast<std::uint32_t>(control::Type::event)}, as_bytes(std::string_view(text).substr(0, kTextMax)));
+    control::send_line(control::Type::event, 0, text, fields);
 }
 
 void Process::log_events() {
@@ -587,7 +586,7 @@ void Process::log_events() {
     }
     if (const std::string why = node_->take_departure(); !why.empty()) {
         MOTET_LOG(warning, "%s", why.c_str());
-        tell_event(why);
+        tell_event(why, EventFields(EventKind::view));
     }
     for (const node::Event& e : node_->take_events()) {
         members_.note(e);
@@ -599,16 +598,19 @@ void Process::log_events() {
                     const detector::Peers& peers = node_->heartbeats().peers();
                     for (const NodeId id : e.left)
                         if (const auto peer = peers.find(id); peer != peers.end() && peer->second.report.stepped_aside && !heard_.leave_recent(now_))
-                            tell_event("node " + std::to_string(id) + " has stepped aside");
-                    tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_));
+                            tell_event("node " + std::to_string(id) + " has stepped aside", EventFields(EventKind::view).number("stepped_aside", id));
+                    tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_),
+                               EventFields(EventKind::view).numbers("left", e.left).numbers("silent_ms", heard_.silent_ms(e.left, now_)).flag("announced", heard_.leave_recent(now_)));
                 }
                 break;
-            case node::Event::Kind::regular:
+            case node::Event::Kind::regular: {
+                const std::string ring = std::to_string(e.ring.rep) + "." + hexadecimal(seq);
                 MOTET_LOG(notice, "ring %u.%llx: members: %s; joined: %s", e.ring.rep, seq, list(e.members).c_str(),
                           list(e.joined).c_str());
-                tell_event("ring " + std::to_string(e.ring.rep) + "." + hexadecimal(seq) + ": " + std::to_string(e.members.size()) + " members: " +
-                           list(e.members) + "; joined: " + list(e.joined));
+                tell_event("ring " + ring + ": " + std::to_string(e.members.size()) + " members: " + list(e.members) + "; joined: " + list(e.joined),
+                           EventFields(EventKind::view).text("ring", ring).numbers("members", e.members).numbers("joined", e.joined));
                 break;
+            }
             case node::Event::Kind::synchronised:
                 MOTET_LOG(info, "ring %u.%llx: synchronised", e.ring.rep, seq);
                 if (!ready_sent_) tell({.type = static_cast<std::uint32_t>(control::Type::ready)});

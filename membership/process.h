@@ -13,7 +13,7 @@
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
-#include "membership/give_way.h"
+#include "membership/yield_policy.h"
 #include "membership/heard.h"
 #include "membership/link.h"
 #include "membership/ring_file.h"
@@ -60,7 +60,7 @@ private:
     void send_the_rest();
     bool publish();
     void wake_workers();
-    void give_way();
+    void yield();
     bool unpublished() const;
     transport::Received receive();
     void handle(std::span<const loop::Ready> ready);
@@ -86,7 +86,7 @@ private:
     void answer_config(std::uint64_t number, const Status& done);
     void tell(const control::Header& header);
     void tell_owed();
-    void tell_event(const std::string& text);
+    void tell_event(const std::string& text, const EventFields& fields);
     void log_events();
     void publish_status();
     void dump();
@@ -121,7 +121,7 @@ private:
     unsigned rounds_ = 0;
     std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};
-    GiveWay way_;
+    YieldPolicy yield_policy_;
 };
 
 }  // namespace motet

@@ -1,9 +1,8 @@
 #include "membership/status.h"
 
 #include <algorithm>
-#include <cinttypes>
-#include <cstdio>
 
+#include "libs/base/json.h"
 #include "libs/metrics/status_page.h"
 
 namespace motet {
@@ -15,56 +14,32 @@ constexpr std::size_t kLinksShown = 128, kLinkTextMax = 4096;
 constexpr std::size_t kPageForLinks = metrics::kStatusPageSize - 4 * kLinkTextMax;
 static_assert(kNodesMax * (2 * (kNodeTextMax + 8) + 80) + 3 * kTextMax < metrics::kStatusPageSize, "the largest cluster must fit");
 
-// JSON string with everything but plain printable ASCII escaped: names come from a file. Cut when it has grown to `most`.
-std::string quoted(std::string_view text, std::size_t most = kTextMax) {
-    std::string out = "\"";
-    for (const char c : text) {
-        if (out.size() > most) break;
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte >= 0x20 && byte < 0x7f && c != '"' && c != '\\') {
-            out += c;
-        } else {
-            char escaped[8];
-            std::snprintf(escaped, sizeof escaped, "\\u%04x", byte);
-            out += escaped;
-        }
-    }
-    return out += '"';
-}
-
-void number(std::string& out, const char* key, std::uint64_t value) {
-    char text[96];
-    std::snprintf(text, sizeof text, "\"%s\":%" PRIu64 ",", key, value);
-    out += text;
-}
-
 // What stats.knet.node<id>.link<n>.* shows, and more. Beyond kLinksShown, and where the page would not hold them, links are only counted.
-void links(std::string& out, const transport::Transport& transport, Instant now) {
+void links(JsonWriter& out, const transport::Transport& transport, Instant now) {
     static constexpr const char* kKinds[] = {"data", "ping", "pong", "pmtu"};
     std::size_t shown = 0;
-    out += '[';
+    out.open("links", '[');
     for (const transport::LinkState& l : transport.links()) {
-        if (shown++ >= kLinksShown || out.size() + kLinkTextMax > kPageForLinks) break;
-        out += '{';
-        number(out, "node", l.peer);
-        number(out, "link", l.link);
-        out += "\"address\":" + quoted(l.address, kNodeTextMax) + ",\"enabled\":" + (l.enabled ? "true" : "false") +
-               ",\"connected\":" + (l.connected ? "true" : "false") + ",\"one_way\":" + (l.one_way ? "true" : "false") +
-               ",\"cause\":" + quoted(l.cause, 2 * kNodeTextMax) + ',';
-        number(out, "changed_ms_ago", l.changed.ns == 0 ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>((now - l.changed).ms(), 0)));
-        number(out, "mtu", l.mtu);
-        number(out, "latency_ave", l.latency_us);
-        number(out, "latency_min", l.latency_min_us);
-        number(out, "latency_max", l.latency_max_us);
-        number(out, "latency_samples", l.latency_samples);
-        number(out, "loss_permille", l.loss_permille);
-        number(out, "up_count", l.up_count);
-        number(out, "down_count", l.down_count);
-        number(out, "send_errors", l.send_errors);
+        if (shown++ >= kLinksShown || out.str().size() + kLinkTextMax > kPageForLinks) break;
+        out.open('{');
+        out.field("node", l.peer);
+        out.field("link", l.link);
+        out.key("address").value(l.address, kNodeTextMax).field("enabled", l.enabled).field("connected", l.connected);
+        out.field("one_way", l.one_way).key("cause").value(l.cause, 2 * kNodeTextMax);
+        out.field("changed_ms_ago", l.changed.ns == 0 ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>((now - l.changed).ms(), 0)));
+        out.field("mtu", l.mtu);
+        out.field("latency_ave", l.latency_us);
+        out.field("latency_min", l.latency_min_us);
+        out.field("latency_max", l.latency_max_us);
+        out.field("latency_samples", l.latency_samples);
+        out.field("loss_permille", l.loss_permille);
+        out.field("up_count", l.up_count);
+        out.field("down_count", l.down_count);
+        out.field("send_errors", l.send_errors);
         for (std::size_t k = 0; k < std::size(kKinds); ++k) {
             const transport::LinkState::Kind& kind = l.kinds[k];
             const auto field = [&](const char* before, const char* after, std::uint64_t value) {
-                number(out, (std::string(before) + kKinds[k] + after).c_str(), value);
+                out.field(std::string(before) + kKinds[k] + after, value);
             };
             field("rx_", "_packets", kind.rx_packets);
             field("rx_", "_bytes", kind.rx_bytes);
@@ -73,11 +48,9 @@ void links(std::string& out, const transport::Transport& transport, Instant now)
             field("tx_", "_errors", kind.tx_errors);
             field("tx_", "_retries", kind.tx_retries);
         }
-        out.back() = '}';
-        out += ',';
+        out.close();
     }
-    if (out.back() == ',') out.pop_back();
-    out += ']';
+    out.close();
 }
 
 }  // namespace
@@ -99,86 +72,74 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     const totem::Totem& totem = node.totem();
     const totem::Counters& c = totem.counters();
     const transport::Counters& t = transport.counters();
-    std::string out = "{";
-    number(out, "node", settings.self().id);
-    out += "\"name\":" + quoted(settings.self().name) + ",";
-    out += "\"cluster\":" + quoted(settings.cluster_name) + ",";
-    out += std::string("\"state\":\"") + totem::name(totem.state()) + "\",";
-    out += "\"ring\":{";
-    number(out, "rep", totem.ring().rep);
-    number(out, "seq", totem.ring().seq);
-    out.back() = '}';
-    out += ",\"members\":[";
+    JsonWriter out;
+    out.open('{').field("node", settings.self().id).key("name").value(settings.self().name, kTextMax);
+    out.key("cluster").value(settings.cluster_name, kTextMax).field("state", totem::name(totem.state()));
+    out.open("ring", '{').field("rep", totem.ring().rep).field("seq", totem.ring().seq).close().open("members", '[');
     for (const config::NodeSettings& n : settings.nodes) {
-        out += '{';
-        number(out, "id", n.id);
-        out += "\"name\":" + quoted(n.name, kNodeTextMax) +
-               ",\"address\":" + quoted(n.addresses.empty() ? "" : n.addresses[0], kNodeTextMax) + ",\"state\":\"" + members.state(n.id) + "\"},";
+        out.open('{').field("id", n.id).key("name").value(n.name, kNodeTextMax);
+        out.key("address").value(n.addresses.empty() ? "" : n.addresses[0], kNodeTextMax).field("state", members.state(n.id)).close();
     }
-    if (out.back() == ',') out.pop_back();
-    out += "],\"transport\":" + quoted(transport.describe()) + ",\"encrypted\":" + (settings.encrypted ? "true" : "false") +
-           ",\"sync\":" + quoted(node.sync().describe()) + ",\"quorate\":null,\"unenforced\":[";
-    for (const std::string& what : unenforced) out += quoted(what) + ",";
-    if (out.back() == ',') out.pop_back();
-    out += "],\"counters\":{";
-    number(out, "mcast_sent", c.mcast_sent);
-    number(out, "mcast_received", c.mcast_received);
-    number(out, "mcast_retransmitted", c.mcast_retransmitted);
-    number(out, "retransmit_requests", c.retransmit_requests);
-    number(out, "tokens_received", c.tokens_received);
-    number(out, "tokens_retransmitted", c.tokens_retransmitted);
-    number(out, "token_losses", c.token_losses);
-    number(out, "token_hold_cancels", c.token_hold_cancels);
-    number(out, "joins_sent", c.joins_sent);
-    number(out, "joins_received", c.joins_received);
-    number(out, "commits_received", c.commits_received);
-    number(out, "merge_detects_received", c.merge_detects_received);
-    number(out, "gather_entered", c.gather_entered);
-    number(out, "commit_entered", c.commit_entered);
-    number(out, "recovery_entered", c.recovery_entered);
-    number(out, "operational_entered", c.operational_entered);
-    number(out, "consensus_timeouts", c.consensus_timeouts);
-    number(out, "fail_to_receive", c.fail_to_receive);
-    number(out, "messages_submitted", c.messages_submitted);
-    number(out, "messages_delivered", c.messages_delivered);
-    number(out, "fragments_dropped", c.fragments_dropped);
-    number(out, "unknown_messages", node.unknown_messages());
-    number(out, "sync_dropped", node.sync().dropped());
-    number(out, "dropped_malformed", c.dropped_malformed);
-    number(out, "dropped_unlisted", c.dropped_unlisted);
-    number(out, "dropped_foreign_ring", c.dropped_foreign_ring);
-    number(out, "dropped_duplicate", c.dropped_duplicate);
-    number(out, "dropped_out_of_window", c.dropped_out_of_window);
-    number(out, "dropped_state", c.dropped_state);
-    number(out, "datagrams_sent", t.datagrams_sent);
-    number(out, "datagrams_received", t.datagrams_received);
-    number(out, "bytes_sent", t.bytes_sent);
-    number(out, "bytes_received", t.bytes_received);
-    number(out, "send_calls", t.send_calls);
-    number(out, "receive_calls", t.receive_calls);
-    number(out, "send_errors", t.send_errors);
-    number(out, "datagrams_unlisted", t.dropped_unlisted);
-    number(out, "datagrams_truncated", t.dropped_truncated);
-    out.back() = '}';
+    out.close().key("transport").value(transport.describe(), kTextMax).field("encrypted", settings.encrypted);
+    out.key("sync").value(node.sync().describe(), kTextMax).key("quorate").literal("null").open("unenforced", '[');
+    for (const std::string& what : unenforced) out.value(what, kTextMax);
+    out.close().open("counters", '{');
+    out.field("mcast_sent", c.mcast_sent);
+    out.field("mcast_received", c.mcast_received);
+    out.field("mcast_retransmitted", c.mcast_retransmitted);
+    out.field("retransmit_requests", c.retransmit_requests);
+    out.field("tokens_received", c.tokens_received);
+    out.field("tokens_retransmitted", c.tokens_retransmitted);
+    out.field("token_losses", c.token_losses);
+    out.field("token_hold_cancels", c.token_hold_cancels);
+    out.field("joins_sent", c.joins_sent);
+    out.field("joins_received", c.joins_received);
+    out.field("commits_received", c.commits_received);
+    out.field("merge_detects_received", c.merge_detects_received);
+    out.field("gather_entered", c.gather_entered);
+    out.field("commit_entered", c.commit_entered);
+    out.field("recovery_entered", c.recovery_entered);
+    out.field("operational_entered", c.operational_entered);
+    out.field("consensus_timeouts", c.consensus_timeouts);
+    out.field("fail_to_receive", c.fail_to_receive);
+    out.field("messages_submitted", c.messages_submitted);
+    out.field("messages_delivered", c.messages_delivered);
+    out.field("fragments_dropped", c.fragments_dropped);
+    out.field("unknown_messages", node.unknown_messages());
+    out.field("sync_dropped", node.sync().dropped());
+    out.field("dropped_malformed", c.dropped_malformed);
+    out.field("dropped_unlisted", c.dropped_unlisted);
+    out.field("dropped_foreign_ring", c.dropped_foreign_ring);
+    out.field("dropped_duplicate", c.dropped_duplicate);
+    out.field("dropped_out_of_window", c.dropped_out_of_window);
+    out.field("dropped_state", c.dropped_state);
+    out.field("datagrams_sent", t.datagrams_sent);
+    out.field("datagrams_received", t.datagrams_received);
+    out.field("bytes_sent", t.bytes_sent);
+    out.field("bytes_received", t.bytes_received);
+    out.field("send_calls", t.send_calls);
+    out.field("receive_calls", t.receive_calls);
+    out.field("send_errors", t.send_errors);
+    out.field("datagrams_unlisted", t.dropped_unlisted);
+    out.field("datagrams_truncated", t.dropped_truncated);
+    out.close();
     if (!transport.links().empty()) {
-        out += ",\"links\":";
         links(out, transport, now);
-        out += ",\"rejected\":{";
+        out.open("rejected", '{');
         const transport::Rejected r = transport.rejected();
-        number(out, "unauthenticated", r.unauthenticated);
-        number(out, "malformed", r.malformed);
-        number(out, "duplicate", r.duplicate);
-        number(out, "unknown_sender", r.unknown_sender);
-        number(out, "unreachable_sender", r.unreachable_sender);
-        number(out, "not_for_us", r.not_for_us);
-        number(out, "in_kernel", r.in_kernel);
-        out.back() = '}';
-        out += ",\"knet\":{";
-        for (const transport::HandleStatistic& s : transport.handle_statistics()) number(out, s.name, s.value);
-        if (out.back() == ',') out.pop_back();
-        out += '}';
+        out.field("unauthenticated", r.unauthenticated);
+        out.field("malformed", r.malformed);
+        out.field("duplicate", r.duplicate);
+        out.field("unknown_sender", r.unknown_sender);
+        out.field("unreachable_sender", r.unreachable_sender);
+        out.field("not_for_us", r.not_for_us);
+        out.field("in_kernel", r.in_kernel);
+        out.close();
+        out.open("knet", '{');
+        for (const transport::HandleStatistic& s : transport.handle_statistics()) out.field(s.name, s.value);
+        out.close();
     }
-    return out += '}';
+    return out.close().str();
 }
 
 }  // namespace motet

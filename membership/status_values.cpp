@@ -13,7 +13,7 @@ constexpr std::uint32_t kGathersInARow = 3;      // more: something is in the wa
 constexpr std::uint32_t kLocalMtu = 65535;       // of a node's link to itself
 
 // In microseconds: what half of them, and all but one in a thousand, did not exceed.
-void write_waits(metrics::ValueWriter& out, const std::string& name, const totem::Waits& waits) {
+void write_waits(metrics::ValueWriter& out, const std::string& name, const totem::Histogram& waits) {
     out.u64(name + "s", waits.count());
     for (const auto& [which, value] : {std::pair{"_usual", waits.within(0.5)}, {"_rare", waits.within(0.999)}, {"_max", waits.longest()}})
         out.u32(name + which, static_cast<std::uint32_t>(std::min<std::int64_t>(value.us(), UINT32_MAX)));

@@ -29,7 +29,7 @@ private:
         Duration delay;
     };
     std::deque<Late> late_;
-    totem::Waits delays_;
+    totem::Histogram delays_;
 };
 
 class StatusValues {

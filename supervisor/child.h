@@ -8,12 +8,12 @@
 #include "libs/base/log.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/base/unique_fd.h"
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "supervisor/plan.h"
 #include "supervisor/spawn.h"
 #include "supervisor/stall.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "libs/base/time.h"
+#include "libs/base/unique_fd.h"
 #include "libs/config/snapshot.h"
 #include "supervisor/spawn.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "libs/base/time.h"
+#include "libs/base/unique_fd.h"
 #include "libs/loop/loop.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <string>
 
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 namespace {

@@ -2,7 +2,7 @@
 // what became of it.
 #pragma once
 #include "libs/base/result.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -10,9 +10,9 @@
 #include <memory>
 #include <string_view>
 
-#include "supervisor/json.h"
+#include "libs/base/unique_fd.h"
+#include "supervisor/event_kinds.h"
 #include "supervisor/take_over.h"
-#include "supervisor/unique_fd.h"
 #include "supervisor/writer.h"
 
 namespace motet::supervisor::events {
@@ -81,20 +81,22 @@ std::string printable(std::string_view text) {
 std::string as_json(const Event& event) {
     timeval now{};
     gettimeofday(&now, nullptr);
-    Json json;
-    json.open('{').key("time_ms").number(static_cast<std::int64_t>(now.tv_sec) * 1000 + now.tv_usec / 1000);
-    json.key("process").text(event.process).key("pid").number(event.pid).key("kind").text(event.kind).key("level").text(log::name(event.level));
-    json.key("text").text(printable(event.text));
-    if (event.exit_code >= 0) json.key("exit_code").number(event.exit_code);
-    if (event.signal >= 0) json.key("signal").number(event.signal);
-    if (event.system_call >= 0) json.key("system_call").number(event.system_call).key("system_call_name").text(event.system_call_name);
+    JsonWriter json;
+    json.open('{').field("time_ms", static_cast<std::int64_t>(now.tv_sec) * 1000 + now.tv_usec / 1000);
+    json.field("process", event.process).field("pid", event.pid).field("kind", event.kind).field("level", log::name(event.level));
+    json.field("text", printable(event.text));
+    write_fields(json, event.reported, event.fields);
+    if (event.node != 0) json.field("node", event.node);
+    if (event.exit_code >= 0) json.field("exit_code", event.exit_code);
+    if (event.signal >= 0) json.field("signal", event.signal);
+    if (event.system_call >= 0) json.field("system_call", event.system_call).field("system_call_name", event.system_call_name);
     if (!event.last.empty()) {
-        json.key("last").open('[');
+        json.open("last", '[');
         const std::size_t from = event.last.size() > kLastMax ? event.last.size() - kLastMax : 0;
-        for (std::size_t i = from; i < event.last.size(); ++i) json.text(printable(event.last[i]));
-        json.close(']');
+        for (std::size_t i = from; i < event.last.size(); ++i) json.value(printable(event.last[i]));
+        json.close();
     }
-    json.close('}');
+    json.close();
     return json.str();
 }
 
@@ -117,10 +119,8 @@ void note(const Event& event) {
 }
 
 void note_line(log::Level level, std::string_view process, std::string_view text) {
-    const bool quorum = process == "motet-quorum" && (text.starts_with("quorate:") || text.starts_with("not quorate:"));
-    if (g_quiet > 0 || (!quorum && static_cast<int>(level) > static_cast<int>(log::Level::warning))) return;
-    const std::string_view kind = quorum ? "quorum" : text.find("is cut off") != text.npos ? "client" : "log";
-    note({.process = process.starts_with("motet-") ? process.substr(6) : process, .kind = kind, .level = level, .text = std::string(text)});
+    if (g_quiet > 0 || static_cast<int>(level) > static_cast<int>(log::Level::warning)) return;
+    note({.process = process.starts_with("motet-") ? process.substr(6) : process, .kind = "log", .level = level, .text = std::string(text)});
 }
 
 Quiet::Quiet() { ++g_quiet; }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/base/event_fields.h"
 #include "libs/base/log.h"
 
 namespace motet::supervisor {
@@ -21,6 +22,9 @@ struct Event {
     std::string_view kind;           // stands in docs/motetctl-json.md
     log::Level level = log::Level::notice;
     std::string text = {};
+    EventKind reported = EventKind::none;   // of an event that a child reports, with its fields as they came
+    std::string_view fields = {};
+    std::uint32_t node = 0;                 // as which motet starts
     // Of a death; -1: does not apply or is not known.
     int exit_code = -1, signal = -1, system_call = -1;
     std::string system_call_name = {};
@@ -36,7 +40,7 @@ inline constexpr std::size_t kTextMax = 1024, kLastMax = 20;
 // Reads what the files hold and goes on writing. Without a usable directory events are kept in memory only.
 void open(const std::string& state_dir);
 void note(const Event& event);
-// A line of the log, of whatever process; only warnings, errors and changes of quorum become events.
+// A line of the log, of whatever process; only warnings and errors become events.
 void note_line(log::Level level, std::string_view process, std::string_view text);
 // While one is alive lines are not noted: an event of its own says the same and more.
 struct Quiet {

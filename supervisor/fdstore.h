@@ -10,10 +10,10 @@
 #include <map>
 #include <string>
 
+#include "libs/base/unique_fd.h"
 #include "libs/config/snapshot.h"
 #include "libs/control/control.h"
 #include "supervisor/plan.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -18,9 +18,9 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/unique_fd.h"
 #include "libs/ring/segment.h"
 #include "supervisor/logging.h"
-#include "supervisor/unique_fd.h"
 #include "supervisor/writer.h"
 
 namespace motet::supervisor::logging {

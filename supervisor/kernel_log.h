@@ -2,7 +2,7 @@
 #pragma once
 #include <sys/types.h>
 
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 

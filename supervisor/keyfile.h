@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "libs/base/result.h"
+#include "libs/base/unique_fd.h"
 #include "libs/config/snapshot.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

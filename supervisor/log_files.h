@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "libs/base/time.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor::logging {
 

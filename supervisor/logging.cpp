@@ -219,7 +219,7 @@ void open(To to) {
         set_format(g_errors);
         for (const auto& [facility, target] : g_facilities) set_format(target);
     }
-    log::set_sink([](log::Level level, std::string_view text) { line(level, "motet", text); });
+    log::set_sink([](log::Level level, std::string_view text, const EventFields&) { line(level, "motet", text); });
 }
 
 void line(log::Level level, std::string_view process, std::string_view text) {

@@ -104,7 +104,8 @@ int serve(const Options& options, char* const* arguments, const std::string& fil
     if (options.corosync) runtime->link_pid("/run/corosync.pid");
     events::open(options.state_dir);
     logging::write_flight_data_at_crash(options.state_dir);
-    events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = "motet " MOTET_VERSION " starts as node " + std::to_string(settings->self().id) + ", configuration " + file});
+    events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = "motet " MOTET_VERSION " starts as node " + std::to_string(settings->self().id) + ", configuration " + file,
+                  .node = settings->self().id});
     const Result<std::string> program = own_program();
     Supervisor supervisor({.options = options,
                            .program = program ? *program : std::string(),

@@ -4,6 +4,7 @@
 
 #include "libs/base/log.h"
 #include "libs/sandbox/profiles.h"
+#include "supervisor/event_kinds.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/parts.h"
@@ -83,17 +84,8 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
             return on_operation(message);
         case control::Type::config_taken:
             return on_config_taken(message.header.a, message.header.b != 0, as_text(message.body));
-        case control::Type::log: {
-            const auto level = static_cast<log::Level>(std::clamp<std::uint64_t>(message.header.a, 3, 7));
-            return child.log(plan_[index], level, as_text(message.body), now_);
-        }
-        case control::Type::event:
-            if (child.limit.admit(now_))
-                events::note({.process = plan_[index].name,
-                              .pid = child.process.pid,
-                              .kind = "view",
-                              .text = std::string(as_text(message.body))});
-            return;
+        case control::Type::log:
+        case control::Type::event: return on_line(index, message);
         case control::Type::fatal: {
             child.log(plan_[index], log::Level::error, as_text(message.body), now_);
             // A worker's word ends nothing but itself: it may have been broken into.
@@ -105,6 +97,28 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
         }
         default: return;  // the table has nothing else
     }
+}
+
+// A line for the log, an event, or both.
+void Supervisor::on_line(std::size_t index, const control::Message& message) {
+    Child& child = children_[index];
+    const bool logged = message.type() == control::Type::log;
+    const auto level =
+        logged ? static_cast<log::Level>(std::clamp<std::uint64_t>(message.header.a, 3, 7)) : log::Level::notice;
+    const EventKind kind = logged ? event_kind(plan_[index], !is_worker(index), message.header.b) : EventKind::view;
+    const std::string_view body = as_text(message.body);
+    const std::string_view text = body.substr(0, body.size() - std::min<std::uint64_t>(message.header.c, body.size()));
+    if (kind == EventKind::none) return child.log(plan_[index], level, text, now_);
+    if (!child.limit.admit(now_)) return;
+    const events::Quiet quiet;
+    if (logged) logging::line(level, plan_[index].program, text);
+    events::note({.process = plan_[index].name,
+                  .pid = child.process.pid,
+                  .kind = name(kind),
+                  .level = level,
+                  .text = std::string(text),
+                  .reported = kind,
+                  .fields = body.substr(text.size())});
 }
 
 // What it has kept for a successor may have been made to harm that one: it starts without.

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "libs/base/result.h"
+#include "libs/base/unique_fd.h"
 #include "supervisor/runtime_dir.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

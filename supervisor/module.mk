@@ -2,13 +2,13 @@
 noinst_LTLIBRARIES += supervisor/libsupervisor.la
 supervisor_libsupervisor_la_SOURCES = supervisor/access.cpp supervisor/access.h supervisor/child.cpp supervisor/child.h \
 	supervisor/clients.cpp supervisor/configuration.cpp supervisor/configuration.h supervisor/control.cpp supervisor/control.h \
-	supervisor/daemon.cpp supervisor/daemon.h supervisor/events.cpp supervisor/events.h supervisor/kernel_log.cpp supervisor/kernel_log.h supervisor/fdstore.cpp supervisor/fdstore.h supervisor/json.h supervisor/keyfile.cpp supervisor/keyfile.h \
+	supervisor/daemon.cpp supervisor/daemon.h supervisor/events.cpp supervisor/events.h supervisor/kernel_log.cpp supervisor/kernel_log.h supervisor/fdstore.cpp supervisor/fdstore.h supervisor/event_kinds.cpp supervisor/event_kinds.h supervisor/keyfile.cpp supervisor/keyfile.h \
 	supervisor/live.cpp supervisor/flight_data.cpp supervisor/log_files.cpp supervisor/log_files.h supervisor/logging.cpp supervisor/logging.h supervisor/as_corosync.cpp supervisor/as_corosync.h supervisor/metrics_socket.cpp supervisor/metrics_socket.h supervisor/notify.cpp supervisor/notify.h supervisor/options.cpp \
 	supervisor/options.h supervisor/plan.cpp supervisor/plan.h supervisor/quarters.cpp supervisor/quarters.h supervisor/reconfigure.cpp supervisor/replace.cpp supervisor/take_over.cpp supervisor/take_over.h supervisor/remembered.cpp supervisor/remembered.h supervisor/report.cpp \
 	supervisor/runtime_dir.cpp supervisor/runtime_dir.h \
 	supervisor/scheduling.cpp supervisor/scheduling.h supervisor/spawn.cpp supervisor/spawn.h supervisor/state.cpp supervisor/state.h supervisor/subsystems.cpp supervisor/subsystems.h supervisor/supervisor.cpp \
 	supervisor/deaths.cpp supervisor/health.cpp supervisor/launch.cpp supervisor/messages.cpp supervisor/cpu_group.cpp supervisor/cpu_group.h supervisor/oom.cpp supervisor/oom.h supervisor/parts.h supervisor/permissions.cpp supervisor/permissions.h supervisor/stall.h \
-	supervisor/supervisor.h supervisor/unique_fd.h supervisor/urgency.h supervisor/watchdog.cpp supervisor/watchdog.h supervisor/writer.cpp supervisor/writer.h supervisor/feeding.cpp
+	supervisor/supervisor.h supervisor/urgency.h supervisor/watchdog.cpp supervisor/watchdog.h supervisor/writer.cpp supervisor/writer.h supervisor/feeding.cpp
 supervisor_libsupervisor_la_LIBADD = libs/config/libconfig.la libs/control/libcontrol.la libs/metrics/libmetrics.la \
 	libs/ring/libring.la libs/loop/libloop.la libs/sandbox/libsandbox.la libs/base/libbase.la $(QB_LIBS) -ldl
 
@@ -23,8 +23,8 @@ uninstall-hook:
 	rm -f $(DESTDIR)$(sbindir)/corosync
 
 bin_PROGRAMS += corosync-blackbox
-corosync_blackbox_SOURCES = tools/corosync_blackbox.cpp tools/motetctl_request.cpp tools/motetctl_request.h
-corosync_blackbox_LDADD = $(QB_LIBS)
+corosync_blackbox_SOURCES = tools/corosync_blackbox.cpp
+corosync_blackbox_LDADD = tools/libtools.la $(QB_LIBS)
 
 # For the service manager: unit, users, directories.
 systemdunitdir = $(prefix)/lib/systemd/system

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "libs/base/time.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 

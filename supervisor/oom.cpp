@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 namespace {

@@ -10,7 +10,7 @@
 #include <cstring>
 #include <string_view>
 
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 namespace {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/unique_fd.h"
 #include "libs/sandbox/sandbox.h"
 #include "supervisor/plan.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "libs/base/result.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 #include "supervisor/writer.h"
 
 namespace motet::supervisor {

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "libs/base/json.h"
 #include "libs/base/log.h"
 #include "libs/config/changes.h"
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
-#include "supervisor/json.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/supervisor.h"
@@ -54,30 +54,30 @@ Result<std::string> Supervisor::save_flight_data() const {
 }
 
 std::string Supervisor::own_section() const {
-    Json json;
-    json.open('{').key("version").text(MOTET_VERSION).key("pid").number(getpid());
-    json.key("uptime_ms").number((now_ - started_at_).ms()).key("node").number(start_.node_id).key("node_name").text(start_.node_name);
-    json.key("config").text(start_.config_file).key("runtime_dir").text(runtime_.path()).key("state_dir").text(start_.options.state_dir);
-    json.key("stopping").flag(state_.stopping()).key("refused_clients").number(static_cast<std::int64_t>(refused_));
-    json.key("unenforced").open('[');
-    for (const std::string& one : unenforced_) json.text(one);
+    JsonWriter json;
+    json.open('{').field("version", MOTET_VERSION).field("pid", getpid());
+    json.field("uptime_ms", (now_ - started_at_).ms()).field("node", start_.node_id).field("node_name", start_.node_name);
+    json.field("config", start_.config_file).field("runtime_dir", runtime_.path()).field("state_dir", start_.options.state_dir);
+    json.field("stopping", state_.stopping()).field("refused_clients", refused_);
+    json.open("unenforced", '[');
+    for (const std::string& one : unenforced_) json.value(one);
     for (std::size_t i = 0; i < plan_.size(); ++i)
-        for (const std::string& one : children_[i].unenforced) json.text(std::string(plan_[i].name) + ": " + one);
-    json.close(']').key("restart_needed_for").open('[');
-    for (const std::string& key : config::waiting_for_restart(start_.configuration.snapshot)) json.text(key);
-    if (const pid_t membership = children_[kMembership].process.pid; membership > 0 && is_outdated(membership)) json.text("the program motet-membership");
-    json.close(']').key("reloads").number(static_cast<std::int64_t>(reloads_)).key("last_reload").text(last_reload_).key("children").open('[');
+        for (const std::string& one : children_[i].unenforced) json.value(std::string(plan_[i].name) + ": " + one);
+    json.close().open("restart_needed_for", '[');
+    for (const std::string& key : config::waiting_for_restart(start_.configuration.snapshot)) json.value(key);
+    if (const pid_t membership = children_[kMembership].process.pid; membership > 0 && is_outdated(membership)) json.value("the program motet-membership");
+    json.close().field("reloads", reloads_).field("last_reload", last_reload_).open("children", '[');
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         const Child& child = children_[i];
         const bool running = state_.running(i);
-        json.open('{').key("name").text(plan_[i].name).key("pid").number(running ? child.process.pid : 0);
-        json.key("state").text(state_.failed(i) ? "failed" : name(state_.phase(i)));
-        json.key("uptime_ms").number(running ? (now_ - state_.launched_at(i)).ms() : 0).key("restarts").number(state_.restarts(i));
-        json.key("last_exit").text(child.last_exit);
-        if (plan_[i].socket != nullptr) json.key("clients").number(static_cast<std::int64_t>(clients_[i].size()));
-        json.close('}');
+        json.open('{').field("name", plan_[i].name).field("pid", running ? child.process.pid : 0);
+        json.field("state", state_.failed(i) ? "failed" : name(state_.phase(i)));
+        json.field("uptime_ms", running ? (now_ - state_.launched_at(i)).ms() : 0).field("restarts", state_.restarts(i));
+        json.field("last_exit", child.last_exit);
+        if (plan_[i].socket != nullptr) json.field("clients", clients_[i].size());
+        json.close();
     }
-    json.close(']').close('}');
+    json.close().close();
     return section("supervisor", json.str(), 0);
 }
 

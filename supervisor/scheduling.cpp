@@ -13,8 +13,8 @@
 #include <cstring>
 #include <string>
 
+#include "libs/base/unique_fd.h"
 #include "supervisor/cpu_group.h"
-#include "supervisor/unique_fd.h"
 
 namespace motet::supervisor {
 namespace {

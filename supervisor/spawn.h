@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "libs/base/result.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 

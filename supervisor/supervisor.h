@@ -82,6 +82,7 @@ private:
     void on_signal();
     void on_control(std::size_t index);
     void on_message(std::size_t index, control::Message& message);
+    void on_line(std::size_t index, const control::Message& message);
     void on_forbidden(std::size_t index, const std::string& what);
     // A message that must not be lost: a child that does not take it is replaced, and learns the state of things with its start.
     bool tell(std::size_t index, const control::Header& header, ByteView body = {}, std::span<const int> fds = {});

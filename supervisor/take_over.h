@@ -12,7 +12,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
-#include "supervisor/unique_fd.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
 

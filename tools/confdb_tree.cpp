@@ -103,24 +103,6 @@ std::pair<std::string, std::string> split_last(std::string_view path) {
     return {std::string(path.substr(0, dot)), std::string(path.substr(dot + 1))};
 }
 
-std::string json_text(std::string_view text) {
-    std::string out = "\"";
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (c == '"' || c == '\\') {
-            out += '\\';
-            out += c;
-        } else if (byte >= 0x20 && byte < 0x7f) {
-            out += c;
-        } else {
-            char escape[8];
-            std::snprintf(escape, sizeof escape, "\\u%04x", byte);
-            out += escape;
-        }
-    }
-    return out += '"';
-}
-
 bool ConfdbTree::step(hdb_handle_t parent, std::string_view part, hdb_handle_t& child) const {
     unsigned long index = 0;
     if (part.ends_with(']')) {

@@ -42,6 +42,5 @@ private:
 
 // "a.b.c" to the part before the last dot and the one behind it.
 std::pair<std::string, std::string> split_last(std::string_view path);
-std::string json_text(std::string_view text);
 
 }  // namespace motet::ctl

@@ -1,31 +1,34 @@
 #include "tools/invocation.h"
 
-#include <algorithm>
+#include <getopt.h>
 
 namespace motet::ctl {
 
-bool take_flag(std::vector<std::string>& words, const std::string& name) { return std::erase(words, name) > 0; }
+Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options) {
+    constexpr int kOperand = 1, kFirstOption = 256;
+    std::vector<option> known;
+    for (const Option& one : options)
+        known.push_back({one.name, one.has_value ? required_argument : no_argument, nullptr,
+                         kFirstOption + static_cast<int>(known.size())});
+    known.push_back({});
+    words.insert(words.begin(), "motetctl");
+    std::vector<char*> argv;
+    argv.reserve(words.size());
+    for (std::string& word : words) argv.push_back(word.data());
+    const int argc = static_cast<int>(argv.size());
 
-bool take_value(std::vector<std::string>& words, const std::string& name, std::string& value) {
-    const auto found = std::find_if(words.begin(), words.end(), [&name](const std::string& word) {
-        return word == name || word.starts_with(name + "=");
-    });
-    if (found == words.end()) return false;
-    if (*found != name) {
-        value = found->substr(name.size() + 1);
-        words.erase(found);
-        return true;
+    Arguments out;
+    optind = opterr = 0;  // from the start, without messages of its own
+    for (int c = 0, at = 1; (c = getopt_long(argc, argv.data(), "-", known.data(), nullptr)) != -1; at = optind) {
+        if (c == kOperand)
+            out.operands.emplace_back(optarg);
+        else if (c >= kFirstOption)
+            out.options[known[static_cast<std::size_t>(c - kFirstOption)].name] = optarg != nullptr ? optarg : "";
+        else if (out.refused.empty())
+            out.refused = words[static_cast<std::size_t>(at)];
     }
-    if (found + 1 == words.end()) return false;
-    value = *(found + 1);
-    words.erase(found, found + 2);
-    return true;
-}
-
-std::string left_over(const std::vector<std::string>& words) {
-    const auto found =
-        std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.size() > 1 && word[0] == '-'; });
-    return found == words.end() ? "" : *found;
+    out.operands.insert(out.operands.end(), argv.begin() + optind, argv.end());
+    return out;
 }
 
 }  // namespace motet::ctl

@@ -1,5 +1,6 @@
 // What a command of motetctl is given.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -12,11 +13,23 @@ struct Invocation {
     int limit_ms = 0;
 };
 
-// An option among the words, which is taken out of them: --NAME, or --NAME VALUE and --NAME=VALUE. False: it is not there.
-// An option whose value is missing stays.
-bool take_flag(std::vector<std::string>& words, const std::string& name);
-bool take_value(std::vector<std::string>& words, const std::string& name, std::string& value);
-// Options that nobody has taken; empty: none is left.
-std::string left_over(const std::vector<std::string>& words);
+struct Option {
+    const char* name;  // without its dashes
+    bool has_value = false;
+};
+
+struct Arguments {
+    std::map<std::string, std::string> options;
+    std::vector<std::string> operands;
+    std::string refused;  // the first option that is unknown or lacks its value
+
+    bool has(const std::string& name) const { return options.contains(name); }
+    std::string value(const std::string& name, const std::string& otherwise = "") const {
+        return has(name) ? options.at(name) : otherwise;
+    }
+};
+
+// A command's own words, read by getopt_long.
+Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options);
 
 }  // namespace motet::ctl

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/base/json.h"
 #include "tools/confdb_tree.h"
 #include "tools/patience.h"
 
@@ -84,9 +85,11 @@ private:
             std::printf(key.name.empty() ? "%s\n" : "%s=%s\n", path.c_str(), key.value.c_str());
             return;
         }
-        std::string entry = "{\"path\":" + json_text(path);
-        if (!key.name.empty()) entry += ",\"type\":\"" + key.type + "\",\"value\":" + (key.quoted ? json_text(key.value) : key.value);
-        entries_ += (entries_.empty() ? "" : ",\n ") + entry + "}";
+        JsonWriter entry;
+        entry.open('{').field("path", path);
+        if (!key.name.empty()) entry.field("type", key.type).key("value");
+        if (!key.name.empty()) key.quoted ? entry.value(key.value) : entry.literal(key.value);
+        entries_ += (entries_.empty() ? "" : ",\n ") + entry.close().str();
     }
     void flush_json() {
         if (json_ && (words_[0] == "dump" || words_[0] == "get")) std::printf("[%s]\n", entries_.c_str());
@@ -180,8 +183,11 @@ private:
     void notice(const char* what, const char* json_what, hdb_handle_t object, std::string path, const std::string& key, const std::string& value, bool has_value) {
         if (path.empty()) path = tree().path_of(object);
         if (!key.empty()) path += "." + key;
+        JsonWriter line;
+        line.open('{').field("event", json_what).field("path", path);
+        if (has_value) line.field("value", value);
         if (json_)
-            std::printf("{\"event\":\"%s\",\"path\":%s%s}\n", json_what, json_text(path).c_str(), has_value ? (",\"value\":" + json_text(value)).c_str() : "");
+            std::puts(line.close().str().c_str());
         else
             std::printf("%s%s%s%s\n", what, path.c_str(), has_value ? "=" : "", value.c_str());
         std::fflush(stdout);

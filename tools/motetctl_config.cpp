@@ -119,11 +119,12 @@ Explained explain_key(const std::string& name, bool json) {
 }
 
 int run_config(const Invocation& invocation) {
-    std::vector<std::string> words = invocation.words;
-    std::string node;
-    const bool for_node = take_value(words, "--node", node), help = take_flag(words, "--help");
+    const Arguments given = parse(invocation.words, {{"node", true}, {"help"}});
+    const std::vector<std::string>& words = given.operands;
+    const std::string node = given.value("node");
+    const bool for_node = given.has("node"), help = given.has("help");
     if (help) return std::fputs(kHelp, stdout) < 0 ? kNothing : kOk;
-    const std::string what = words.empty() || !left_over(words).empty() || (for_node && words[0] != "check") ? "" : words[0];
+    const std::string what = words.empty() || !given.refused.empty() || (for_node && words[0] != "check") ? "" : words[0];
     if (what == "explain") return explain(words, invocation.json);
     if (what == "check" && words.size() <= 2) {
         std::vector<std::string> arguments = {"--check"};

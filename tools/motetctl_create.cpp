@@ -198,16 +198,17 @@ int create(const CreateOptions& options, const std::string& reader) {
 
 int run_create(const Invocation& invocation) {
     CreateOptions options;
-    options.nodes = invocation.words;
-    std::vector<std::string>& words = options.nodes;
-    if (take_flag(words, "--help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
-    take_value(words, "--name", options.name);
-    take_value(words, "--transport", options.transport);
-    take_value(words, "--directory", options.directory);
-    options.replace = take_flag(words, "--replace");
-    if (const std::string unknown = left_over(words); !unknown.empty())
-        return complain(kUsage, unknown + ": no such option, or its value is missing; see motetctl create --help");
-    if (!words.empty()) return create(options, reader_path());
+    const Arguments given =
+        parse(invocation.words, {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"help"}});
+    if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
+    if (!given.refused.empty())
+        return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
+    options.nodes = given.operands;
+    options.name = given.value("name", options.name);
+    options.transport = given.value("transport", options.transport);
+    options.directory = given.value("directory", options.directory);
+    options.replace = given.has("replace");
+    if (!options.nodes.empty()) return create(options, reader_path());
     std::fputs(kCreateHelp, stderr);
     return kUsage;
 }

@@ -12,6 +12,8 @@
 #include <cstring>
 #include <string_view>
 
+#include "libs/base/unique_fd.h"
+
 namespace motet::ctl {
 namespace {
 
@@ -20,17 +22,6 @@ std::int64_t now_ms() {
     clock_gettime(CLOCK_MONOTONIC, &t);
     return std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000;
 }
-
-class Socket {
-public:
-    explicit Socket(int fd) : fd_(fd) {}
-    Socket(const Socket&) = delete;
-    Socket& operator=(const Socket&) = delete;
-    ~Socket() { if (fd_ >= 0) close(fd_); }
-    int get() const { return fd_; }
-private:
-    int fd_;
-};
 
 bool wait(int fd, short events, std::int64_t until_ms) {
     for (;;) {
@@ -62,7 +53,7 @@ Result<Answer> ask(const std::string& runtime_dir, const std::string& request, i
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path) return error("%s: too long for a socket's path. Use a shorter --runtime-dir.", path.c_str());
     std::memcpy(address.sun_path, path.data(), path.size());
-    const Socket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (socket.get() < 0) return error("socket: %s", std::strerror(errno));
     // A full listen queue says EAGAIN and nothing to poll for: the daemon accepts nobody.
     while (connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {

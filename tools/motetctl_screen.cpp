@@ -124,24 +124,16 @@ void live(const Invocation& invocation, std::int64_t interval_ms) {
 }  // namespace
 
 int run_top(const Invocation& invocation) {
-    bool once = false;
-    double interval = 1;
-    for (std::size_t i = 0; i < invocation.words.size(); ++i) {
-        const std::string& word = invocation.words[i];
-        char* end = nullptr;
-        if (word == "--once")
-            once = true;
-        else if (word == "--interval" && i + 1 < invocation.words.size()) {
-            interval = std::strtod(invocation.words[++i].c_str(), &end);
-            if (*end != '\0' || !(interval >= kIntervalMin && interval <= kIntervalMax)) {
-                std::fprintf(stderr, "motetctl: --interval %s: a number of seconds from 0.2 to 3600 is needed\n",
-                             invocation.words[i].c_str());
-                return kUsage;
-            }
-        } else {
-            std::fputs(kHelp, word == "--help" ? stdout : stderr);
-            return word == "--help" ? kOk : kUsage;
-        }
+    const Arguments given = parse(invocation.words, {{"once"}, {"interval", true}, {"help"}});
+    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
+    if (!given.refused.empty() || !given.operands.empty()) return std::fputs(kHelp, stderr), kUsage;
+    const bool once = given.has("once");
+    const std::string every = given.value("interval", "1");
+    char* end = nullptr;
+    const double interval = std::strtod(every.c_str(), &end);
+    if (*end != '\0' || !(interval >= kIntervalMin && interval <= kIntervalMax)) {
+        std::fprintf(stderr, "motetctl: --interval %s: a number of seconds from 0.2 to 3600 is needed\n", every.c_str());
+        return kUsage;
     }
     if (!once && (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)) {
         std::fputs("motetctl: top needs a terminal; --once prints the view once\n", stderr);

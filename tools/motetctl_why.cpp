@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <optional>
-#include <regex>
+
+#include "tools/motetctl_old_events.h"
 
 namespace motet::ctl {
 namespace {
@@ -14,72 +15,60 @@ constexpr std::size_t kCausesMax = 4;                                    // line
 
 struct Departure {
     std::int64_t node = 0;
-    std::string heard;  // "last heard 1043 ms before"
+    std::int64_t silent_ms = -1;  // -1: it was never heard
 };
 
 struct RingChange {
     std::int64_t time_ms = 0;
-    std::string ring, members;
-    std::vector<std::int64_t> joined;
+    std::string ring;
+    std::vector<std::int64_t> members, joined;
     std::vector<Departure> left;
-    std::string evidence;  // of the token or of a leave
+    bool announced = false;  // a leave came before the departures
 };
 
-std::vector<std::int64_t> numbers(const std::string& text) {
+std::vector<std::int64_t> numbers(const Json& event, const char* field) {
     std::vector<std::int64_t> out;
-    static const std::regex number("\\d{1,10}");
-    for (std::sregex_iterator at(text.begin(), text.end(), number), end; at != end; ++at)
-        out.push_back(std::stoll(at->str()));
+    for (const Json& one : list_of(event, field))
+        if (one.is_number_integer()) out.push_back(one.get<std::int64_t>());
     return out;
 }
 
 // The newest ring of the events, with who left for it.
 std::optional<RingChange> last_ring(const std::vector<Json>& events) {
-    static const std::regex formed("ring (\\S+): \\d+ members: ([\\d ]*); joined: (.*)");
-    static const std::regex departed("\\d+ left: ([^;]*)(?:; (.*))?");
-    static const std::regex one("(\\d{1,10}) \\(([^)]*)\\)");
-    std::optional<RingChange> change;
-    for (std::size_t i = events.size(); i-- > 0;) {
-        if (text_of(events[i], "kind") != "view") continue;
-        const std::string text = text_of(events[i], "text");
-        const std::int64_t time = number_of(events[i], "time_ms");
-        std::smatch found;
-        if (change && change->time_ms - time > kSameChangeMs) break;
-        if (!change && std::regex_match(text, found, formed)) {
-            change = RingChange{.time_ms = time,
-                                .ring = found[1],
-                                .members = found[2],
-                                .joined = numbers(found[3]),
-                                .left = {},
-                                .evidence = {}};
-        } else if (change && std::regex_match(text, found, departed)) {
-            const std::string who = found[1];
-            for (std::sregex_iterator at(who.begin(), who.end(), one), end; at != end; ++at)
-                change->left.push_back({.node = std::stoll((*at)[1].str()), .heard = (*at)[2]});
-            change->evidence = found[2];
-            break;
-        } else if (change) {
-            break;
-        }
-    }
+    const auto is_view = [](const Json& event) { return text_of(event, "kind") == "view"; };
+    const auto formed =
+        std::find_if(events.rbegin(), events.rend(), [&](const Json& e) { return is_view(e) && e.contains("ring"); });
+    if (formed == events.rend()) return std::nullopt;
+    RingChange change{.time_ms = number_of(*formed, "time_ms"),
+                      .ring = text_of(*formed, "ring"),
+                      .members = numbers(*formed, "members"),
+                      .joined = numbers(*formed, "joined"),
+                      .left = {}};
+    const auto before = std::find_if(std::next(formed), events.rend(), is_view);
+    if (before == events.rend() || change.time_ms - number_of(*before, "time_ms") > kSameChangeMs) return change;
+    const std::vector<std::int64_t> left = numbers(*before, "left"), silent_ms = numbers(*before, "silent_ms");
+    for (std::size_t i = 0; i < left.size(); ++i)
+        change.left.push_back({.node = left[i], .silent_ms = i < silent_ms.size() ? silent_ms[i] : -1});
+    change.announced = flag_of(*before, "announced", false);
     return change;
 }
 
-const Witness* witness(const std::vector<Witness>& all, std::int64_t node) {
-    const auto found = std::find_if(all.begin(), all.end(), [&](const Witness& w) { return w.node == node; });
+const History* history_of(const std::vector<History>& all, std::int64_t node) {
+    const auto found = std::find_if(all.begin(), all.end(), [&](const History& w) { return w.node == node; });
     return found == all.end() ? nullptr : &*found;
 }
 
 // What a node recorded of its own starts and deaths around a moment.
-std::string causes(const Witness& witness, std::int64_t time_ms, std::int64_t before_ms = kCauseBeforeMs) {
+std::string causes(const History& history, std::int64_t time_ms, std::int64_t before_ms = kCauseBeforeMs) {
     std::vector<std::string> lines;
-    for (const Json& event : witness.events) {
+    for (const Json& event : history.events) {
         const std::string kind = text_of(event, "kind"), process = text_of(event, "process");
         const std::int64_t at = number_of(event, "time_ms");
         if (at < time_ms - before_ms || at > time_ms + kCauseAfterMs) continue;
         const bool telling = kind == "exit" || kind == "hung" || kind == "stop" || kind == "replaced" ||
                              (kind == "start" && process == "motet");
-        if (text_of(event, "text") == "exit code 0") continue;  // an orderly stop, of which motet has a line of its own
+        if (kind == "exit" && number_of(event, "exit_code", -1) == 0)
+            continue;  // an orderly stop, of which motet has a line of its own
         if (telling) lines.push_back("    " + when(at) + "  " + process + ": " + text_of(event, "text") + "\n");
     }
     std::string out;
@@ -98,8 +87,8 @@ std::string capital(std::string text) {
     return text;
 }
 
-std::string about_node(const std::vector<Witness>& all, std::int64_t node, std::int64_t time_ms) {
-    const Witness* there = witness(all, node);
+std::string about_node(const std::vector<History>& all, std::int64_t node, std::int64_t time_ms) {
+    const History* there = history_of(all, node);
     if (there == nullptr) return "    What it has recorded is not known here; motetctl why --all asks it over ssh.\n";
     if (there->silent)
         return "    It does not answer now. When it runs again, motetctl why --all tells what it has recorded.\n";
@@ -111,18 +100,19 @@ std::string about_node(const std::vector<Witness>& all, std::int64_t node, std::
 }
 
 // The evidence of the ring, as a sentence.
-std::string departure(const Witness& here, const Departure& one, const RingChange& change, const Names& names) {
-    const std::string who = "  " + capital(called(one.node, names)), node = "node " + std::to_string(one.node);
+std::string departure(const History& here, const Departure& one, const RingChange& change, const Names& names) {
+    const std::string who = "  " + capital(called(one.node, names));
     for (const Json& event : here.events) {
         if (std::abs(number_of(event, "time_ms") - change.time_ms) >= kSameChangeMs) continue;
-        if (text_of(event, "text") == node + " has stepped aside")
+        if (number_of(event, "stepped_aside") == one.node)
             return who + " stepped aside: it has bad links to other members, or its membership process stood still.\n";
-        if (text_of(event, "text").starts_with("membership of " + node + " has ended"))  // stored by older releases
+        if (number_of(event, "ended") == one.node)  // only in events of 355fe9d
             return who + " ended: its machine answers, but no motet-membership runs there.\n";
     }
-    if (change.evidence.starts_with("a leave was announced"))
-        return who + " left: a leave was announced, as at an orderly stop.\n";
-    return who + " fell silent: " + one.heard + ". It has ended, its machine stood still, or the network to it was cut.\n";
+    if (change.announced) return who + " left: a leave was announced, as at an orderly stop.\n";
+    const std::string heard =
+        one.silent_ms < 0 ? "never heard" : "last heard " + std::to_string(one.silent_ms) + " ms before";
+    return who + " fell silent: " + heard + ". It has ended, its machine stood still, or the network to it was cut.\n";
 }
 
 std::string list(const std::vector<std::int64_t>& nodes, const Names& names) {
@@ -132,18 +122,19 @@ std::string list(const std::vector<std::int64_t>& nodes, const Names& names) {
     return out;
 }
 
-std::string explain_ring(const std::vector<Witness>& all, const Names& names) {
+std::string explain_ring(const std::vector<History>& all, const Names& names) {
     const std::optional<RingChange> change = last_ring(all.front().events);
     if (!change) return "The ring: no change has been recorded here.\n";
-    std::string out = "The ring changed last at " + when(change->time_ms) + ". Ring " + change->ring + " has the members " +
-                      change->members + ".\n";
+    std::string out = "The ring changed last at " + when(change->time_ms) + ". Ring " + change->ring + " has the members";
+    for (const std::int64_t member : change->members) out += " " + std::to_string(member);
+    out += ".\n";
     for (const Departure& one : change->left) {
         out += departure(all.front(), one, *change, names);
         out += about_node(all, one.node, change->time_ms);
     }
     if (!change->joined.empty()) out += "  New in it: " + list(change->joined, names) + ".\n";
     for (const std::int64_t node : change->joined)
-        if (node != all.front().node && change->left.empty() && witness(all, node) != nullptr)
+        if (node != all.front().node && change->left.empty() && history_of(all, node) != nullptr)
             out += "  " + capital(called(node, names)) + ":\n" + about_node(all, node, change->time_ms);
     if (const std::string here = causes(all.front(), change->time_ms, kOwnBeforeMs); !here.empty())
         out += "  This node recorded around that time:\n" + here;
@@ -156,22 +147,21 @@ const Json* last_of(const std::vector<Json>& events, const char* kind) {
     return found == events.rend() ? nullptr : &*found;
 }
 
-std::string explain_quorum(const std::vector<Witness>& all) {
+std::string explain_quorum(const std::vector<History>& all) {
     const Json* decision = last_of(all.front().events, "quorum");
     if (decision == nullptr) return "Quorum: no change has been recorded here.\n";
-    const std::string text = text_of(*decision, "text");
-    const bool quorate = !text.starts_with("not ");
-    const std::size_t reason = text.find(": ");
+    const bool quorate = flag_of(*decision, "quorate", false);
+    const std::string reason = text_of(*decision, "reason");
     std::string out = std::string("This part of the cluster ") + (quorate ? "has been quorate" : "has NOT been quorate") +
-                      " since " + when(number_of(*decision, "time_ms")) +
-                      (reason == text.npos ? "" : ", then with " + text.substr(reason + 2)) + ".\n";
+                      " since " + when(number_of(*decision, "time_ms")) + (reason.empty() ? "" : ", then with " + reason) +
+                      ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
         ring && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
         out += "  It followed the change of the ring above.\n";
     return out + "  What would change it: motetctl quorum.\n";
 }
 
-std::string explain_client(const std::vector<Witness>& all) {
+std::string explain_client(const std::vector<History>& all) {
     const Json* client = last_of(all.front().events, "client");
     if (client == nullptr) return "Clients: no disconnected client has been recorded here.\n";
     return "The last client was disconnected at " + when(number_of(*client, "time_ms")) + " by " +
@@ -186,18 +176,19 @@ std::vector<Json> events_of(const std::string& text) {
     if (whole.is_object() && whole.contains("events")) {
         for (const Json& event : list_of(whole, "events"))
             if (event.is_object()) out.push_back(event);
-        return out;
+    } else {
+        // A line that cannot be read was damaged in its file; the others are what they are.
+        for (std::size_t from = 0, end = 0; (end = text.find('\n', from)) != text.npos; from = end + 1)
+            if (Json event = Json::parse(text.substr(from, end - from), nullptr, false); event.is_object())
+                out.push_back(std::move(event));
     }
-    // A line that cannot be read was damaged in its file; the others are what they are.
-    for (std::size_t from = 0, end = 0; (end = text.find('\n', from)) != text.npos; from = end + 1)
-        if (Json event = Json::parse(text.substr(from, end - from), nullptr, false); event.is_object())
-            out.push_back(std::move(event));
+    for (Json& event : out) add_fields(event);
     return out;
 }
 
-std::string explain(const std::vector<Witness>& witnesses, const Names& names) {
-    if (witnesses.empty()) return {};
-    return explain_ring(witnesses, names) + explain_quorum(witnesses) + explain_client(witnesses);
+std::string explain(const std::vector<History>& histories, const Names& names) {
+    if (histories.empty()) return {};
+    return explain_ring(histories, names) + explain_quorum(histories) + explain_client(histories);
 }
 
 }  // namespace motet::ctl

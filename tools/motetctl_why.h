@@ -11,7 +11,7 @@
 namespace motet::ctl {
 
 // What one node has recorded.
-struct Witness {
+struct History {
     std::int64_t node = 0;  // 0: not known
     std::string place;      // where it was read from, for people
     std::vector<Json> events;
@@ -22,8 +22,8 @@ using Names = std::map<std::int64_t, std::string>;  // of nodes
 // The events of `motetctl events`, as text of the daemon or as JSON of another motetctl.
 std::vector<Json> events_of(const std::string& text);
 
-// `witnesses`: this node first.
-std::string explain(const std::vector<Witness>& witnesses, const Names& names = {});
+// `histories`: this node first.
+std::string explain(const std::vector<History>& histories, const Names& names = {});
 
 // why [--all] [FILE]...: --all asks the other nodes over ssh, FILEs hold what `motetctl --json events` printed there.
 int run_why(const Invocation& invocation);

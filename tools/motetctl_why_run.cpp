@@ -1,7 +1,6 @@
 // Where motetctl why gets its events: the daemon here, files, and the other nodes over ssh.
 #include <cstdio>
 #include <fstream>
-#include <regex>
 #include <sstream>
 
 #include "tools/motetctl_ask_others.h"
@@ -19,24 +18,20 @@ constexpr const char* kHelp =
 
 // Every start of motet says as which node.
 std::int64_t node_of(const std::vector<Json>& events) {
-    static const std::regex starts("starts as node (\\d{1,10})");
     std::int64_t node = 0;
-    for (const Json& event : events) {
-        const std::string text = text_of(event, "text");
-        std::smatch found;
-        if (text_of(event, "kind") == "start" && std::regex_search(text, found, starts)) node = std::stoll(found[1]);
-    }
+    for (const Json& event : events)
+        if (text_of(event, "kind") == "start") node = number_of(event, "node", node);
     return node;
 }
 
-void add(std::vector<Witness>& witnesses, const std::string& place, const std::string& text, std::int64_t node) {
+void add(std::vector<History>& histories, const std::string& place, const std::string& text, std::int64_t node) {
     std::vector<Json> events = events_of(text);
     if (events.empty()) std::fprintf(stderr, "motetctl: %s: no events in it\n", place.c_str());
     if (node == 0) node = node_of(events);
-    witnesses.push_back({.node = node, .place = place, .events = std::move(events)});
+    histories.push_back({.node = node, .place = place, .events = std::move(events)});
 }
 
-void ask_members(std::vector<Witness>& witnesses, const Json& membership) {
+void ask_members(std::vector<History>& histories, const Json& membership) {
     std::vector<std::string> hosts;
     std::vector<std::int64_t> nodes;
     for (const Json& member : list_of(membership, "members")) {
@@ -47,29 +42,23 @@ void ask_members(std::vector<Witness>& witnesses, const Json& membership) {
     const std::vector<Asked> answers = ask_others(hosts, "--json events");
     for (std::size_t i = 0; i < answers.size(); ++i) {
         if (answers[i].problem.empty()) {
-            add(witnesses, answers[i].host, answers[i].output, nodes[i]);
+            add(histories, answers[i].host, answers[i].output, nodes[i]);
             continue;
         }
         std::fprintf(stderr, "motetctl: node %lld (%s) was not asked: %s\n", static_cast<long long>(nodes[i]),
                      answers[i].host.c_str(), answers[i].problem.c_str());
-        witnesses.push_back({.node = nodes[i], .place = answers[i].host, .events = {}, .silent = true});
+        histories.push_back({.node = nodes[i], .place = answers[i].host, .events = {}, .silent = true});
     }
 }
 
 }  // namespace
 
 int run_why(const Invocation& invocation) {
-    bool all = false;
-    std::vector<std::string> files;
-    for (const std::string& word : invocation.words) {
-        if (word == "--all")
-            all = true;
-        else if (word.starts_with("-"))
-            return std::fputs(kHelp, word == "--help" ? stdout : stderr), word == "--help" ? kOk : kUsage;
-        else
-            files.push_back(word);
-    }
-    std::vector<Witness> witnesses;
+    const Arguments given = parse(invocation.words, {{"all"}, {"help"}});
+    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
+    if (!given.refused.empty()) return std::fputs(kHelp, stderr), kUsage;
+    const std::vector<std::string>& files = given.operands;
+    std::vector<History> histories;
     Names names;
     const Result<Answer> status = ask(invocation.runtime_dir, "members", invocation.limit_ms);
     const Result<Answer> events = status ? ask(invocation.runtime_dir, "events", invocation.limit_ms) : status;
@@ -77,8 +66,8 @@ int run_why(const Invocation& invocation) {
         const Json membership = section(*status, "membership");
         for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
         const auto body = events->find("events");
-        add(witnesses, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
-        if (all) ask_members(witnesses, membership);
+        add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
+        if (given.has("all")) ask_members(histories, membership);
     } else {
         std::fprintf(stderr, "motetctl: %s\n", events.error().text.c_str());
         if (files.empty()) return kNothing;  // otherwise the first file takes this node's place
@@ -90,9 +79,9 @@ int run_why(const Invocation& invocation) {
             std::fprintf(stderr, "motetctl: %s: cannot be read\n", name.c_str());
             return kUsage;
         }
-        add(witnesses, name, text.str(), 0);
+        add(histories, name, text.str(), 0);
     }
-    const std::string out = explain(witnesses, names);
+    const std::string out = explain(histories, names);
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? kNothing : kOk;
 }
 

@@ -47,8 +47,8 @@ bool parse_level(std::string_view text, Level& out) {
 
 namespace {
 
-void hand_on(Level level, const char* line) {
-    if (g_sink) return g_sink(level, line);
+void hand_on(Level level, const char* line, const EventFields& fields = EventFields()) {
+    if (g_sink) return g_sink(level, line, fields);
     std::fprintf(stderr, "%-7s %s\n", name(level), line);
 }
 
@@ -63,17 +63,28 @@ void write(Level level, const char* format, ...) {
     hand_on(level, line);
 }
 
-void write(const Place& place, Level level, const char* format, ...) {
+static void write_at(const Place& place, Level level, const EventFields& fields, const char* format, va_list args) {
     char line[kLineMax];
     std::size_t begin = 0;
     const auto put = [&](int size) { begin = std::min(begin + static_cast<std::size_t>(std::max(size, 0)), sizeof line / 2); };
     if ((g_shown & kFileAndLine) != 0) put(std::snprintf(line, sizeof line / 2, "%s:%d ", place.file, place.line));
     if ((g_shown & kFunction) != 0) put(std::snprintf(line + begin, sizeof line / 2 - begin, "%s() ", place.function));
+    std::vsnprintf(line + begin, sizeof line - begin, format, args);
+    hand_on(level, line, fields);
+}
+
+void write(const Place& place, Level level, const char* format, ...) {
     va_list args;
     va_start(args, format);
-    std::vsnprintf(line + begin, sizeof line - begin, format, args);
+    write_at(place, level, EventFields(), format, args);
     va_end(args);
-    hand_on(level, line);
+}
+
+void write(const Place& place, Level level, const EventFields& fields, const char* format, ...) {
+    va_list args;
+    va_start(args, format);
+    write_at(place, level, fields, format, args);
+    va_end(args);
 }
 
 void show_places(unsigned shown) { g_shown = shown & (kFileAndLine | kFunction); }

@@ -5,11 +5,13 @@
 #include <functional>
 #include <string_view>
 
+#include "libs/base/event_fields.h"
+
 namespace motet::log {
 
 enum class Level : int { error = 3, warning = 4, notice = 5, info = 6, debug = 7 };  // syslog's numbers
 
-using Sink = std::function<void(Level, std::string_view line)>;
+using Sink = std::function<void(Level, std::string_view line, const EventFields&)>;
 
 // Lines go to stderr until a sink is set. Lines above `level` (less important) are dropped.
 void set_sink(Sink sink);
@@ -33,6 +35,7 @@ inline constexpr const char* kShownEnvironment = "MOTET_LOG_PLACES";
 void show_places(unsigned shown);
 unsigned shown_places();
 [[gnu::format(printf, 3, 4)]] void write(const Place& place, Level level, const char* format, ...);
+[[gnu::format(printf, 4, 5)]] void write(const Place& place, Level level, const EventFields& fields, const char* format, ...);
 
 // Level and places in one number, as the supervisor tells its children. A number that makes no sense is the next one that does.
 std::uint64_t packed(Level level, unsigned shown);
@@ -45,3 +48,6 @@ void take_packed(std::uint64_t both);
         if (static_cast<int>(::motet::log::Level::level_) <= static_cast<int>(::motet::log::level()))  \
             ::motet::log::write({__FILE__, __LINE__, __func__}, ::motet::log::Level::level_, __VA_ARGS__); \
     } while (false)
+
+// A line that is also an event. It is passed on at every level: the supervisor keeps the event, and decides about the line.
+#define MOTET_EVENT(level_, fields_, ...) ::motet::log::write({__FILE__, __LINE__, __func__}, ::motet::log::Level::level_, fields_, __VA_ARGS__)

@@ -103,4 +103,9 @@ bool send(int socket, const Header& header, ByteView body, std::span<const int> 
     return sent >= 0;
 }
 
+void send_line(Type type, int level, std::string_view text, const EventFields& fields) {
+    const Header header = header_of(type, static_cast<std::uint64_t>(level), static_cast<std::uint64_t>(fields.kind()), fields.lines().size());
+    send(kChildFd, header, as_bytes(std::string(text.substr(0, kLineMax)) + fields.lines()));
+}
+
 }  // namespace motet::control

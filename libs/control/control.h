@@ -6,12 +6,14 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/event_fields.h"
 #include "libs/base/result.h"
 
 namespace motet::control {
 
 inline constexpr int kChildFd = 3;                // where a child finds its control socket
 inline constexpr std::size_t kBodyMax = 32 * 1024;
+inline constexpr std::size_t kLineMax = 448;      // bytes of text in `log`, `event` and `fatal`
 inline constexpr std::size_t kFdsMax = 240;       // descriptors of one message
 
 enum class Type : std::uint32_t {
@@ -37,8 +39,8 @@ enum class Type : std::uint32_t {
     config_taken = 34,  // membership -> : a = number, b = 1 done; body: why not
     change = 37,      // confdb -> : keys that a client has changed while the node runs (libs/config/live.h)
     reload = 36,      // -> worker of cfg: ask the ring to reload (SIGHUP)
-    event = 60,       // membership -> : body: a change of the ring and why, up to 448 bytes; for motetctl events
-    log = 16,         // child -> : a = level; body: up to 448 bytes of text
+    event = 60,       // membership -> : as `log`, but for motetctl events alone: a change of the ring and why
+    log = 16,         // child -> : a = level, b = EventKind, c = bytes of the fields; body: up to kLineMax bytes of text, then the fields
     shutdown = 20,    // confdb -> : stop the node in order; a = exit code of the daemon, body: why
     access = 21,      // confdb -> : a = 0 user, 1 group; b = its number; c = 1 may connect from now on, 0 no longer
     // Of the worker that counts votes.
@@ -91,5 +93,7 @@ enum class Received { message, nothing, closed, malformed };
 Received receive(int socket, bool accept_fds, Message& out);
 // Non-blocking; false if the socket is full or closed (errno says which).
 bool send(int socket, const Header& header, ByteView body = {}, std::span<const int> fds = {});
+// A child's `log` or `event`. A full socket loses it: a child waits for nobody.
+void send_line(Type type, int level, std::string_view text, const EventFields& fields);
 
 }  // namespace motet::control

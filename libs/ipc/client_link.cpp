@@ -19,6 +19,8 @@
 #include <new>
 #include <utility>
 
+#include "libs/base/unique_fd.h"
+
 namespace motet::ipc {
 namespace {
 
@@ -34,26 +36,6 @@ std::int64_t now_ms() {
     clock_gettime(CLOCK_MONOTONIC, &now);
     return now.tv_sec * 1000 + now.tv_nsec / 1'000'000;
 }
-
-// close() is a cancellation point, and a thread must not be unwound out of a destructor.
-void close_uncancelled(int fd) {
-    int before = 0;
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &before);
-    close(fd);
-    pthread_setcancelstate(before, nullptr);
-}
-
-struct Fd {
-    int value = -1;
-    Fd() = default;
-    explicit Fd(int fd) : value(fd) {}
-    Fd(const Fd&) = delete;
-    Fd& operator=(const Fd&) = delete;
-    ~Fd() {
-        if (value >= 0) close_uncancelled(value);
-    }
-    int release() { return std::exchange(value, -1); }
-};
 
 Outcome out_of(int error) {
     switch (error) {
@@ -73,40 +55,40 @@ bool address_of(const char* service, sockaddr_un& address) {
     return length > 0 && static_cast<std::size_t>(length) < sizeof address.sun_path;
 }
 
-Outcome open_socket(const char* service, int timeout_ms, Fd& out) {
+Outcome open_socket(const char* service, int timeout_ms, UniqueFd& out) {
     sockaddr_un address{};
     if (!address_of(service, address)) return Outcome::library;
-    Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (fd.value < 0) return out_of(errno);
+    UniqueFd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (!fd) return out_of(errno);
     // Bounds connect() while the supervisor accepts nobody.
     const timeval limit{timeout_ms / 1000, timeout_ms % 1000 * 1000};
-    setsockopt(fd.value, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-    while (connect(fd.value, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+    setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+    while (connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
         if (errno == EINTR) continue;
         return out_of(errno);
     }
-    const int flags = fcntl(fd.value, F_GETFL);
-    if (flags < 0 || fcntl(fd.value, F_SETFL, flags | O_NONBLOCK) != 0) return Outcome::library;
-    out.value = fd.release();
+    const int flags = fcntl(fd.get(), F_GETFL);
+    if (flags < 0 || fcntl(fd.get(), F_SETFL, flags | O_NONBLOCK) != 0) return Outcome::library;
+    out = std::move(fd);
     return Outcome::ok;
 }
 
 // Takes descriptors out of a message; more than are expected are closed, by the kernel or here.
-void collect_fds(msghdr& message, Fd (&fds)[kHelloFds], int& count) {
+void collect_fds(msghdr& message, UniqueFd (&fds)[kHelloFds], int& count) {
     for (cmsghdr* c = CMSG_FIRSTHDR(&message); c != nullptr; c = CMSG_NXTHDR(&message, c)) {
         if (c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_RIGHTS || c->cmsg_len < CMSG_LEN(0)) continue;
         const std::size_t n = (c->cmsg_len - CMSG_LEN(0)) / sizeof(int);
         for (std::size_t i = 0; i < n; ++i) {
             int fd = -1;
             std::memcpy(&fd, CMSG_DATA(c) + i * sizeof(int), sizeof fd);
-            if (count < kHelloFds) fds[count].value = fd;
-            else close_uncancelled(fd);
+            UniqueFd received(fd);
+            if (count < kHelloFds) fds[count] = std::move(received);
             ++count;
         }
     }
 }
 
-Outcome receive_hello(int fd, std::int64_t deadline_ms, Hello& hello, Fd (&fds)[kHelloFds], int& count) {
+Outcome receive_hello(int fd, std::int64_t deadline_ms, Hello& hello, UniqueFd (&fds)[kHelloFds], int& count) {
     std::size_t have = 0;
     while (have < sizeof hello) {
         iovec part{reinterpret_cast<std::uint8_t*>(&hello) + have, sizeof hello - have};
@@ -144,13 +126,13 @@ bool is(const ring::Segment& segment, ring::Role role, const Hello& hello, std::
 
 Outcome ClientLink::connect(const char* service, std::uint32_t request_max, std::unique_ptr<ClientLink>& out, int timeout_ms) {
     const std::int64_t deadline_ms = now_ms() + timeout_ms;
-    Fd socket;
+    UniqueFd socket;
     if (const Outcome opened = open_socket(service, timeout_ms, socket); opened != Outcome::ok) return opened;
 
     Hello hello;
-    Fd fds[kHelloFds];
+    UniqueFd fds[kHelloFds];
     int count = 0;
-    if (const Outcome heard = receive_hello(socket.value, deadline_ms, hello, fds, count); heard != Outcome::ok) return heard;
+    if (const Outcome heard = receive_hello(socket.get(), deadline_ms, hello, fds, count); heard != Outcome::ok) return heard;
     if (hello.magic != kHelloMagic) return Outcome::library;
     if (hello.major != kProtocolMajor) return Outcome::version;
     if (hello.status != 0)
@@ -159,14 +141,14 @@ Outcome ClientLink::connect(const char* service, std::uint32_t request_max, std:
                    : static_cast<Outcome>(hello.status);
     if (count != kHelloFds) return Outcome::library;
 
-    Result<ring::Segment> worker = ring::Segment::map(fds[0].value, false);
-    Result<ring::Segment> own = ring::Segment::map(fds[1].value, true);
+    Result<ring::Segment> worker = ring::Segment::map(fds[0].get(), false);
+    Result<ring::Segment> own = ring::Segment::map(fds[1].get(), true);
     if (!worker || !own) return Outcome::library;
     if (!is(*worker, ring::Role::worker, hello, hello.event_capacity, hello.mailbox_capacity) ||
         !is(*own, ring::Role::client, hello, hello.request_capacity, 0) || worker->mailbox() == nullptr)
         return Outcome::library;
 
-    std::unique_ptr<ClientLink> link(new (std::nothrow) ClientLink(socket.value, hello, std::move(*worker), std::move(*own)));
+    std::unique_ptr<ClientLink> link(new (std::nothrow) ClientLink(socket.get(), hello, std::move(*worker), std::move(*own)));
     if (!link) return Outcome::no_memory;
     socket.release();
     if (link->requests_.record_max() < request_max) return Outcome::library;
@@ -178,7 +160,7 @@ ClientLink::ClientLink(int fd, const Hello& hello, ring::Segment worker, ring::S
     : fd_(fd), hello_(hello), worker_(std::move(worker)), own_(std::move(own)), requests_(own_.page(), worker_.page()),
       events_(own_.page(), worker_.page(), static_cast<std::uint32_t>(worker_.capacity() / 2), worker_.capacity()) {}
 
-ClientLink::~ClientLink() { close_uncancelled(fd_); }
+ClientLink::~ClientLink() { UniqueFd(fd_).reset(); }
 
 void ClientLink::fail(Outcome why) {
     std::uint32_t alive = 0;

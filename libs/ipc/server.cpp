@@ -101,7 +101,7 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
     if (page->state.load() != 1) {   // ended by the predecessor, who did not come to say so
         cut(client, static_cast<ring::CutReason>(page->reason.load()));
     } else if (!client.backlog->intact()) {
-        MOTET_LOG(error, "connection %llu of process %d is cut off: its waiting events cannot be read after a restart",
+        MOTET_EVENT(error, cut_off_event(connection.pid), "connection %llu of process %d is cut off: its waiting events cannot be read after a restart",
                   static_cast<unsigned long long>(connection.id), connection.pid);
         cut(client, ring::CutReason::reset);
     }
@@ -308,7 +308,7 @@ bool Server::prepare_sleep(bool ignore_requests) {
 
 void Server::violation(Client& client, const char* what) {
     if (client.closing) return;
-    MOTET_LOG(warning, "connection %llu of process %d (uid %u) is cut off: %s",
+    MOTET_EVENT(warning, cut_off_event(client.conn.pid), "connection %llu of process %d (uid %u) is cut off: %s",
               static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.conn.uid, what);
     cut(client, ring::CutReason::violation);
 }

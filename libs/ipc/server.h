@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/event_fields.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/ipc/backlog.h"
@@ -198,5 +199,7 @@ private:
     std::uint64_t flow_ = 0;
     Instant next_watch_ = kNever;
 };
+
+inline EventFields cut_off_event(std::int64_t client_pid) { return EventFields(EventKind::client).number("client_pid", client_pid); }
 
 }  // namespace motet::ipc

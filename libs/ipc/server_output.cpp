@@ -53,7 +53,7 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     const std::size_t cost = Backlog::cost_of(length);
     const std::size_t bytes = client.backlog->bytes() + cost;
     if (length > client.events->record_max()) {
-        MOTET_LOG(error,
+        MOTET_EVENT(error, cut_off_event(client.conn.pid),
                   "connection %llu of process %d is cut off: an event of %zu bytes, more than its ring can carry (%u)", id,
                   client.conn.pid, length, client.events->record_max());
         return cut(client, ring::CutReason::reset);
@@ -89,7 +89,7 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
 }
 
 void Server::give_up(Client& client) {
-    MOTET_LOG(warning,
+    MOTET_EVENT(warning, cut_off_event(client.conn.pid),
               "connection %llu of process %d is cut off: it does not read its events; %zu bytes are waiting (limit %zu), "
               "%zu for all clients (limit %zu)",
               static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.backlog->bytes(),
@@ -177,7 +177,7 @@ void Server::reply(ConnId conn, std::uint64_t number, std::span<const ByteView> 
     if (client->touched && !client->closing) publish_link(*client);
     const std::size_t length = total(pieces);
     if (length > client->own.mailbox_capacity()) {
-        MOTET_LOG(error, "connection %llu of process %d is cut off: a reply of %zu bytes, its mailbox has %zu",
+        MOTET_EVENT(error, cut_off_event(client->conn.pid), "connection %llu of process %d is cut off: a reply of %zu bytes, its mailbox has %zu",
                   static_cast<unsigned long long>(conn), client->conn.pid, length, client->own.mailbox_capacity());
         return cut(*client, ring::CutReason::reset);
     }
@@ -185,7 +185,7 @@ void Server::reply(ConnId conn, std::uint64_t number, std::span<const ByteView> 
     if (length > client->mailbox_backed) {   // the reply before this one has been read: there is nothing to keep
         const std::size_t wanted = (length + 15) / 16 * 16;
         if (!ring::obtain(to, wanted)) {
-            MOTET_LOG(error, "connection %llu of process %d is cut off: there is no memory for a reply of %zu bytes",
+            MOTET_EVENT(error, cut_off_event(client->conn.pid), "connection %llu of process %d is cut off: there is no memory for a reply of %zu bytes",
                       static_cast<unsigned long long>(conn), client->conn.pid, length);
             return cut(*client, ring::CutReason::reset);
         }

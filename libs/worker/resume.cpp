@@ -129,7 +129,7 @@ bool Worker::cut_off_if_quarantined(ConnId conn, std::uint64_t position) {
                                    [&](const Quarantine& q) { return q.conn == conn && position >= q.position; });
     if (!found) return false;
     if (clients_.open(conn))
-        MOTET_LOG(error, "%s: connection %llu is cut off: its request that ends at position %llu has ended two workers", name_.c_str(),
+        MOTET_EVENT(error, EventFields(EventKind::client), "%s: connection %llu is cut off: its request that ends at position %llu has ended two workers", name_.c_str(),
                   static_cast<unsigned long long>(conn), static_cast<unsigned long long>(position));
     clients_.cut_off(conn, ring::CutReason::poison);
     return true;

@@ -17,7 +17,6 @@
 namespace motet::worker {
 namespace {
 
-constexpr std::size_t kLogLineMax = 448;
 constexpr int kExitBroken = 1;
 constexpr std::size_t kStartFds = 5, kStartFdsWithState = 7;
 
@@ -74,13 +73,9 @@ Result<config::Snapshot> read_config(int fd) {
 }
 
 void log_to_supervisor() {
-    log::set_sink([](log::Level level, std::string_view line) {
-        control::Header header;
-        header.type = static_cast<std::uint32_t>(control::Type::log);
-        header.a = static_cast<std::uint64_t>(level);
+    log::set_sink([](log::Level level, std::string_view line, const EventFields& fields) {
         metrics::record_text(line);
-        // A full control socket loses the line: a worker waits for nobody.
-        control::send(control::kChildFd, header, as_bytes(line.substr(0, kLogLineMax)));
+        control::send_line(control::Type::log, static_cast<int>(level), line, fields);
     });
 }
 
@@ -89,7 +84,7 @@ void fatal(const std::string& why, bool state_lost) {
     control::Header header;
     header.type = static_cast<std::uint32_t>(control::Type::fatal);
     header.b = state_lost ? 1 : 0;
-    control::send(control::kChildFd, header, as_bytes(std::string_view(why).substr(0, kLogLineMax)));
+    control::send(control::kChildFd, header, as_bytes(std::string_view(why).substr(0, control::kLineMax)));
     std::_Exit(kExitBroken);
 }
 

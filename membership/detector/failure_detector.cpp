@@ -15,7 +15,7 @@ std::vector<NodeId> FailureDetector::failing(Instant (LinkMonitor::*since)() con
 }
 
 // A report counts while it is fresh, and if its sender had time to notice what has happened to the suspect.
-bool FailureDetector::witness(const Peer& peer, const Peer& suspect) const {
+bool FailureDetector::is_observer(const Peer& peer, const Peer& suspect) const {
     const Instant reflects = peer.report.at - timeout_ / 4;
     return &peer != &suspect && peer.report.at >= now_ - timeout_ / 4 && reflects >= suspect.link.troubled_since();
 }
@@ -32,7 +32,7 @@ bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
         const Peer& suspect = found->second;
         int reached_by = 0, its_bad_links = 1;
         for (const auto& [id, peer] : peers_)
-            if (witness(peer, suspect)) ++(peer.report.reaches(node) ? reached_by : its_bad_links);
+            if (is_observer(peer, suspect)) ++(peer.report.reaches(node) ? reached_by : its_bad_links);
         return reached_by > 0 && std::tuple(own_bad_links, suspect.votes, self_) > std::tuple(its_bad_links, votes_, node);
     });
 }

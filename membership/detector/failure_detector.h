@@ -21,7 +21,7 @@ public:
     std::vector<NodeId> lossy() const { return failing(&LinkMonitor::lossy_since); }
     std::vector<NodeId> dead() const { return failing(&LinkMonitor::dead_since); }
 
-    // Whether this node has to step aside rather than give up these nodes. It has if a witness still reaches one of them,
+    // Whether this node has to step aside rather than give up these nodes. It has if an observer still reaches one of them,
     // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the higher id.
     bool at_fault(std::span<const NodeId> suspects) const;
 
@@ -30,7 +30,7 @@ public:
 
 private:
     std::vector<NodeId> failing(Instant (LinkMonitor::*since)() const) const;
-    bool witness(const Peer& peer, const Peer& suspect) const;
+    bool is_observer(const Peer& peer, const Peer& suspect) const;
     bool good(NodeId node) const;
 
     const Peers& peers_;

@@ -113,7 +113,7 @@ private:
     void enter_gather();
     void on_join(ByteView frame);
     void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
-    bool calm() const;
+    bool may_merge() const;
     void give_up_all();
     std::vector<NodeId> suspects(NodeId accuser) const;
     void send_join();

@@ -137,11 +137,11 @@ std::vector<NodeId> Core::considered() const {
     return nodes;
 }
 
-// Whether strangers may break this ring up. Not before every member is operational: one that is torn out of RECOVERY goes on giving up
+// Whether non-members may break this ring up. Not before every member is operational: one that is torn out of RECOVERY goes on giving up
 // those it gave up before, and two rings that keep tearing each other apart like that never become one. And not before the services have
 // synchronised, or those of a node that is left alone never learn that it is; but they may hang. After nodes were given up, these need
-// a moment to finish their own rings, or their joins would bring the old quarrel into the next one.
-bool Core::calm() const {
+// a moment to finish their own rings, or their joins would bring the old failed lists into the next one.
+bool Core::may_merge() const {
     const Duration age = now_ - formed_at_;
     return settled_ && (!wta_receive_ || age > config_.token) && (!gave_up_ || age >= config_.join);
 }
@@ -188,7 +188,7 @@ void Core::on_join(ByteView frame) {
         case State::operational:
             // Joins that predate this ring, or speak of a partition that is over, would break it up for ever.
             heed = from != config_.self && !failed.contains(config_.self) &&
-                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : calm() && out_->may_merge(from));
+                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : may_merge() && out_->may_merge(from));
             break;
         case State::gather: heed = proc_.contains(from) || out_->may_merge(from); break;
         case State::commit:
@@ -238,7 +238,7 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
                 if (out_->believes(from, node)) given_up.add(node);
             }
         }
-        // A stranger's failed list is ignored. Answering it with a new join although nothing changed would make two such
+        // A non-member's failed list is ignored. Answering it with a new join although nothing changed would make two such
         // nodes answer each other for ever, each join doubled by every listener.
         const bool news = !proc_.same_as(all) || !failed_.same_as(given_up);
         proc_ = all;

@@ -6,4 +6,4 @@ membership_totem_libtotem_la_SOURCES = membership/totem/totem.h membership/totem
 	membership/totem/complete.cpp membership/totem/retransmit.cpp membership/totem/retransmit.h \
 	membership/totem/packing.cpp membership/totem/packing.h membership/totem/assembly.cpp membership/totem/assembly.h \
 	membership/totem/byte_fifo.h membership/totem/frame_pool.h membership/totem/node_set.h membership/totem/sort_queue.h \
-	membership/totem/timers.h membership/totem/token_means.h membership/totem/waits.h
+	membership/totem/timers.h membership/totem/token_means.h membership/totem/histogram.h

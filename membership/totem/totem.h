@@ -14,7 +14,7 @@
 #include "libs/base/time.h"
 #include "membership/totem/config.h"
 #include "membership/totem/output.h"
-#include "membership/totem/waits.h"
+#include "membership/totem/histogram.h"
 
 namespace motet::totem {
 
@@ -49,7 +49,7 @@ struct Counters {
     // Over all tokens received: how long they rested here, and how many frames waited here when they came.
     Duration token_kept{};
     std::uint64_t token_backlog = 0;
-    Waits token_waits;                       // for the token, without the times in which it rests; what a token time has to cover
+    Histogram token_waits;                       // for the token, without the times in which it rests; what a token time has to cover
     // Frames that were dropped, by reason.
     std::uint64_t dropped_malformed = 0, dropped_unlisted = 0, dropped_foreign_ring = 0, dropped_duplicate = 0;
     std::uint64_t dropped_out_of_window = 0, dropped_state = 0;

@@ -103,6 +103,6 @@ inline Bytes operator+(Bytes a, ByteView b) {
 // Lines are made, as the product makes them, and dropped.
 extern "C" __attribute__((used)) inline int LLVMFuzzerInitialize(int*, char***) {
     motet::log::set_level(motet::log::Level::debug);
-    motet::log::set_sink([](motet::log::Level, std::string_view) {});
+    motet::log::set_sink([](motet::log::Level, std::string_view, const motet::EventFields&) {});
     return 0;
 }

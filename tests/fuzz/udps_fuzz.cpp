@@ -16,7 +16,7 @@ struct Pair {
     Wires wires;
     sealed::Keyring keys{std::move(*sealed::Secret::make(kProtocol, as_bytes("a key of the fuzzer"), "c"))};
     FakeNetwork network{wires, 1, {2}}, other_network{wires, 2, {1}};
-    Life peer{.node = 2, .incarnation = 7, .salt = {}};
+    Session peer{.node = 2, .incarnation = 7, .salt = {}};
     Sealer sealer{keys, peer, 1'000'000};
     Core core{config(1, 2), keys, {.node = 1, .incarnation = 5, .salt = {}}, network},
         other{config(2, 1), keys, peer, other_network};

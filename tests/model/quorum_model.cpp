@@ -43,6 +43,7 @@ public:
     void device_registered(bool) override {}
     void store_expected_votes(std::uint32_t) override {}
     void note(const std::string&) override {}
+    void note_quorum(bool, const std::string&) override {}
     std::vector<Bytes> messages;
 };
 

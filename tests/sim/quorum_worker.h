@@ -46,6 +46,7 @@ private:
     void close(quorum::ConnId, Close) override {}
     void store_expected_votes(std::uint32_t) override {}
     void note(const std::string&) override {}
+    void note_quorum(bool, const std::string&) override {}
 
     void subscribe();
 

@@ -4,7 +4,7 @@ tests_unit_config_tests_SOURCES = tests/unit/needs_knet.h tests/unit/supervisor/
 	tests/unit/libs/config/changes_test.cpp tests/unit/libs/config/listen_test.cpp tests/unit/libs/config/live_test.cpp tests/unit/libs/config/schema_test.cpp tests/unit/libs/config/snapshot_test.cpp \
 	tests/unit/libs/config/totem_settings_test.cpp tests/unit/supervisor/reader/compile_test.cpp \
 	tests/unit/supervisor/reader/names_test.cpp tests/unit/supervisor/reader/print_test.cpp
-tests_unit_config_tests_CPPFLAGS = $(AM_CPPFLAGS) $(GTEST_CFLAGS)
+tests_unit_config_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
 tests_unit_config_tests_LDADD = supervisor/reader/libreader.la libs/config/libconfig.la libs/base/libbase.la $(YAML_LIBS) $(GTEST_LIBS)
 TESTS += tests/unit/config_tests
 EXTRA_DIST += tests/unit/supervisor/reader/broken.txt

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstring>
 
+#include "libs/base/json.h"
 #include "libs/wire/cfg.h"
 
 namespace motet::cfg {
@@ -283,7 +284,7 @@ bool Core::restore(Reader& in) {
 }
 
 std::string Core::status_json() const {
-    return "{\"clients\":" + std::to_string(connections_.size()) + ",\"reload\":\"" + reload_.stage() + "\",\"dropped\":" + std::to_string(dropped_) + "}";
+    return JsonWriter().open('{').field("clients", connections_.size()).field("reload", reload_.stage()).field("dropped", dropped_).close().str();
 }
 
 }  // namespace motet::cfg

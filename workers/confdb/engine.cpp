@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "libs/base/json.h"
 #include "libs/base/log.h"
 #include "libs/wire/service.h"
 #include "libs/worker/start.h"
@@ -178,9 +179,9 @@ void Engine::on_told(control::Message& message) {
 }
 
 std::string Engine::status_json() {
-    return "{\"synchronised\":" + std::string(synchronised_ ? "true" : "false") + ",\"clients\":" + std::to_string(clients_.size()) +
-           ",\"objects\":" + std::to_string(store_.objects()) + ",\"keys\":" + std::to_string(store_.keys()) +
-           ",\"bytes\":" + std::to_string(store_.bytes()) + ",\"changes\":" + std::to_string(store_.version()) + "}";
+    JsonWriter json;
+    json.open('{').field("synchronised", synchronised_).field("clients", clients_.size()).field("objects", store_.objects());
+    return json.field("keys", store_.keys()).field("bytes", store_.bytes()).field("changes", store_.version()).close().str();
 }
 
 Instant Engine::outside_due() const { return compare_ != Compare::no ? Instant{} : pages_.due(); }

@@ -2,53 +2,28 @@
 #include "workers/cpg/core.h"
 
 #include <algorithm>
-#include <cstdio>
 
+#include "libs/base/json.h"
 #include "workers/cpg/core_state.h"
 
 namespace motet::cpg {
-namespace {
-
-// Names are any bytes: what is not plain ASCII is shown as \u00XX.
-std::string quoted(std::string_view text) {
-    std::string result = "\"";
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte >= 0x20 && byte < 0x7f && c != '"' && c != '\\') {
-            result += c;
-            continue;
-        }
-        char escaped[8];
-        std::snprintf(escaped, sizeof escaped, "\\u%04x", byte);
-        result += escaped;
-    }
-    return result + "\"";
-}
-
-}  // namespace
 
 std::string State::status_json() const {
-    std::string text = "{\"synchronised\":" + std::string(synchronised_ ? "true" : "false");
-    text += ",\"ring\":\"" + std::to_string(announced_ring_.rep) + "." + std::to_string(announced_ring_.seq) + "\"";
-    text += ",\"connections\":" + std::to_string(connections_.size());
-    text += ",\"processes\":" + std::to_string(processes_);
-    text += ",\"dropped\":" + std::to_string(dropped_);
-    text += ",\"dropped_unjoined\":" + std::to_string(dropped_unjoined_);
-    text += ",\"group_count\":" + std::to_string(groups_.size()) + ",\"groups\":[";
+    JsonWriter json;
+    json.open('{').field("synchronised", synchronised_);
+    json.field("ring", std::to_string(announced_ring_.rep) + "." + std::to_string(announced_ring_.seq));
+    json.field("connections", connections_.size()).field("processes", processes_);
+    json.field("dropped", dropped_).field("dropped_unjoined", dropped_unjoined_);
+    json.field("group_count", groups_.size()).open("groups", '[');
     const std::vector<std::string> names = group_names();
     for (std::size_t i = 0; i < std::min(names.size(), kStatusGroupsMax); ++i) {
         const Group& group = groups_.find(names[i])->second;
-        if (i != 0) text += ",";
-        text += "{\"name\":" + quoted(names[i]) + ",\"member_count\":" + std::to_string(group.members.size()) +
-                ",\"members\":[";
-        for (std::size_t m = 0; m < std::min(group.members.size(), kStatusMembersMax); ++m) {
-            if (m != 0) text += ",";
-            text += "{\"node\":" + std::to_string(group.members[m].node) +
-                    ",\"pid\":" + std::to_string(group.members[m].pid) + "}";
-        }
-        text += "]}";
+        json.open('{').field("name", names[i]).field("member_count", group.members.size()).open("members", '[');
+        for (std::size_t m = 0; m < std::min(group.members.size(), kStatusMembersMax); ++m)
+            json.open('{').field("node", group.members[m].node).field("pid", group.members[m].pid).close();
+        json.close().close();
     }
-    return text + "]}";
+    return json.close().close().str();
 }
 
 Core::Core(NodeId self) : state_(std::make_unique<State>(self)) {}

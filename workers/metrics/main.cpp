@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "libs/base/json.h"
 #include "libs/base/log.h"
 #include "libs/control/control.h"
 #include "libs/loop/loop.h"
@@ -127,7 +128,7 @@ private:
 
     void publish(Instant now) {
         publish_due_ = now + kPublishEvery;
-        status_->publish("{\"scrapes\":" + std::to_string(http_->scrapes()) + ",\"refused\":" + std::to_string(http_->refused()) + "}", now.ns);
+        status_->publish(JsonWriter().open('{').field("scrapes", http_->scrapes()).field("refused", http_->refused()).close().str(), now.ns);
         values_->begin();
         values_->u64("stats.worker.metrics.scrapes", http_->scrapes());
         values_->u64("stats.worker.metrics.refused", http_->refused());
@@ -164,7 +165,7 @@ int main(int argc, char** argv) {
         log::write(log::Level::error, "motet-metrics: sandbox: %s", report.error().text.c_str());
         return sandbox::kExitCode;
     }
-    log::set_sink([](log::Level level, std::string_view text) {
+    log::set_sink([](log::Level level, std::string_view text, const EventFields&) {
         metrics::record_text(text);
         say(control::Type::log, text.substr(0, kLogLineMax), static_cast<std::uint64_t>(level));
     });

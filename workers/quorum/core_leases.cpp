@@ -60,7 +60,7 @@ void Core::check_leases() {
 
 void Core::lapse(const std::string& why) {
     lapsed_ = true;
-    note("not quorate: " + why);
+    note_quorum(false, why);
 }
 
 }  // namespace motet::quorum

@@ -1,7 +1,7 @@
 // The decision explained: who counts, why it is what it is, and what would change it.
 #include <algorithm>
-#include <cstdio>
 
+#include "libs/base/json.h"
 #include "workers/quorum/core.h"
 
 namespace motet::quorum {
@@ -32,24 +32,7 @@ const char* provider_name(Provider provider) {
     return "none";
 }
 
-// Device names are any bytes a client chose.
-std::string quoted(std::string_view text) {
-    std::string out = "\"";
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (byte >= 0x20 && byte < 0x7f && c != '"' && c != '\\') {
-            out += c;
-            continue;
-        }
-        char escaped[8];
-        std::snprintf(escaped, sizeof escaped, "\\u%04x", byte);
-        out += escaped;
-    }
-    return out + "\"";
-}
-
 std::string count(std::uint64_t n, const char* what) { return std::to_string(n) + " " + what + (n == 1 ? "" : "s"); }
-const char* yes(bool value) { return value ? "true" : "false"; }
 
 std::string ids(const std::vector<NodeId>& nodes) {
     std::string text;
@@ -100,16 +83,10 @@ Words explain(const Votes& v) {
 }  // namespace
 
 std::string Core::status_json() const {
-    std::string t = std::string("{\"provider\":\"") + provider_name(settings_.provider) + "\"";
-    t += ",\"synchronised\":" + std::string(yes(synchronised_));
-    t += ",\"quorate\":" + std::string(yes(quorate()));
-    t += ",\"ring\":\"" + std::to_string(ring_.rep) + "." + std::to_string(ring_.seq) + "\"";
-    t += ",\"node\":" + std::to_string(settings_.self);
-    t += ",\"connections\":" + std::to_string(clients_.size());
-    t += ",\"dropped\":" + std::to_string(dropped_);
-    t += ",\"members\":[";
-    for (std::size_t i = 0; i < members_.size(); ++i) t += (i == 0 ? "" : ",") + std::to_string(members_[i]);
-    t += "]";
+    JsonWriter json;
+    json.open('{').field("provider", provider_name(settings_.provider)).field("synchronised", synchronised_).field("quorate", quorate());
+    json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", settings_.self);
+    json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
     if (settings_.provider != Provider::votequorum) {
         const std::size_t here = members_.size(), listed = settings_.listed;
         const std::size_t needed = settings_.provider == Provider::all ? listed : listed / 2 + 1;
@@ -120,40 +97,29 @@ std::string Core::status_json() const {
             change = here >= needed ? "the loss of " + count(here - needed + 1, "node") : count(needed - here, "more node");
         }
         if (lapsed_) why = kLapsed.why, change = kLapsed.change;
-        return t + ",\"why\":" + quoted(why) + ",\"change\":" + quoted(change) + "}";
+        return json.field("why", why).field("change", change).close().str();
     }
     const Settings& s = votes_.settings();
     const Words words = lapsed_ ? kLapsed : explain(votes_);
-    t += ",\"why\":" + quoted(words.why) + ",\"change\":" + quoted(words.change);
-    t += ",\"votes\":{\"expected\":" + std::to_string(votes_.expected_votes());
-    t += ",\"total\":" + std::to_string(votes_.total_votes()) + ",\"quorum\":" + std::to_string(votes_.quorum());
-    t += ",\"ev_barrier\":" + std::to_string(votes_.expected_floor());
-    t += ",\"ev_tracking\":" + std::to_string(votes_.expected_tracked());
-    t += ",\"lowest_node_id\":" + std::to_string(votes_.lowest()) + ",\"highest_node_id\":" + std::to_string(votes_.highest());
-    t += ",\"wait_for_all_status\":" + std::string(votes_.waiting_for_all() ? "1" : "0") + "}";
-    t += ",\"features\":{";
-    t += "\"two_node\":" + std::string(yes(s.two_node)) + ",\"wait_for_all\":" + yes(s.wait_for_all);
-    t += ",\"last_man_standing\":" + std::string(yes(s.last_man_standing));
-    t += ",\"auto_tie_breaker\":" + std::string(yes(s.breaks_ties()));
-    t += ",\"allow_downscale\":" + std::string(yes(s.allow_downscale));
-    t += ",\"expected_votes_tracking\":" + std::string(yes(s.expected_votes_tracking)) + "}";
+    json.field("why", words.why).field("change", words.change);
+    json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
+    json.field("ev_barrier", votes_.expected_floor()).field("ev_tracking", votes_.expected_tracked());
+    json.field("lowest_node_id", votes_.lowest()).field("highest_node_id", votes_.highest());
+    json.field("wait_for_all_status", votes_.waiting_for_all() ? 1 : 0).close();
+    json.open("features", '{').field("two_node", s.two_node).field("wait_for_all", s.wait_for_all);
+    json.field("last_man_standing", s.last_man_standing).field("auto_tie_breaker", s.breaks_ties());
+    json.field("allow_downscale", s.allow_downscale).field("expected_votes_tracking", s.expected_votes_tracking).close();
     const auto info = votes_.info(0);
     const std::uint32_t flags = votes_.us().flags;
-    t += ",\"device\":{\"configured\":" + std::string(yes(s.device.configured));
-    t += ",\"registered\":" + std::string(yes(votes_.device_registered()));
-    t += ",\"alive\":" + std::string(yes((flags & wire_vq::kQdeviceAlive) != 0));
-    t += ",\"votes_for_us\":" + std::string(yes((flags & wire_vq::kQdeviceCastVote) != 0));
-    t += ",\"votes\":" + std::to_string(info ? info->device_votes : 0);
-    t += ",\"name\":" + quoted(info ? info->device_name : "") + "}";
-    t += ",\"nodes\":[";
+    json.open("device", '{').field("configured", s.device.configured).field("registered", votes_.device_registered());
+    json.field("alive", (flags & wire_vq::kQdeviceAlive) != 0).field("votes_for_us", (flags & wire_vq::kQdeviceCastVote) != 0);
+    json.field("votes", info ? info->device_votes : 0).field("name", info ? info->device_name : "").close();
     std::vector<Voter> sorted(votes_.voters().begin(), votes_.voters().end());
     std::sort(sorted.begin(), sorted.end(), [](const Voter& a, const Voter& b) { return a.id < b.id; });
-    for (std::size_t i = 0; i < std::min(sorted.size(), kNodesShown); ++i) {
-        const Voter& v = sorted[i];
-        t += (i == 0 ? "{\"id\":" : ",{\"id\":") + std::to_string(v.id) + ",\"state\":\"" + state_name(v.state) + "\"";
-        t += ",\"votes\":" + std::to_string(v.votes) + ",\"expected_votes\":" + std::to_string(v.expected_votes) + "}";
-    }
-    return t + "]}";
+    json.open("nodes", '[');
+    for (const Voter& v : std::span(sorted).first(std::min(sorted.size(), kNodesShown)))
+        json.open('{').field("id", v.id).field("state", state_name(v.state)).field("votes", v.votes).field("expected_votes", v.expected_votes).close();
+    return json.close().close().str();
 }
 
 }  // namespace motet::quorum

@@ -171,7 +171,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
         us().flags &= ~wire_vq::kQuorate;
     if (settings_.wait_for_all && !counting_) set_wait(!ok);
     if (!changed) return;
-    out.note((ok ? "quorate: " : "not quorate: ") + std::to_string(total) + " of " + std::to_string(us().expected_votes) +
+    out.note_quorum(ok, std::to_string(total) + " of " + std::to_string(us().expected_votes) +
              " votes present, " + std::to_string(quorum_) + " needed" + why);
     if (!in_sync_ && ring_ != RingId{}) {
         published_ = quorate_;

@@ -38,7 +38,8 @@ public:
     virtual void step_done() = 0;                         // of the synchronisation, announced late because of the device
     virtual void device_registered(bool ok) = 0;          // the answer to the registration that was sent
     virtual void store_expected_votes(std::uint32_t) = 0; // Settings::stored_expected_votes of this node's next life
-    virtual void note(const std::string& line) = 0;       // for the log: a decision and its reason
+    virtual void note(const std::string& line) = 0;       // for the log
+    virtual void note_quorum(bool quorate, const std::string& reason) = 0;   // for the log and the events
 };
 
 // A timer of a state machine without a clock: started without knowing what time it is, it runs from the next point in time

@@ -153,4 +153,9 @@ void QuorumEngine::store_expected_votes(std::uint32_t votes) {
 
 void QuorumEngine::note(const std::string& line) { MOTET_LOG(notice, "%s", line.c_str()); }
 
+void QuorumEngine::note_quorum(bool quorate, const std::string& reason) {
+    MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", reason), "%s: %s",
+               quorate ? "quorate" : "not quorate", reason.c_str());
+}
+
 }  // namespace motet::quorum

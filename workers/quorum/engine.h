@@ -59,6 +59,7 @@ private:
     void close(worker::ConnId conn, Close why) override;
     void store_expected_votes(std::uint32_t votes) override;
     void note(const std::string& line) override;
+    void note_quorum(bool quorate, const std::string& reason) override;
 
     worker::Host& host_;
     Core core_;

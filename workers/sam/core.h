@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/json.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/wire/client_sam.h"
@@ -87,7 +88,7 @@ public:
     // An application with the cmap flag failed for good: the watchdog is to know.
     bool any_failed_for_good() const;
 
-    std::string status_json() const;   // counts, and the first kShownMax applications
+    void write_status(JsonWriter& out) const;   // fields: counts, and the first kShownMax applications
     const Counters& counters() const { return counters_; }
     std::size_t size() const { return apps_.size(); }
 

@@ -286,29 +286,28 @@ void Core::list(ConnId conn, std::uint64_t request, AppId after, Output& out) {
 }
 
 std::string Core::json(const App& app) const {
-    std::string out = "{\"id\":" + std::to_string(app.id) + ",\"name\":\"" + app.name + "\",\"uid\":" + std::to_string(app.uid);
-    const auto number = [&](const char* key, std::uint64_t value) { out += std::string(",\"") + key + "\":" + std::to_string(value); };
-    const auto text = [&](const char* key, const std::string& value) { out += std::string(",\"") + key + "\":\"" + value + "\""; };
-    text("state", kStateNames[app.now.state]);
-    text("supervision", name_of(app.supervision));
-    number("pid", app.now.child);
-    number("supervisor", static_cast<std::uint32_t>(pid_of(app.parent_pid)));
-    number("standby", static_cast<std::uint32_t>(app.standby_pid));
-    text("policy", policy_name(app.policy));
-    number("interval_ms", app.interval_ms);
-    number("warn_signal", static_cast<std::uint32_t>(app.warn_signal));
-    number("instance", app.now.instance);
-    number("restarts", app.now.restarts);
-    number("takeovers", app.takeovers);
-    text("last_failure", kCauseNames[app.last_cause]);
-    out += ",\"last_status\":" + std::to_string(app.now.exit_status);
-    number("silent_ms", app.silent_ms);
-    number("registered_ns", app.registered_ns);
-    number("started_ns", app.now.child_since_ns);
-    number("budget_used", static_cast<std::uint64_t>(app.level));
-    number("data_size", app.data_total);
-    number("data_kept", app.data.size());
-    return out + "}";
+    JsonWriter out;
+    out.open('{').field("id", app.id).field("name", app.name).field("uid", app.uid);
+    out.field("state", kStateNames[app.now.state]);
+    out.field("supervision", name_of(app.supervision));
+    out.field("pid", app.now.child);
+    out.field("supervisor", static_cast<std::uint32_t>(pid_of(app.parent_pid)));
+    out.field("standby", static_cast<std::uint32_t>(app.standby_pid));
+    out.field("policy", policy_name(app.policy));
+    out.field("interval_ms", app.interval_ms);
+    out.field("warn_signal", static_cast<std::uint32_t>(app.warn_signal));
+    out.field("instance", app.now.instance);
+    out.field("restarts", app.now.restarts);
+    out.field("takeovers", app.takeovers);
+    out.field("last_failure", kCauseNames[app.last_cause]);
+    out.field("last_status", app.now.exit_status);
+    out.field("silent_ms", app.silent_ms);
+    out.field("registered_ns", app.registered_ns);
+    out.field("started_ns", app.now.child_since_ns);
+    out.field("budget_used", static_cast<std::uint64_t>(app.level));
+    out.field("data_size", app.data_total);
+    out.field("data_kept", app.data.size());
+    return out.close().str();
 }
 
 void Core::each(const std::function<void(const Shown&)>& show) const {
@@ -340,27 +339,25 @@ bool Core::any_failed_for_good() const {
     });
 }
 
-std::string Core::status_json() const {
-    std::string out = "{\"application_count\":" + std::to_string(apps_.size());
-    const auto number = [&](const std::string& key, std::uint64_t value) { out += ",\"" + key + "\":" + std::to_string(value); };
-    number("enrolled", counters_.enrolled);
-    number("restarts", counters_.restarts);
-    number("restarts_delayed", counters_.delayed);
-    number("given_up", counters_.given_up);
-    number("takeovers", counters_.takeovers);
-    number("hung_supervisors", counters_.hung_parents);
-    number("lost", counters_.lost);
-    number("orders", counters_.orders);
-    out += ",\"failures\":{";
-    for (std::size_t i = 1; i < wire::kCauses; ++i)
-        out += std::string(i == 1 ? "\"" : ",\"") + kCauseNames[i] + "\":" + std::to_string(counters_.failures[i]);
-    out += "},\"applications\":[";
+void Core::write_status(JsonWriter& out) const {
+    out.field("application_count", apps_.size());
+    out.field("enrolled", counters_.enrolled);
+    out.field("restarts", counters_.restarts);
+    out.field("restarts_delayed", counters_.delayed);
+    out.field("given_up", counters_.given_up);
+    out.field("takeovers", counters_.takeovers);
+    out.field("hung_supervisors", counters_.hung_parents);
+    out.field("lost", counters_.lost);
+    out.field("orders", counters_.orders);
+    out.open("failures", '{');
+    for (std::size_t i = 1; i < wire::kCauses; ++i) out.field(kCauseNames[i], counters_.failures[i]);
+    out.close().open("applications", '[');
     std::size_t shown = 0;
     for (const auto& [id, app] : apps_) {
-        if (shown == kShownMax) break;
-        out += (shown++ == 0 ? "" : ",") + json(app);
+        if (shown++ == kShownMax) break;
+        out.literal(json(app));
     }
-    return out + "]}";
+    out.close();
 }
 
 }  // namespace motet::sam

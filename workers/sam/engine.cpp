@@ -115,9 +115,9 @@ Verdict SamEngine::verdict() const { return std::max(monitors_.verdict(), core_.
 
 // The supervisor reads the first words of this text and no more (supervisor/watchdog.h).
 std::string SamEngine::status_json() {
-    std::string text = core_.status_json();
-    text.erase(0, 1);
-    return std::string("{\"watchdog\":\"") + name_of(verdict()) + "\"," + text;
+    JsonWriter json;
+    core_.write_status(json.open('{').field("watchdog", name_of(verdict())));
+    return json.close().str();
 }
 
 void SamEngine::values(metrics::ValueWriter& out) const {

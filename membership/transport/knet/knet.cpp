@@ -376,7 +376,7 @@ void Knet::search_paths(Instant now) {
 
 // Of peers whose link is down their link tells; the rest is told here.
 void Knet::tell_intruders(Instant now) {
-    std::uint64_t all = seen_.strangers;
+    std::uint64_t all = seen_.unlisted;
     std::string last = seen_.last_stranger;
     for (const LinkState& link : links_) {
         const auto seen = seen_.peers.find(link.address);

@@ -63,7 +63,7 @@ void NoteReader::take(std::string_view line) {
             if (peer != seen_.peers.end()) {
                 ++peer->second.unauthenticated;
             } else {
-                ++seen_.strangers;
+                ++seen_.unlisted;
                 seen_.last_stranger = note.address;
             }
             return;

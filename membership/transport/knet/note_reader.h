@@ -21,7 +21,7 @@ public:
     struct Seen {
         Rejected rejected;
         std::map<std::string, OfAddress> peers;     // those that are watched
-        std::uint64_t strangers = 0;                // packets that did not authenticate, from other addresses
+        std::uint64_t unlisted = 0;                // packets that did not authenticate, from other addresses
         std::string last_stranger;
         std::vector<std::string> others;            // at most kOthersMax since the last look
     };

@@ -1,4 +1,4 @@
-// Numbers for the lives of a node's process, each larger than all before it.
+// Numbers for the sessions of a node's process, each larger than all before it.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace motet::transport::sealed {
 
-// More than every earlier life used, stored in the file at `path` (decimal) before it returns, whatever the clock says.
+// More than every earlier session used, stored in the file at `path` (decimal) before it returns, whatever the clock says.
 // Keys and counters of encryption are never used twice because of it.
 Result<std::uint64_t> next_incarnation(const std::string& path, std::uint64_t clock_ns);
 

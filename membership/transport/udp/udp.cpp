@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "libs/base/unique_fd.h"
+
 
 namespace motet::transport {
 namespace {
@@ -24,36 +26,22 @@ constexpr int kReceiveBuffer = 8 << 20;             // asked for; the kernel cap
 constexpr int kSendBuffer = 4 << 20;
 constexpr int kPriority = 6;                        // SO_PRIORITY of everything, as Corosync gives its tokens
 
-struct Fd {
-    int fd = -1;
-    Fd() = default;
-    explicit Fd(int value) : fd(value) {}
-    Fd(Fd&& other) noexcept : fd(std::exchange(other.fd, -1)) {}
-    Fd& operator=(Fd&& other) noexcept {
-        std::swap(fd, other.fd);
-        return *this;
-    }
-    ~Fd() {
-        if (fd >= 0) ::close(fd);
-    }
-};
-
 void set_buffer(int fd, int forced, int plain, int bytes) {
     if (setsockopt(fd, SOL_SOCKET, forced, &bytes, sizeof bytes) != 0)
         setsockopt(fd, SOL_SOCKET, plain, &bytes, sizeof bytes);
 }
 
-Result<Fd> open_socket(const Address& bind_to, std::uint8_t dscp, const char* purpose) {
-    Fd s(::socket(bind_to.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (s.fd < 0) return error("cannot open a UDP socket for %s: %s", purpose, std::strerror(errno));
+Result<UniqueFd> open_socket(const Address& bind_to, std::uint8_t dscp, const char* purpose) {
+    UniqueFd s(::socket(bind_to.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!s) return error("cannot open a UDP socket for %s: %s", purpose, std::strerror(errno));
     const int on = 1;
-    if (bind_to.is_multicast()) setsockopt(s.fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    set_buffer(s.fd, SO_RCVBUFFORCE, SO_RCVBUF, kReceiveBuffer);
-    set_buffer(s.fd, SO_SNDBUFFORCE, SO_SNDBUF, kSendBuffer);
-    setsockopt(s.fd, SOL_SOCKET, SO_PRIORITY, &kPriority, sizeof kPriority);
-    mark(s.fd, bind_to.family(), dscp);
-    setsockopt(s.fd, SOL_UDP, UDP_GRO, &on, sizeof on);     // absent in old kernels: single datagrams then
-    if (::bind(s.fd, bind_to.get(), bind_to.length) != 0) {
+    if (bind_to.is_multicast()) setsockopt(s.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    set_buffer(s.get(), SO_RCVBUFFORCE, SO_RCVBUF, kReceiveBuffer);
+    set_buffer(s.get(), SO_SNDBUFFORCE, SO_SNDBUF, kSendBuffer);
+    setsockopt(s.get(), SOL_SOCKET, SO_PRIORITY, &kPriority, sizeof kPriority);
+    mark(s.get(), bind_to.family(), dscp);
+    setsockopt(s.get(), SOL_UDP, UDP_GRO, &on, sizeof on);     // absent in old kernels: single datagrams then
+    if (::bind(s.get(), bind_to.get(), bind_to.length) != 0) {
         const int why = errno;
         const unsigned port = ntohs(reinterpret_cast<const sockaddr_in&>(bind_to.storage).sin_port);
         const char* remedy = why == EADDRINUSE      ? "another program, perhaps another node on this machine, has it"
@@ -123,10 +111,10 @@ public:
         }
         order_peers();
         if (own.length == 0) return error("this node (%u) is not in the nodelist", config_.self);
-        Result<Fd> token = open_socket(own, config_.dscp, "Totem");
+        Result<UniqueFd> token = open_socket(own, config_.dscp, "Totem");
         if (!token) return token.error();
         token_ = std::move(*token);
-        descriptors_ = {token_.fd};
+        descriptors_ = {token_.get()};
         return config_.use_multicast ? open_group(own) : Status(Done{});
     }
 
@@ -146,10 +134,10 @@ public:
         flush();   // what waits is addressed by position
         if (!same_host(own, before)) {
             if (config_.use_multicast) return error("the own address cannot change while the node runs with transport udp; restart motet");
-            Result<Fd> token = open_socket(own, config_.dscp, "Totem");
+            Result<UniqueFd> token = open_socket(own, config_.dscp, "Totem");
             if (!token) return token.error();
             token_ = std::move(*token);
-            descriptors_ = {token_.fd};
+            descriptors_ = {token_.get()};
         }
         peers_ = std::move(peers);
         order_peers();
@@ -206,21 +194,21 @@ private:
                 return error("totem.interface.mcastaddr: '%s' is not a multicast address", config_.group.c_str());
             group = *parsed;
         }
-        Result<Fd> send = open_socket(sender, config_.dscp, "multicast sending");
+        Result<UniqueFd> send = open_socket(sender, config_.dscp, "multicast sending");
         if (!send) return send.error();
-        Result<Fd> receive = open_socket(group, config_.dscp, "multicast receiving");
+        Result<UniqueFd> receive = open_socket(group, config_.dscp, "multicast receiving");
         if (!receive) return receive.error();
         if (config_.broadcast) {
             const int on = 1;
-            setsockopt(send->fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof on);
-        } else if (Status joined = join_group(receive->fd, send->fd, group, own, config_.ttl); !joined) {
+            setsockopt(send->get(), SOL_SOCKET, SO_BROADCAST, &on, sizeof on);
+        } else if (Status joined = join_group(receive->get(), send->get(), group, own, config_.ttl); !joined) {
             return joined;
         }
         send_ = std::move(*send);
         group_socket_ = std::move(*receive);
         group_ = group;
         own_ = own;
-        descriptors_.push_back(group_socket_.fd);
+        descriptors_.push_back(group_socket_.get());
         return Done{};
     }
 
@@ -242,7 +230,7 @@ private:
     UdpConfig config_;
     std::vector<Remote> peers_;         // ascending, as the ring goes round
     std::size_t behind_next_ = 0;       // index of the one after the next in the ring, modulo their number
-    Fd token_, send_, group_socket_;
+    UniqueFd token_, send_, group_socket_;
     Address group_, own_;
     std::vector<int> descriptors_;
     std::vector<std::uint8_t> arena_, receive_;
@@ -277,7 +265,7 @@ void Udp::add_bursts(std::size_t first, std::size_t last) {
     const Waiting& head = waiting_[first];
     const std::uint32_t length = waiting_[last - 1].offset + waiting_[last - 1].length - head.offset;
     const std::uint32_t segment = last - first > 1 ? head.length : 0;
-    const int fd = send_.fd >= 0 ? send_.fd : token_.fd;
+    const int fd = send_ ? send_.get() : token_.get();
     if (head.to != kToAll) {
         bursts_.push_back({head.offset, length, segment, &peers_[static_cast<std::size_t>(head.to)].address, fd});
     } else if (config_.use_multicast) {

@@ -8,9 +8,9 @@
 
 namespace motet::transport::udps {
 
-Core::Core(CoreConfig config, sealed::Keyring& keys, const Life& life, Network& network)
+Core::Core(CoreConfig config, sealed::Keyring& keys, const Session& session, Network& network)
     : keys_(keys),
-      sealer_(keys, life),
+      sealer_(keys, session),
       network_(network),
       cluster_(sealed::hash_of(config.cluster_name)),
       arena_(kArenaBytes),
@@ -181,8 +181,8 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
     Peer& peer = *peers_[*found];
     if (!peer.links[arrived.link]) return drop(Drop::unknown_sender);
     if (envelope->plaintext) return refuse(peer, arrived.link);
-    if (envelope->incarnation != peer.opener.life().incarnation || envelope->incarnation == 0) {
-        drop(Drop::unknown_life);
+    if (envelope->incarnation != peer.opener.session().incarnation || envelope->incarnation == 0) {
+        drop(Drop::unknown_session);
         return ask_soon(peer);
     }
     const bool ping = envelope->kind == sealed::Class::probe;
@@ -202,7 +202,7 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
 void Core::on_part(Peer& peer, const sealed::Envelope& envelope, ByteView payload, const Handler& handler) {
     const auto part = decode_part(payload);
     if (!part) return drop(Drop::malformed);
-    if (const auto frame = peer.parts.add(*part, envelope.counter, payload.subspan(kPartSize))) handler(*frame);
+    if (const auto frame = peer.reassembly.add(*part, envelope.counter, payload.subspan(kPartSize))) handler(*frame);
 }
 
 }  // namespace motet::transport::udps

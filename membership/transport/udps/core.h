@@ -1,7 +1,7 @@
 // The transport udps without sockets and clock: greets the peers, seals and opens datagrams, chooses the link to each peer,
 // cuts what is longer than a datagram, counts what it refuses.
 //
-// Until a peer's life is known nothing of it is believed, and nothing is kept or answered for a packet that is not
+// Until a peer's session is known nothing of it is believed, and nothing is kept or answered for a packet that is not
 // authentic. Greetings are authentic under the cluster's key, but may be replayed: they cause an answer of the same size,
 // and a question at most every few milliseconds.
 #pragma once
@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "membership/transport/udps/life.h"
 #include "membership/transport/udps/network.h"
-#include "membership/transport/udps/parts.h"
 #include "membership/transport/udps/path.h"
+#include "membership/transport/udps/reassembly.h"
+#include "membership/transport/udps/session.h"
 
 namespace motet::transport::udps {
 
@@ -46,7 +46,7 @@ enum class Drop : std::uint8_t {
     malformed,
     unknown_sender,
     other_destination,
-    unknown_life,
+    unknown_session,
     replayed,
     unauthenticated,
     count_
@@ -57,7 +57,7 @@ public:
     using Handler = std::function<void(ByteView frame)>;
 
     // `keys` and `network` stay the caller's.
-    Core(CoreConfig config, sealed::Keyring& keys, const Life& life, Network& network);
+    Core(CoreConfig config, sealed::Keyring& keys, const Session& session, Network& network);
 
     void start(Instant now);
     // Peers that stay keep what is known of them. Bursts count by the new list from now on.
@@ -120,9 +120,9 @@ private:
         NodeId id;
         std::array<std::unique_ptr<OneLink>, kLinksMax> links;
         Opener opener;
-        Parts parts;
+        Reassembly reassembly;
         bool knows_us = false;  // it has asked, and so can open what we send
-        Life answered;          // who asked last
+        Session answered;       // who asked last
         // Our question.
         bool asking = false;
         sealed::Nonce nonce{};

@@ -23,7 +23,7 @@ std::optional<std::uint32_t> Core::find(NodeId id) const {
 
 bool Core::knows(NodeId peer) const {
     const auto found = find(peer);
-    return found && peers_[*found]->opener.life().incarnation != 0;
+    return found && peers_[*found]->opener.session().incarnation != 0;
 }
 
 void Core::reconfigure(CoreConfig config, Instant now) {
@@ -45,7 +45,7 @@ void Core::reconfigure(CoreConfig config, Instant now) {
                 link->path.set(config.links[n].path);
             else {
                 link = std::make_unique<OneLink>(OneLink{Path(config.links[n].path), {}});
-                if (peer.knows_us && peer.opener.life().incarnation != 0) link->path.begin(now_);
+                if (peer.knows_us && peer.opener.session().incarnation != 0) link->path.begin(now_);
             }
         }
     }
@@ -60,7 +60,7 @@ void Core::reconfigure(CoreConfig config, Instant now) {
 void Core::start(Instant now) {
     now_ = due_ = now;
     for (const auto& peer : peers_)
-        if (peer->opener.life().incarnation == 0) ask_soon(*peer);
+        if (peer->opener.session().incarnation == 0) ask_soon(*peer);
     on_time(now);
 }
 
@@ -191,7 +191,7 @@ void Core::ask_soon(Peer& peer) {
 
 void Core::ask(std::uint32_t index) {
     Peer& peer = *peers_[index];
-    // An answer that was held back for long must not introduce a life that has ended since.
+    // An answer that was held back for long must not introduce a session that has ended since.
     if (now_ - peer.nonce_at >= kNonceAge) {
         sealed::fill_randomly(peer.nonce);
         peer.nonce_at = now_;
@@ -203,9 +203,9 @@ void Core::ask(std::uint32_t index) {
     const sealed::Greeting question{.answer = false,
                                     .cluster = cluster_,
                                     .from = config_.self,
-                                    .incarnation = sealer_.life().incarnation,
+                                    .incarnation = sealer_.session().incarnation,
                                     .nonce = peer.nonce,
-                                    .salt = sealer_.life().salt};
+                                    .salt = sealer_.session().salt};
     // While the key is replaced the peer may have only one of the two.
     for (unsigned slot = 0; slot < sealed::Keyring::kSlots; ++slot) {
         if (keys_.at(slot) == nullptr) continue;
@@ -249,21 +249,21 @@ void Core::on_question(const Arrived& arrived, std::uint32_t index, const sealed
     const sealed::Greeting answer{.answer = true,
                                   .cluster = cluster_,
                                   .from = config_.self,
-                                  .incarnation = sealer_.life().incarnation,
+                                  .incarnation = sealer_.session().incarnation,
                                   .nonce = question.nonce,
-                                  .salt = sealer_.life().salt};
+                                  .salt = sealer_.session().salt};
     // Under the key of the question: the asker may not have a newer one yet.
     const auto bytes = sealed::encode(kProtocol, answer, {.to = peer.id, .link = arrived.link}, keys_.at(slot));
     if (!bytes) return;
     std::copy(bytes->begin(), bytes->end(), room(bytes->size()));
     queue(bytes->size(), static_cast<std::int32_t>(index), arrived.link);
     // What it says of itself proves nothing: a question can be replayed. It is a reason to ask.
-    const Life asker{.node = peer.id, .incarnation = question.incarnation, .salt = question.salt};
-    if (asker != peer.opener.life()) ask_soon(peer);
+    const Session asker{.node = peer.id, .incarnation = question.incarnation, .salt = question.salt};
+    if (asker != peer.opener.session()) ask_soon(peer);
     if (asker == peer.answered) return;
     peer.knows_us = true;
     peer.answered = asker;
-    if (peer.opener.life().incarnation != 0)
+    if (peer.opener.session().incarnation != 0)
         for (const auto& link : peer.links)
             if (link) link->path.begin(now_);
     due_ = now_;
@@ -277,7 +277,7 @@ void Core::on_answer(std::uint32_t index, const sealed::Greeting& answer) {
     peer.ask_due = kNever;
     peer.nonce_at = {};
     if (!peer.opener.learn({.node = peer.id, .incarnation = answer.incarnation, .salt = answer.salt})) return;
-    peer.parts.clear();
+    peer.reassembly.clear();
     if (!peer.knows_us) return;
     for (const auto& link : peer.links)
         if (link) link->path.begin(now_);

@@ -71,7 +71,7 @@ public:
     void excuse(Duration pause);
     // The next ping is due at once.
     void ask_now(Instant now) { pinged_ = now - settings_.interval; }
-    // The peer has a new life, or was unknown: it is asked at once.
+    // The peer has a new session, or was unknown: it is asked at once.
     void begin(Instant now);
 
     bool up() const { return up_; }

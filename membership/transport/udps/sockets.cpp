@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/base/unique_fd.h"
 #include "membership/transport/knet/guard.h"
 
 namespace motet::transport::udps {
@@ -20,13 +21,6 @@ constexpr std::size_t kReadBytes = 65536;
 constexpr std::size_t kCall = 64;  // bursts per call
 constexpr int kBuffer = 8 << 20;   // bytes asked for; the kernel caps it without privilege
 constexpr int kPriority = 6;       // SO_PRIORITY of everything, as Corosync gives its tokens
-
-struct Fd {
-    int fd = -1;
-    ~Fd() {
-        if (fd >= 0) ::close(fd);
-    }
-};
 
 template <class T>
 void set(int fd, int level, int option, T value) {
@@ -39,23 +33,23 @@ bool same_port(const Address& a, const Address& b) {
 }
 
 Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp) {
-    Fd s{::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
-    if (s.fd < 0) return error("cannot open a UDP socket for link %u: %s", link, std::strerror(errno));
+    UniqueFd s(::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!s) return error("cannot open a UDP socket for link %u: %s", link, std::strerror(errno));
     if (own.family() == AF_INET6) {
-        set(s.fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
-        set(s.fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
+        set(s.get(), IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
+        set(s.get(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
     } else {
-        set(s.fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
+        set(s.get(), IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
     }
     if (dscp != 0) {
         if (own.family() == AF_INET6)
-            set(s.fd, IPPROTO_IPV6, IPV6_TCLASS, dscp << 2);
+            set(s.get(), IPPROTO_IPV6, IPV6_TCLASS, dscp << 2);
         else
-            set(s.fd, IPPROTO_IP, IP_TOS, dscp << 2);
+            set(s.get(), IPPROTO_IP, IP_TOS, dscp << 2);
     }
-    set(s.fd, SOL_SOCKET, SO_PRIORITY, kPriority);  // behind the mark, which sets it too
-    set(s.fd, SOL_UDP, UDP_GRO, 1);                 // absent in old kernels: single datagrams then
-    if (::bind(s.fd, own.get(), own.length) != 0) {
+    set(s.get(), SOL_SOCKET, SO_PRIORITY, kPriority);  // behind the mark, which sets it too
+    set(s.get(), SOL_UDP, UDP_GRO, 1);                 // absent in old kernels: single datagrams then
+    if (::bind(s.get(), own.get(), own.length) != 0) {
         const int why = errno;
         const char* remedy = why == EADDRINUSE ? "another program, perhaps another node on this machine, has it"
                              : why == EADDRNOTAVAIL
@@ -64,7 +58,7 @@ Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp) {
         return error("cannot open link %u at %s port %u: %s; %s", link, own.text().c_str(),
                      ntohs(reinterpret_cast<const sockaddr_in&>(own.storage).sin_port), std::strerror(why), remedy);
     }
-    return std::exchange(s.fd, -1);
+    return s.release();
 }
 
 }  // namespace

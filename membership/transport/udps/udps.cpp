@@ -85,9 +85,9 @@ public:
         if (Status opened = sockets_.open(sockets_config(config_, *own), &missing); !opened) return opened;
         timer_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
         if (timer_ < 0) return error("cannot make a timer: %s", std::strerror(errno));
-        udps::Life life{.node = config_.self, .incarnation = incarnation};
-        sealed::fill_randomly(life.salt);
-        core_ = std::make_unique<udps::Core>(core_config(config_, *own), keys_, life, sockets_);
+        udps::Session session{.node = config_.self, .incarnation = incarnation};
+        sealed::fill_randomly(session.salt);
+        core_ = std::make_unique<udps::Core>(core_config(config_, *own), keys_, session, sockets_);
         core_->start(loop::monotonic_now());
         look_at_sockets();
         watch_links();
@@ -131,7 +131,7 @@ public:
                 .malformed = core_->dropped(Drop::malformed) + sockets_.counters().dropped_truncated,
                 .duplicate = core_->dropped(Drop::replayed),
                 .unknown_sender = core_->dropped(Drop::unknown_sender),
-                .unreachable_sender = core_->dropped(Drop::unknown_life),
+                .unreachable_sender = core_->dropped(Drop::unknown_session),
                 .not_for_us = core_->dropped(Drop::other_destination),
                 .in_kernel = sockets_.dropped_in_kernel()};
     }

@@ -36,7 +36,7 @@ struct UdpsConfig {
     std::string state_dir;  // where the last incarnation is kept
 };
 
-// Opens sockets and takes this life's incarnation; needs the file system. Errors name what failed and the remedy. What
+// Opens sockets and takes this session's incarnation; needs the file system. Errors name what failed and the remedy. What
 // could not be had but is not needed is appended to `missing`.
 Result<std::unique_ptr<Transport>> open_udps(const UdpsConfig& config, const Key& key, std::vector<std::string>& missing);
 

@@ -6,25 +6,20 @@
 namespace motet::ctl {
 namespace {
 
-TEST(Words, OptionsAreTakenOutWhereverTheyStand) {
-    std::vector<std::string> words = {"alpha", "--name", "demo", "--replace", "beta", "--transport=knet"};
-    std::string name, transport = "udps", directory = "here";
-    EXPECT_TRUE(take_value(words, "--name", name));
-    EXPECT_TRUE(take_value(words, "--transport", transport));
-    EXPECT_FALSE(take_value(words, "--directory", directory));
-    EXPECT_TRUE(take_flag(words, "--replace"));
-    EXPECT_FALSE(take_flag(words, "--help"));
-    EXPECT_EQ(name + transport + directory, "demoknethere");
-    EXPECT_EQ(words, (std::vector<std::string>{"alpha", "beta"}));
-    EXPECT_EQ(left_over(words), "");
+TEST(Arguments, OptionsAreFoundWhereverTheyStand) {
+    const Arguments got = parse({"alpha", "--name", "demo", "--replace", "beta", "--transport=knet"},
+                                {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"help"}});
+    EXPECT_EQ(got.value("name") + got.value("transport", "udps") + got.value("directory", "here"), "demoknethere");
+    EXPECT_TRUE(got.has("replace"));
+    EXPECT_FALSE(got.has("help"));
+    EXPECT_EQ(got.operands, (std::vector<std::string>{"alpha", "beta"}));
+    EXPECT_EQ(got.refused, "");
 }
 
-TEST(Words, WhatIsUnknownOrHasNoValueIsLeftOver) {
-    std::vector<std::string> words = {"alpha", "--name"};
-    std::string name;
-    EXPECT_FALSE(take_value(words, "--name", name));
-    EXPECT_EQ(left_over(words), "--name");
-    EXPECT_EQ(left_over({"alpha", "--nmae=x"}), "--nmae=x");
+TEST(Arguments, WhatIsUnknownOrHasNoValueIsRefused) {
+    EXPECT_EQ(parse({"alpha", "--name"}, {{"name", true}}).refused, "--name");
+    EXPECT_EQ(parse({"alpha", "--nmae=x", "--other"}, {{"name", true}}).refused, "--nmae=x");
+    EXPECT_EQ(parse({"alpha", "-xy"}, {}).refused, "-xy");
 }
 
 }  // namespace

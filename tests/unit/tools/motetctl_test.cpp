@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "supervisor/json.h"
+#include "libs/base/json.h"
 #include "tools/motetctl_request.h"
 #include "tools/motetctl_text.h"
 
@@ -95,10 +95,10 @@ TEST(Motetctl, NonsenseOfAChildHarmsNothing) {
 
 TEST(Motetctl, TheSupervisorsJsonIsValidWhateverTheTextHolds) {
     const std::string text = "quote \" back \\ line \n tab \t umlaut \xc3\xa4 euro \xe2\x82\xac broken \xff\xc3 end \xe2\x82";
-    supervisor::Json json;
-    json.open('{').key("text").text(text).key("list").open('[').number(-1).flag(true).text("").close(']').key("more").open('{').close('}').close('}');
+    JsonWriter json;
+    json.open('{').field("text", text).open("list", '[').value(-1).value(true).value("").close().open("more", '{').close().close();
     const auto parsed = nlohmann::json::parse(json.str());
-    EXPECT_EQ(parsed["text"], "quote \" back \\ line \n tab \t umlaut \xc3\xa4 euro \xe2\x82\xac broken ?? end ??");
+    EXPECT_EQ(parsed["text"], "quote \" back \\ line \n tab \t umlaut \xc3\xa4 euro \xe2\x82\xac broken \u00ff\u00c3 end \u00e2\u0082");
     EXPECT_EQ(parsed["list"].size(), 3u);
     EXPECT_TRUE(parsed["more"].empty());
 }

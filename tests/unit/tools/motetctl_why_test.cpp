@@ -8,11 +8,12 @@
 namespace motet::ctl {
 namespace {
 
+// As the releases 397fc09 and 355fe9d have stored it: without fields.
 Json event(std::int64_t time_ms, const char* process, const char* kind, const char* text) {
-    return {{"time_ms", time_ms}, {"process", process}, {"kind", kind}, {"text", text}};
+    return events_of(Json{{"time_ms", time_ms}, {"process", process}, {"kind", kind}, {"text", text}}.dump() + "\n").at(0);
 }
 
-Witness here() {
+History here() {
     return {.node = 1,
             .place = "this node",
             .events = {event(1000, "motet", "start", "motet 0.1.0 starts as node 1, configuration f"),
@@ -35,10 +36,21 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 
+TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
+    const std::string text = explain({{.node = 1, .place = "", .events = events_of(R"({"events":[
+        {"time_ms":10,"kind":"view","text":"ring 9.9: 1 members: 9; joined: 9","left":[3,4],"silent_ms":[70,-1],"announced":false},
+        {"time_ms":20,"kind":"view","text":"reworded","ring":"1.d","members":[1,2],"joined":[2]},
+        {"time_ms":30,"kind":"quorum","text":"quorate: reworded","quorate":false,"reason":"2 of 4 votes"}]})")}});
+    for (const char* part :
+         {"Ring 1.d has the members 1 2.", "Node 3 fell silent: last heard 70 ms", "Node 4 fell silent: never heard",
+          "New in it: node 2.", "has NOT been quorate", "then with 2 of 4 votes."})
+        EXPECT_TRUE(has(text, part)) << part << " in " << text;
+}
+
 TEST(MotetctlWhy, FindsTheCauseOnTheNodeThatLeft) {
-    const Witness there{.node = 3, .place = "c", .events = {event(499'000, "membership", "exit", "killed by signal 9")}};
+    const History there{.node = 3, .place = "c", .events = {event(499'000, "membership", "exit", "killed by signal 9")}};
     EXPECT_TRUE(has(explain({here(), there}), "membership: killed by signal 9"));
-    const Witness quiet{.node = 3, .place = "c", .events = {event(100'000, "membership", "exit", "long ago")}};
+    const History quiet{.node = 3, .place = "c", .events = {event(100'000, "membership", "exit", "long ago")}};
     const std::string text = explain({here(), quiet});
     EXPECT_TRUE(has(text, "look at the network between the nodes")) << text;
     EXPECT_FALSE(has(text, "long ago")) << text;
@@ -48,23 +60,24 @@ TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
     const std::string text = explain({here(), {.node = 3, .place = "c", .events = {}, .silent = true}}, {{3, "gamma"}});
     EXPECT_TRUE(has(text, "Node 3 (gamma) fell silent")) << text;
     EXPECT_TRUE(has(text, "It does not answer now.")) << text;
-    Witness w = here();
-    w.events[2]["text"] = "1 left: 3 (last heard 3 ms before); a leave was announced 2 ms before";
+    History w = here();
+    w.events[2] =
+        event(500'000, "membership", "view", "1 left: 3 (last heard 3 ms before); a leave was announced 2 ms before");
     EXPECT_TRUE(has(explain({w}), "Node 3 left: a leave was announced")) << explain({w});
     w.events.insert(w.events.begin() + 2,
                     event(499'998, "membership", "view", "membership of node 3 has ended: its machine refuses its port"));
     EXPECT_TRUE(has(explain({w}), "Node 3 ended: its machine answers")) << explain({w});
-    w.events[2]["text"] = "node 3 has stepped aside";
+    w.events[2] = event(499'998, "membership", "view", "node 3 has stepped aside");
     EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside: it has bad links")) << explain({w});
 }
 
 TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
-    Witness w = here();
+    History w = here();
     w.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
     const std::string text = explain({w});
     EXPECT_TRUE(has(text, "New in it: node 3.")) << text;
     EXPECT_FALSE(has(text, "left:")) << text;
-    const Witness there{
+    const History there{
         .node = 3,
         .place = "c",
         .events = {event(599'000, "cpg", "exit", "exit code 0"), event(599'010, "motet", "stop", "stopped")}};
@@ -74,14 +87,14 @@ TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
 }
 
 TEST(MotetctlWhy, TellsOfADisconnectedClient) {
-    Witness w = here();
+    History w = here();
     w.events.push_back(
         event(700'000, "cpg", "client", "connection 4 of process 77 is cut off: it does not read its events"));
     EXPECT_TRUE(has(explain({w}), "connection 4 of process 77 is cut off"));
 }
 
 TEST(MotetctlWhy, NothingRecordedIsSaidSo) {
-    EXPECT_TRUE(has(explain({Witness{}}), "no change has been recorded here"));
+    EXPECT_TRUE(has(explain({History{}}), "no change has been recorded here"));
     EXPECT_EQ(explain({}), "");
 }
 

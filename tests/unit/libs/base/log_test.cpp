@@ -10,7 +10,7 @@ namespace {
 struct Log : testing::Test {
     Log() {
         set_level(Level::info);
-        set_sink([this](Level, std::string_view line) { last = line; });
+        set_sink([this](Level, std::string_view line, const EventFields&) { last = line; });
     }
     ~Log() override {
         set_sink({});

@@ -134,7 +134,7 @@ struct RecordingService final : Service {
 class ServerTest : public ::testing::Test {
 protected:
     ServerTest() {
-        log::set_sink([this](log::Level, std::string_view line) { lines.emplace_back(line); });
+        log::set_sink([this](log::Level, std::string_view line, const EventFields&) { lines.emplace_back(line); });
     }
     ~ServerTest() override { log::set_sink({}); }
 

@@ -67,7 +67,7 @@ TEST(Silence, TheLongestWaitForTheTokenIsRemembered) {
     net.start_all();
     ASSERT_TRUE(net.run_until_formed({1, 2, 3}));
     net.run_for(3_s);
-    const Waits& waits = net.node(1).core.counters().token_waits;
+    const Histogram& waits = net.node(1).core.counters().token_waits;
     EXPECT_GT(waits.count(), 10u);
     EXPECT_LT(waits.longest(), 50_ms);  // while it rests nobody waits
     ASSERT_TRUE(net.node(1).submit("wanted"));

@@ -194,7 +194,7 @@ TEST_F(CpgHostile, TheStatusIsTextWhateverTheNamesAre) {
     member(1, std::string_view("a\"\\\n\0\xff", 6), 10);
     for (ConnId conn = 2; conn < 100; ++conn) member(conn, "group" + std::to_string(conn), 1);
     const std::string status = core.status_json();
-    EXPECT_NE(status.find("\"name\":\"a\\u0022\\u005c\\u000a\\u0000\\u00ff\""), std::string::npos) << status;
+    EXPECT_NE(status.find("\"name\":\"a\\\"\\\\\\u000a\\u0000\\u00ff\""), std::string::npos) << status;
     EXPECT_NE(status.find("\"group_count\":99"), std::string::npos);
     EXPECT_LT(status.size(), 20000u);
 }

@@ -96,6 +96,7 @@ public:
     void close(ConnId conn, Close why) override { closed.push_back({conn, why}); }
     void store_expected_votes(std::uint32_t votes) override { stored.push_back(votes); }
     void note(const std::string& line) override { notes.push_back(line); }
+    void note_quorum(bool quorate, const std::string& reason) override { note((quorate ? "quorate: " : "not quorate: ") + reason); }
 
     std::vector<Bytes> sent;
     std::vector<std::pair<std::uint32_t, Round>> done;

@@ -34,9 +34,9 @@ protected:
         node.core.reset();
         node.keys = std::make_unique<sealed::Keyring>(secret(key));
         node.network = std::make_unique<FakeNetwork>(wires_, id, peers);
-        Life life{.node = id, .incarnation = incarnation};
-        sealed::fill_randomly(life.salt);
-        node.core = std::make_unique<Core>(c, *node.keys, life, *node.network);
+        Session session{.node = id, .incarnation = incarnation};
+        sealed::fill_randomly(session.salt);
+        node.core = std::make_unique<Core>(c, *node.keys, session, *node.network);
         node.core->start(now_);
     }
     void start_all() {
@@ -67,7 +67,7 @@ protected:
         return all;
     }
     std::uint64_t refused() {
-        return dropped(Drop::unauthenticated) + dropped(Drop::malformed) + dropped(Drop::unknown_life) +
+        return dropped(Drop::unauthenticated) + dropped(Drop::malformed) + dropped(Drop::unknown_session) +
                dropped(Drop::unknown_sender);
     }
     bool up(NodeId at, NodeId peer, std::uint8_t link) {
@@ -218,7 +218,7 @@ TEST_F(Udps, AnOldKeyOpensForAMomentMore) {
     }
 }
 
-TEST_F(Udps, ANewLifeIsHeardAtOnceAndTheOldOneNeverAgain) {
+TEST_F(Udps, ANewSessionIsHeardAtOnceAndTheOldOneNeverAgain) {
     start_all();
     wires_.record = true;
     for (std::uint32_t i = 0; i < 10; ++i) nodes_[3].core->multicast(frame(i));
@@ -227,7 +227,7 @@ TEST_F(Udps, ANewLifeIsHeardAtOnceAndTheOldOneNeverAgain) {
     wires_.record = false;
     wires_.inboxes.clear();
     for (auto& [id, node] : nodes_) node.frames.clear();
-    start(3, 1000);  // the file with its number was lost, and the clock went back: the salt still makes it another life
+    start(3, 1000);  // the file with its number was lost, and the clock went back: the salt still makes it another session
     pass(milliseconds(4));
     nodes_[3].core->multicast(frame(50));
     pass(milliseconds(2));
@@ -329,7 +329,7 @@ TEST_F(Udps, EachKindOfRubbishIsCountedAndCausesNothing) {
     greeting[19] = 2;
     count(Drop::unauthenticated, greeting, 2);
     EXPECT_LE(nodes_[1].core->sealed_datagrams(), sent + 4) << "pings only";
-    // A life that nobody has claims to be: one question, no more than one in a while.
+    // A session that nobody has claims to be: one question, no more than one in a while.
     for (int i = 0; i < 1000; ++i) inject({2, 1, 0, forged(2, 0, 4711, 100)});
     wires_.record = true;
     pass(milliseconds(100));
@@ -350,7 +350,8 @@ TEST_F(Udps, NodesComeAndGoWhileItRuns) {
     smaller.peers = {{3, 1}};
     nodes_[1].network = std::make_unique<FakeNetwork>(wires_, 1, std::vector<NodeId>{3});
     // The network is a reference: the old one must go on until the core is told.
-    auto core = std::make_unique<Core>(smaller, *nodes_[1].keys, Life{.node = 1, .incarnation = 2000}, *nodes_[1].network);
+    auto core =
+        std::make_unique<Core>(smaller, *nodes_[1].keys, Session{.node = 1, .incarnation = 2000}, *nodes_[1].network);
     nodes_[1].core = std::move(core);
     nodes_[1].core->start(now_);
     pass(milliseconds(20));

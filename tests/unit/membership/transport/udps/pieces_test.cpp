@@ -1,9 +1,9 @@
-// Pings, parts, keys of a life: each alone.
+// Pings, parts, keys of a session: each alone.
 #include <gtest/gtest.h>
 
-#include "membership/transport/udps/life.h"
-#include "membership/transport/udps/parts.h"
 #include "membership/transport/udps/path.h"
+#include "membership/transport/udps/reassembly.h"
+#include "membership/transport/udps/session.h"
 
 namespace motet::transport::udps {
 namespace {
@@ -47,10 +47,10 @@ TEST(Part, MustFitItsFrame) {
     EXPECT_FALSE(decode_part(Bytes(7)));
 }
 
-TEST(Parts, AreBoundedAndTheOldestGivesWay) {
-    Parts parts;
+TEST(Reassembly, AreBoundedAndTheOldestGivesWay) {
+    Reassembly parts;
     const Bytes bytes(100, 1);
-    for (std::uint64_t first = 1000; first < 1000 + 10 * (Parts::kFrames + 1); first += 10)
+    for (std::uint64_t first = 1000; first < 1000 + 10 * (Reassembly::kFrames + 1); first += 10)
         EXPECT_FALSE(parts.add({200, 0, 100}, first, bytes));
     EXPECT_FALSE(parts.add({200, 1, 100}, 1001, bytes)) << "given up";
     const auto whole = parts.add({200, 1, 100}, 1011, bytes);
@@ -59,13 +59,13 @@ TEST(Parts, AreBoundedAndTheOldestGivesWay) {
     EXPECT_FALSE(parts.add({300, 1, 100}, 1021, bytes)) << "of another length than the frame's first part said";
 }
 
-TEST(Life, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
+TEST(Session, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     const sealed::Keyring keys(secret());
-    const Life life{.node = 1, .incarnation = 5, .salt = {1}};
+    const Session session{.node = 1, .incarnation = 5, .salt = {1}};
     const std::uint64_t edge = std::uint64_t{1} << kEpochBits;
-    Sealer sealer(keys, life, edge - 3);
+    Sealer sealer(keys, session, edge - 3);
     Opener opener(keys);
-    ASSERT_TRUE(opener.learn(life));
+    ASSERT_TRUE(opener.learn(session));
     std::vector<Bytes> sent;
     for (int i = 0; i < 6; ++i) {
         const Bytes plain(20, static_cast<std::uint8_t>(i));
@@ -83,7 +83,7 @@ TEST(Life, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     for (const std::size_t i : {0u, 4u, 1u, 3u, 5u, 2u}) EXPECT_TRUE(open(i)) << i;
     EXPECT_FALSE(open(2));
     EXPECT_EQ(why, Opener::Refused::replayed);
-    // Nothing opens under another life's or another stream's key.
+    // Nothing opens under another session's or another stream's key.
     Opener other(keys);
     other.learn({.node = 1, .incarnation = 5, .salt = {2}});
     Bytes copy = sent[0];
@@ -93,12 +93,12 @@ TEST(Life, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     EXPECT_FALSE(opener.open(0, *sealed::decode(kProtocol, sent[0]), copy, Instant{1}, why));
 }
 
-TEST(Life, AnyChangedByteIsRefused) {
+TEST(Session, AnyChangedByteIsRefused) {
     const sealed::Keyring keys(secret());
-    const Life life{.node = 1, .incarnation = 5};
-    Sealer sealer(keys, life);
+    const Session session{.node = 1, .incarnation = 5};
+    Sealer sealer(keys, session);
     Opener opener(keys);
-    opener.learn(life);
+    opener.learn(session);
     const Bytes plain(20, 3);
     const ByteView view = plain;
     Bytes sent(20 + sealed::kOverhead);

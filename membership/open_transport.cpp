@@ -1,4 +1,4 @@
-// Which carrier the configuration names: opened with the privileges that are still there, and changed while the node runs.
+// Which transport the configuration names: opened with the privileges that are still there, and changed while the node runs.
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -11,7 +11,7 @@
 
 #include "libs/sandbox/sandbox.h"
 #include "membership/process.h"
-#include "membership/transport/udps/moving.h"
+#include "membership/transport/udps/dual_transport.h"
 
 namespace motet {
 namespace {
@@ -80,7 +80,7 @@ Status Process::open_transport() {
         opened = transport::open_knet(knet, std::move(key), unenforced_);
         if (next && *opened)
             opened = std::unique_ptr<transport::Transport>(
-                std::make_unique<transport::Moving>(std::move(**opened), std::move(next)));
+                std::make_unique<transport::DualTransport>(std::move(**opened), std::move(next)));
 #else
         return error(
             "totem.transport: knet is not in this build; build with libknet, or use udpu or udp with allow_unencrypted: "
@@ -106,16 +106,16 @@ Status Process::reconfigure_transport(const config::TotemSettings& settings) {
 #ifdef HAVE_KNET
     if (settings.next_udps != settings_.next_udps)
         return error("totem.transport_next cannot change while the node runs; restart motet to use it");
-    if (auto* const moving = dynamic_cast<transport::Moving*>(transport_.get())) {
-        Status done = transport::reconfigure_knet(moving->before(), knet_config(settings), key_);
+    if (auto* const dual = dynamic_cast<transport::DualTransport*>(transport_.get())) {
+        Status done = transport::reconfigure_knet(dual->before(), knet_config(settings), key_);
         if (done) {
-            done = transport::reconfigure_udps(moving->next(), udps_config(settings, options_.state_dir), key_);
+            done = transport::reconfigure_udps(dual->next(), udps_config(settings, options_.state_dir), key_);
             if (!done) {
-                if (key_ >= 0) (void)moving->before().forget_old_key();
-                (void)transport::reconfigure_knet(moving->before(), knet_config(settings_), -1);
+                if (key_ >= 0) (void)dual->before().forget_old_key();
+                (void)transport::reconfigure_knet(dual->before(), knet_config(settings_), -1);
             }
         }
-        moving->look();
+        dual->look();
         if (key_ >= 0) ::close(std::exchange(key_, -1));
         return done;
     }

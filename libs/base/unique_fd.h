@@ -1,10 +1,11 @@
-// A descriptor that closes itself. Everything the supervisor holds is one of these, so that nothing leaks into a child's life.
+// A descriptor that closes itself.
 #pragma once
+#include <pthread.h>
 #include <unistd.h>
 
 #include <utility>
 
-namespace motet::supervisor {
+namespace motet {
 
 class UniqueFd {
 public:
@@ -24,12 +25,16 @@ public:
     explicit operator bool() const { return fd_ >= 0; }
     int release() { return std::exchange(fd_, -1); }
     void reset() {
-        if (fd_ >= 0) close(fd_);
-        fd_ = -1;
+        if (fd_ < 0) return;
+        // close() is a cancellation point, and a client's thread must not be unwound out of a destructor.
+        int before = 0;
+        pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &before);
+        close(std::exchange(fd_, -1));
+        pthread_setcancelstate(before, nullptr);
     }
 
 private:
     int fd_ = -1;
 };
 
-}  // namespace motet::supervisor
+}  // namespace motet

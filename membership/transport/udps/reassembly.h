@@ -10,7 +10,7 @@
 
 namespace motet::transport::udps {
 
-class Parts {
+class Reassembly {
 public:
     static constexpr std::size_t kFrames = 4;  // under way at once; the oldest gives way, and Totem has it sent again
 

@@ -11,9 +11,9 @@
 
 namespace motet::transport {
 
-class Moving final : public Transport {
+class DualTransport final : public Transport {
 public:
-    Moving(std::unique_ptr<Transport> before, std::unique_ptr<Transport> next)
+    DualTransport(std::unique_ptr<Transport> before, std::unique_ptr<Transport> next)
         : before_(std::move(before)), next_(std::move(next)) {
         look();
     }

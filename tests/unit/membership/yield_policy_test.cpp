@@ -1,4 +1,4 @@
-#include "membership/give_way.h"
+#include "membership/yield_policy.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@ namespace motet {
 namespace {
 
 TEST(GiveWayTest, WhoReturnsTheProcessorSoonGetsItEachTime) {
-    GiveWay way;
+    YieldPolicy way;
     Instant now = Instant{} + seconds(100);
     for (int i = 0; i < 1000; ++i) {
         ASSERT_TRUE(way.worthwhile(now));
@@ -17,7 +17,7 @@ TEST(GiveWayTest, WhoReturnsTheProcessorSoonGetsItEachTime) {
 
 TEST(GiveWayTest, WhoKeepsTheProcessorGetsItRarely) {
     for (const Duration kept : {milliseconds(1), milliseconds(4), milliseconds(50)}) {
-        GiveWay way;
+        YieldPolicy way;
         const Instant begin = Instant{} + seconds(100), end = begin + seconds(100);
         Duration lost{};
         for (Instant now = begin; now < end; now = now + microseconds(50))

@@ -1,8 +1,8 @@
-#include "membership/transport/udps/parts.h"
+#include "membership/transport/udps/reassembly.h"
 
 namespace motet::transport::udps {
 
-std::optional<ByteView> Parts::add(const Part& part, std::uint64_t counter, ByteView bytes) {
+std::optional<ByteView> Reassembly::add(const Part& part, std::uint64_t counter, ByteView bytes) {
     if (counter <= part.index) return std::nullopt;
     const std::uint64_t first = counter - part.index;
     std::size_t at = last_;
@@ -28,7 +28,7 @@ std::optional<ByteView> Parts::add(const Part& part, std::uint64_t counter, Byte
     return ByteView(frame.bytes).first(frame.total);
 }
 
-void Parts::clear() {
+void Reassembly::clear() {
     for (Frame& frame : frames_) frame = {};
 }
 

@@ -8,7 +8,7 @@
 
 namespace motet {
 
-class GiveWay {
+class YieldPolicy {
 public:
     bool worthwhile(Instant now) const { return now >= again_; }
     // From when to when others had the processor. Where that was long, it is tried again so late that it costs next to

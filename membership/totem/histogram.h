@@ -10,7 +10,7 @@
 
 namespace motet::totem {
 
-class Waits {
+class Histogram {
 public:
     void note(Duration wait) {
         const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(wait.us(), 0));

@@ -1,4 +1,4 @@
-// The keys of one life of a node's process. What it sends is numbered in streams: one for frames, over whatever links they
+// The keys of one session of a node's process. What it sends is numbered in streams: one for frames, over whatever links they
 // go, and one for the pings of each link. Every stream has keys of its own, and gets a new one after so many datagrams that
 // AES-GCM stays far from its limits. Pure, but for libcrypto.
 #pragma once
@@ -18,18 +18,18 @@ inline constexpr std::size_t kFrames = kLinksMax;  // the stream of frames; the 
 inline constexpr std::size_t kStreams = kLinksMax + 1;
 inline constexpr unsigned kEpochBits = 26;  // datagrams under one key, as a power of two
 
-struct Life {
+struct Session {
     NodeId node = 0;
     std::uint64_t incarnation = 0;  // 0: none known
-    sealed::Nonce salt{};           // made by chance: a life is unique even if its number is not
-    bool operator==(const Life&) const = default;
+    sealed::Nonce salt{};           // made by chance: a session is unique even if its number is not
+    bool operator==(const Session&) const = default;
 };
 
-// This life's own datagrams.
+// This session's own datagrams.
 class Sealer {
 public:
     // `sent`: datagrams of each stream so far.
-    Sealer(const sealed::Keyring& keys, const Life& life, std::uint64_t sent = 0) : keys_(keys), life_(life) {
+    Sealer(const sealed::Keyring& keys, const Session& session, std::uint64_t sent = 0) : keys_(keys), session_(session) {
         for (Stream& stream : streams_) stream.counter = sent;
     }
     // Writes a whole datagram: sealed::kOverhead more bytes than `plain` has. False if libcrypto fails: nothing may be sent
@@ -39,7 +39,7 @@ public:
     void forget(unsigned slot) {
         for (Stream& stream : streams_) stream.keys[slot].reset();
     }
-    const Life& life() const { return life_; }
+    const Session& session() const { return session_; }
 
 private:
     struct Epoch {
@@ -47,23 +47,23 @@ private:
         sealed::Seal seal;
     };
     struct Stream {
-        std::uint64_t counter = 0;  // never starts again within a life
+        std::uint64_t counter = 0;  // never starts again within a session
         std::array<std::optional<Epoch>, sealed::Keyring::kSlots> keys;
     };
     const sealed::Keyring& keys_;
-    const Life life_;
+    const Session session_;
     std::array<Stream, kStreams> streams_;
 };
 
-// What another node's present life has sent.
+// What another node's present session has sent.
 class Opener {
 public:
     enum class Refused : std::uint8_t { none, replayed, unknown_key, forged };
 
     explicit Opener(const sealed::Keyring& keys) : keys_(keys) {}
-    // True: it is another life than before, and everything of that one is forgotten.
-    bool learn(const Life& life);
-    const Life& life() const { return life_; }
+    // True: it is another session than before, and everything of that one is forgotten.
+    bool learn(const Session& session);
+    const Session& session() const { return session_; }
     // In place. Nothing changes before the datagram has proved authentic. `why` is set if nothing comes back.
     std::optional<ByteView> open(std::size_t stream, const sealed::Envelope& envelope, std::span<std::uint8_t> datagram,
                                  Instant now, Refused& why);
@@ -84,7 +84,7 @@ private:
         std::array<std::array<std::optional<Epoch>, 2>, sealed::Keyring::kSlots> keys;  // of even and of odd epochs
     };
     const sealed::Keyring& keys_;
-    Life life_;
+    Session session_;
     std::array<Stream, kStreams> streams_;
     bool may_derive(Instant now);
     Instant deriving_since_{};

@@ -1,16 +1,16 @@
-#include "membership/transport/udps/life.h"
+#include "membership/transport/udps/session.h"
 
 #include <utility>
 
 namespace motet::transport::udps {
 namespace {
 
-Result<sealed::Seal> make_seal(const sealed::Secret& secret, const Life& life, std::size_t stream, std::uint64_t epoch) {
-    Bytes more(life.salt.begin(), life.salt.end());
+Result<sealed::Seal> make_seal(const sealed::Secret& secret, const Session& session, std::size_t stream, std::uint64_t epoch) {
+    Bytes more(session.salt.begin(), session.salt.end());
     for (int shift = 56; shift >= 0; shift -= 8) more.push_back(static_cast<std::uint8_t>(epoch >> shift));
     return sealed::Seal::make(
         secret,
-        {.node = life.node, .incarnation = life.incarnation, .link = static_cast<std::uint8_t>(stream), .more = more});
+        {.node = session.node, .incarnation = session.incarnation, .link = static_cast<std::uint8_t>(stream), .more = more});
 }
 
 }  // namespace
@@ -22,7 +22,7 @@ bool Sealer::seal(std::size_t stream, sealed::Class kind, NodeId to, std::span<c
     const std::uint64_t counter = ++s.counter, epoch = counter >> kEpochBits;
     std::optional<Epoch>& key = s.keys[slot];
     if (!key || key->number != epoch) {
-        Result<sealed::Seal> made = make_seal(*keys_.at(slot), life_, stream, epoch);
+        Result<sealed::Seal> made = make_seal(*keys_.at(slot), session_, stream, epoch);
         if (!made) return false;
         key = Epoch{epoch, std::move(*made)};
     }
@@ -30,17 +30,17 @@ bool Sealer::seal(std::size_t stream, sealed::Class kind, NodeId to, std::span<c
     sealed::encode(kProtocol,
                    {.kind = kind,
                     .key_id = keys_.at(slot)->id(),
-                    .from = life_.node,
+                    .from = session_.node,
                     .to = to,
-                    .incarnation = life_.incarnation,
+                    .incarnation = session_.incarnation,
                     .counter = counter},
                    envelope);
     return key->seal.close(envelope, counter, plain, out.data() + sealed::kEnvelopeSize, out.last<sealed::kTagSize>());
 }
 
-bool Opener::learn(const Life& life) {
-    if (life == life_) return false;
-    life_ = life;
+bool Opener::learn(const Session& session) {
+    if (session == session_) return false;
+    session_ = session;
     streams_ = {};
     derivations_ = 0;
     return true;
@@ -78,7 +78,7 @@ std::optional<ByteView> Opener::open(std::size_t stream, const sealed::Envelope&
         std::optional<Epoch> fresh;
         if (!known || known->number != epoch) {
             if (!may_derive(now)) continue;
-            Result<sealed::Seal> made = make_seal(*secret, life_, stream, epoch);
+            Result<sealed::Seal> made = make_seal(*secret, session_, stream, epoch);
             if (!made) continue;
             fresh = Epoch{epoch, std::move(*made)};
         }
