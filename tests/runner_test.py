@@ -13,13 +13,13 @@ from dataclasses import dataclass
 
 TESTS = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(TESTS / "integration"))
-from verdict import Checks
+from harness import Checks
 
 # Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
 PROLOGUE = """
 import os, struct, subprocess, sys, time
-import verdict
-from nodes import Record
+from harness import verdict
+from harness.cluster import Record
 first = not os.path.exists("seeds")
 with open("seeds", "a") as file:
     print(verdict.seed(), file=file)
@@ -28,7 +28,7 @@ record = Record([lambda: "\\n".join(log)])
 def delivered(*numbers):
     with open("deliveries", "wb") as file:
         file.write(b"".join(struct.pack("4I", 1, 1, 100, n) for n in numbers))
-    record.client("tests/integration/ordercheck", ("--log", "deliveries"))
+    record.client("ordercheck", ("--log", "deliveries"))
 def wait():
     verdict.wait_for("something", lambda: not first, 0)
 try:

@@ -10,7 +10,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
-from harness import Cluster as Loopback, tree  # noqa: E402
+from harness import Cluster, tree  # noqa: E402
 
 ROUNDS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 3
@@ -41,7 +41,7 @@ def cpu_s(nodes):
 
 def measure(options):
     """(deliveries a second, microseconds of processor time a delivery, p50, p99); None where a run has failed."""
-    with Loopback(2, options=options) as area:
+    with Cluster(2, options=options) as area:
         time.sleep(0.5)
         before = cpu_s(area.nodes)
         load = both(area.nodes, "throughput", ["-k", 1, "-j", 1, "-S", 2, "-s", 100], ["-k", 1, "-j", 1, "-S", 2, "-s", 100])

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from harness import Cluster as Loopback, rss_kib, wait_for  # noqa: E402
+from harness import Cluster, rss_kib, wait_for  # noqa: E402
 from harness.sam import App  # noqa: E402
 
 INTERVAL_MS, SECONDS, BATCH = 1000, 10, 25
@@ -73,7 +73,7 @@ def strike(node, app, what):
 
 
 def measure(count):
-    with Loopback(1, extra="sam:\n  restart_burst: 100000\n") as area:
+    with Cluster(1, extra="sam:\n  restart_burst: 100000\n") as area:
         node = area.nodes[0]
         apps = start(node, area, count)
         time.sleep(2)

@@ -95,9 +95,7 @@ EXTRA_DIST += \
 	tests/integration/harness/sbd.py \
 	tests/integration/harness/traffic.py \
 	tests/integration/harness/verdict.py \
-	tests/integration/harness/witness.py \
-	tests/integration/nodes.py \
-	tests/integration/verdict.py
+	tests/integration/harness/witness.py
 
 # The client programs. One without _SOURCES is built from NAME.c.
 check_PROGRAMS += \

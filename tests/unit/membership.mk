@@ -2,7 +2,7 @@ if HAVE_GTEST
 check_PROGRAMS += tests/unit/membership_tests
 tests_unit_membership_tests_SOURCES = tests/unit/membership/yield_policy_test.cpp tests/unit/membership/link_test.cpp tests/unit/membership/memory_test.cpp tests/unit/membership/ring_file_test.cpp \
 	tests/unit/membership/detector/heartbeats_test.cpp tests/unit/membership/detector/link_monitor_test.cpp tests/unit/membership/detector/policy_test.cpp \
-	tests/unit/membership/node/node_test.cpp tests/integration/udp_transport_test.cpp membership/link.cpp \
+	tests/unit/membership/node/node_test.cpp tests/unit/membership/udp_transport_test.cpp membership/link.cpp \
 	 membership/memory.cpp \
 	membership/ring_file.cpp membership/transport/udp/address.cpp membership/transport/udp/udp.cpp
 tests_unit_membership_tests_CPPFLAGS = $(unit_test_CPPFLAGS)

@@ -1,3 +1,0 @@
-"""For tests/runner_test.py, which imports these names from here. Tests use harness.verdict."""
-
-from harness.verdict import LATE, Checks, before_teardown, seed, wait_for  # noqa: F401
