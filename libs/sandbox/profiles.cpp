@@ -88,6 +88,7 @@ std::vector<Rule> runtime() {
         {SCMP_SYS(pread64), {}},
         {SCMP_SYS(fstat), {}},
         {SCMP_SYS(newfstatat), {with_bits(3, AT_EMPTY_PATH, AT_EMPTY_PATH)}},   // fstat() of glibc 2.33 and later
+        {SCMP_SYS(statx), {with_bits(2, AT_EMPTY_PATH, AT_EMPTY_PATH)}},        // the same on LoongArch, which has no other
         {SCMP_SYS(fcntl), {equal(1, F_GET_SEALS)}},                // before a segment is mapped
         {SCMP_SYS(futex), {with_bits(1, FUTEX_CMD_MASK, FUTEX_WAKE)}},   // a client in a synchronous call
         {SCMP_SYS(write), {equal(0, STDERR_FILENO)}},              // log lines, last words
@@ -125,6 +126,8 @@ std::vector<Rule> worker() {
         {SCMP_SYS(recvmsg), {}},                                   // control socket: messages with descriptors
         {SCMP_SYS(recvfrom), {}},                                  // tokens
         {SCMP_SYS(sendto), {equal(4, 0)}},                         // tokens, control messages; never to an address
+        {SCMP_SYS(recv), {}},                                      // the same two on PowerPC, where they are calls of their own
+        {SCMP_SYS(send), {}},
         {SCMP_SYS(shutdown), {equal(1, SHUT_RDWR)}},               // cutting a client off
     });
     return rules;
@@ -153,9 +156,12 @@ std::vector<Rule> config() {
         {SCMP_SYS(write), {}},
         {SCMP_SYS(sendto), {equal(4, 0)}},
         {SCMP_SYS(recvfrom), {}},
+        {SCMP_SYS(recv), {}},
+        {SCMP_SYS(send), {}},
         {SCMP_SYS(poll), {}},
         {SCMP_SYS(ppoll), {}},
         {SCMP_SYS(lseek), {}},                                     // stdio
+        {SCMP_SYS(_llseek), {}},                                   // lseek() on PowerPC
         {SCMP_SYS(ftruncate), {}},
         {SCMP_SYS(fcntl), {equal(1, F_ADD_SEALS)}},
     });
@@ -180,6 +186,8 @@ std::vector<Rule> network() {
         {SCMP_SYS(sendto), {}},                                    // frames have addresses
         {SCMP_SYS(sendmsg), {}},
         {SCMP_SYS(sendmmsg), {}},
+        {SCMP_SYS(recv), {}},
+        {SCMP_SYS(send), {}},
         {SCMP_SYS(write), {}},                                     // pipes between the threads of a transport
         {SCMP_SYS(writev), {}},
         {SCMP_SYS(readv), {}},
@@ -190,8 +198,10 @@ std::vector<Rule> network() {
         {SCMP_SYS(nanosleep), {}},
         {SCMP_SYS(clock_nanosleep), {}},
         {SCMP_SYS(newfstatat), {equal(3, AT_SYMLINK_NOFOLLOW)}},   // libknet looks at a plug-in that is mapped already
+        {SCMP_SYS(statx), {equal(2, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT)}},
         {SCMP_SYS(pselect6), {}},                                  // libknet, when its log is full
         {SCMP_SYS(select), {}},
+        {SCMP_SYS(_newselect), {}},
         {SCMP_SYS(rt_sigaction), {}},
         {SCMP_SYS(set_robust_list), {}},
         {SCMP_SYS(rseq), {}},
@@ -241,12 +251,14 @@ std::vector<Rule> membership_devices() {
     rules.insert(rules.end(), {
         {SCMP_SYS(openat), {}},                                    // what Landlock and the user leave: /dev/infiniband, /sys
         {SCMP_SYS(newfstatat), {}},
+        {SCMP_SYS(statx), {}},
         {SCMP_SYS(getdents64), {}},
         {SCMP_SYS(readlink), {}},
         {SCMP_SYS(readlinkat), {}},
         {SCMP_SYS(access), {}},
         {SCMP_SYS(faccessat2), {}},
         {SCMP_SYS(lseek), {}},
+        {SCMP_SYS(_llseek), {}},
         {SCMP_SYS(ioctl), {equal(1, 0xC0181B01)}},                 // RDMA_VERBS_IOCTL
         {SCMP_SYS(ioctl), {equal(1, TCGETS)}},                     // stdio asks whether a file is a terminal
         {SCMP_SYS(socket), {equal(0, AF_UNIX)}},                   // the address daemon, if it runs
