@@ -38,7 +38,8 @@ Status Watchdog::configure(const std::string& device, Duration timeout, Instant 
         device_ = std::move(fd);
         path_ = device;
         watchdog_info info{};
-        endless_ = has_no_way_out(path_) || (driver_(device_.get(), WDIOC_GETSUPPORT, &info) == 0 && (info.options & WDIOF_MAGICCLOSE) == 0);
+        endless_ = has_no_way_out(path_);
+        stops_at_close_ = !endless_ && driver_(device_.get(), WDIOC_GETSUPPORT, &info) == 0 && (info.options & WDIOF_MAGICCLOSE) == 0;
     }
     due_ = now;
     set_timeout(timeout);

@@ -24,8 +24,10 @@ public:
     bool starving() const { return starving_; }
     // After so long without food the machine is reset: what the driver says, which may not take every value.
     Duration timeout() const { return timeout_; }
-    // It goes on counting when it is let go ("nowayout", or a driver that knows no end).
+    // It goes on counting when it is let go ("nowayout").
     bool endless() const { return endless_; }
+    // Its driver does not claim to wait for the magic letter, and Linux then stops it at every close: also at a crash of ours.
+    bool stops_at_close() const { return stops_at_close_; }
 
     // Twice per timeout; kNever while not armed.
     Instant deadline() const { return armed() ? due_ : kNever; }
@@ -42,7 +44,7 @@ private:
     std::string path_;
     Duration timeout_{}, feed_every_{};
     Instant due_ = kNever;
-    bool starving_ = false, endless_ = false;
+    bool starving_ = false, endless_ = false, stops_at_close_ = false;
 };
 
 }  // namespace motet::supervisor

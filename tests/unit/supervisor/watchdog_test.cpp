@@ -78,7 +78,7 @@ TEST(Watchdog, ADeviceThatIsNotThereIsSaidAndTheOldOneStays) {
     EXPECT_EQ(file.text(), "V");
 }
 
-// A driver that knows no more than 30 s and no way to stop.
+// A driver that knows no more than 30 s and no magic letter.
 int short_driver(int, unsigned long request, void* argument) {
     if (request == WDIOC_GETSUPPORT) return static_cast<watchdog_info*>(argument)->options = WDIOF_SETTIMEOUT, 0;
     if (request == WDIOC_GETTIMEOUT) return *static_cast<int*>(argument) = 30, 0;
@@ -92,7 +92,8 @@ TEST(Watchdog, IsFedByTheTimeoutThatTheDriverReallyHas) {
     EXPECT_EQ(watchdog.timeout(), seconds(30));
     ASSERT_TRUE(watchdog.feed(true, at(0)));
     EXPECT_EQ(watchdog.deadline(), at(15'000));
-    EXPECT_TRUE(watchdog.endless());
+    EXPECT_FALSE(watchdog.endless());
+    EXPECT_TRUE(watchdog.stops_at_close());
 }
 
 // Rounded up: the wish still says how often.
@@ -109,6 +110,7 @@ TEST(Watchdog, ADriverWithCoarseStepsIsFedAsOftenAsWished) {
     ASSERT_TRUE(watchdog.feed(true, at(0)));
     EXPECT_EQ(watchdog.deadline(), at(3000));
     EXPECT_FALSE(watchdog.endless());
+    EXPECT_FALSE(watchdog.stops_at_close());
 }
 
 }  // namespace
