@@ -12,6 +12,8 @@
 #include <libknet.h>
 #endif
 
+#include "libs/base/version.h"
+
 namespace motet::supervisor {
 namespace {
 
@@ -20,6 +22,7 @@ constexpr const char kUsage[] =
     "usage:\n"
     "        -c     : Configuration file, in Corosync's syntax or as motet.yaml(5) describes.\n"
     "        -f     : Stay in the foreground.\n"
+    "        -l     : Name under which the pid file is found too (default: /run/corosync.pid).\n"
     "        -p     : Nothing is scheduled in real time.\n"
     "        -t     : Test the configuration and exit.\n"
     "        -v     : Print the version and exit.\n";
@@ -45,10 +48,9 @@ void print_version() {
     compression = models<knet_compress_info>(library, "knet_get_compress_list");
 #endif
     std::printf(
-        "Corosync Cluster Engine, version '%s'\nMotet " MOTET_VERSION
-        ", in its place\n\n"
+        "Corosync Cluster Engine, version '%s'\nMotet %s, in its place\n\n"
         "Built-in features: monitoring watchdog systemd\nAvailable crypto models: %s\nAvailable compression models: %s\n",
-        kCorosyncVersion, crypto.c_str(), compression.c_str());
+        kCorosyncVersion, version(), crypto.c_str(), compression.c_str());
 }
 
 }  // namespace
@@ -63,10 +65,17 @@ std::optional<int> corosync_options(int argc, char** argv, Options& out) {
     opterr = 1;
     bool version = false;
     std::string file;
-    for (int c; (c = getopt(argc, argv, "c:fprtv")) != -1;) {
+    for (int c; (c = getopt(argc, argv, "c:fl:prtv")) != -1;) {
         switch (c) {
             case 'c': file = optarg; break;
             case 'f': out.foreground = true; break;
+            case 'l':
+                if (const Result<std::string> whole = absolute("l", optarg); whole) {
+                    out.pid_link = *whole;
+                    break;
+                }
+                std::fputs(kUsage, stderr);
+                return 1;
             case 'p': out.ordinary = true; break;
             case 'r': out.ordinary = false; break;
             case 't': out.check = true; break;
@@ -79,6 +88,7 @@ std::optional<int> corosync_options(int argc, char** argv, Options& out) {
         return 0;
     }
     out.corosync = true;
+    if (out.pid_link.empty()) out.pid_link = "/run/corosync.pid";
     // Of this name one expects that file, even beside a motet.yaml.
     if (!file.empty()) {
         const Result<std::string> whole = absolute("c", file.c_str());

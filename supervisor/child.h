@@ -111,6 +111,7 @@ struct Child {
     bool broken_rules = false;             // it asked for what it may not ask for: nothing it says counts any more
     bool go_owed = false;                  // until all connections are handed over
     bool aborted = false;                  // by us, because it hung
+    bool renewed = false;                  // ended by us, because its program is from before an upgrade
     Stall silent, stuck;                   // its status page; its work
     std::uint64_t delivered_at_start = 0;  // its cursor of the delivery ring
     std::uint64_t snapshot_at_start = 0, journal_at_start = 0;   // when it was ready

@@ -20,11 +20,13 @@ constexpr std::uint64_t kSomeWork = 4096;  // bytes of inputs: more than come by
 void Supervisor::on_exit(std::size_t index) {
     Child& child = children_[index];
     hear_out(index);
-    const Ended ended = reap(child.process);
+    Ended ended = reap(child.process);
     if (!ended.ended) return;
+    const bool renewed = std::exchange(child.renewed, false) && ended.signalled && ended.code == SIGKILL;
+    if (renewed) ended.text = "replaced after an upgrade";
     for (int i = 0; i < 16; ++i) child.read_errors(plan_[index], now_);
     child.last_exit = ended.text;
-    const bool expected = state_.stopping() && !ended.signalled && ended.code == 0;
+    const bool expected = renewed || (state_.stopping() && !ended.signalled && ended.code == 0);
     note_exit(index, ended, expected);
     {
         const events::Quiet said;

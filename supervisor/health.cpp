@@ -57,6 +57,7 @@ void Supervisor::renew_workers() {
         if (!is_worker(i) || !state_.running(i) || !is_outdated(children_[i].process.pid)) continue;
         MOTET_LOG(notice, "%s still runs the program from before the upgrade and is replaced; its clients stay",
                   plan_[i].program);
+        children_[i].renewed = true;
         send_signal(children_[i].process, SIGKILL);
         return;
     }

@@ -1,10 +1,12 @@
 // motet: the supervisor. From the command line to the running loop; every way out before it says why and what to do.
+#include <cap-ng.h>
 #include <sys/auxv.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -12,6 +14,7 @@
 #include <vector>
 
 #include "libs/base/log.h"
+#include "libs/base/version.h"
 #include "libs/config/host.h"
 #include "libs/config/services.h"
 #include "libs/config/totem_settings.h"
@@ -26,6 +29,7 @@ namespace motet::supervisor {
 namespace {
 
 constexpr unsigned kLookAgain_s = 2;
+constexpr Duration kManagerWaitsMax = seconds(300);
 
 int fail(int code, const Error& why) {
     MOTET_LOG(error, "%s", why.text.c_str());
@@ -40,6 +44,12 @@ void raise_open_files() {
     if (files.rlim_max < kWanted && geteuid() == 0) files.rlim_max = kWanted;
     files.rlim_cur = files.rlim_max == RLIM_INFINITY ? kWanted : files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
+}
+
+// As in a container that has dropped all capabilities: no child could give up being root.
+bool is_root_for_good() {
+    return geteuid() == 0 && capng_get_caps_process() == 0 &&
+           (capng_have_capability(CAPNG_EFFECTIVE, CAP_SETUID) == 0 || capng_have_capability(CAPNG_EFFECTIVE, CAP_SETGID) == 0);
 }
 
 // motet-config says everything itself, and its exit codes are ours.
@@ -60,11 +70,18 @@ int check(const std::string& libexec, const std::string& file, const Options& op
     return WEXITSTATUS(status);
 }
 
-// After a boot a name server or an interface may come later than this node: it waits, because nobody would start it again.
+// After a boot a name server or an interface may come later than this node: it waits, because nobody would start it again. A
+// service manager does, and holds up the boot meanwhile, so there the wait has an end.
 Reading read_when_possible(const Options& options, const std::string& file, const std::string& libexec, Notify& notify) {
+    const Instant end = notify.has_manager() ? loop::monotonic_now() + kManagerWaitsMax : kNever;
+    // These would end the process; the loop takes them later.
+    sigset_t later;
+    sigemptyset(&later);
+    for (const int s : {SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&later, s);
+    sigprocmask(SIG_BLOCK, &later, nullptr);
     for (bool said = false;; said = true) {
         Reading reading = read_configuration(libexec, file, options.node);
-        if (!reading.early) return reading;
+        if (!reading.early || loop::monotonic_now() >= end) return reading;
         if (!said) {
             std::string why;
             for (const std::string& line : errors_of(reading.problems)) why += (why.empty() ? "" : "; ") + line;
@@ -88,7 +105,7 @@ int serve(const Options& options, char* const* arguments, const std::string& fil
     if (!configuration) {
         const std::vector<std::string> errors = errors_of(reading.problems);
         notify.status(errors.empty() ? reading.problems.front() : errors.front());
-        return kExitConfig;
+        return reading.early ? kExitStart : kExitConfig;
     }
     const Result<config::TotemSettings> settings = config::totem_settings(configuration->snapshot, options.node, config::this_host());
     if (!settings) return fail(kExitConfig, settings.error());
@@ -101,10 +118,10 @@ int serve(const Options& options, char* const* arguments, const std::string& fil
     if (!runtime) return fail(RuntimeDir::is_in_use(options.runtime_dir) ? kExitRunsAlready : int{kExitStart}, runtime.error());
     if (const Status made = make_directory(options.state_dir, 0755); !made) return fail(kExitStart, made.error());
     if (const Status written = runtime->write_pid(); !written) return fail(kExitStart, written.error());
-    if (options.corosync) runtime->link_pid("/run/corosync.pid");
+    if (!options.pid_link.empty()) runtime->link_pid(options.pid_link);
     events::open(options.state_dir);
     logging::write_flight_data_at_crash(options.state_dir);
-    events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = "motet " MOTET_VERSION " starts as node " + std::to_string(settings->self().id) + ", configuration " + file,
+    events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = std::string("motet ") + version() + " starts as node " + std::to_string(settings->self().id) + ", configuration " + file,
                   .node = settings->self().id});
     const Result<std::string> program = own_program();
     Supervisor supervisor({.options = options,
@@ -119,7 +136,7 @@ int serve(const Options& options, char* const* arguments, const std::string& fil
                           *runtime, notify, [&daemon] { daemon.ready(); });
     int code = kExitStart;
     if (const Status opened = supervisor.open(); opened) {
-        MOTET_LOG(notice, "motet " MOTET_VERSION " starts as node %u%s%s, configuration %s", settings->self().id,
+        MOTET_LOG(notice, "motet %s starts as node %u%s%s, configuration %s", version(), settings->self().id,
                   settings->self().name.empty() ? "" : " ", settings->self().name.c_str(), file.c_str());
         code = supervisor.run();
         events::note({.process = "motet", .pid = getpid(), .kind = "stop", .text = "stopped, exit code " + std::to_string(code), .exit_code = code});
@@ -161,13 +178,16 @@ int start(int argc, char** argv) {
     if (!options) return fail(kExitUsage, options.error());
     if (options->help) return std::fputs(kHelp, stdout) < 0 ? kExitStart : kExitOk;
     if (!options->can_take_over.empty()) return options->can_take_over == TakeOver::needed() ? kExitOk : kExitStart;
-    if (options->version) return std::puts("motet " MOTET_VERSION) < 0 ? kExitStart : kExitOk;
+    if (options->version) return std::printf("motet %s\n", version()) < 0 ? kExitStart : kExitOk;
     log::set_level(options->log_level);
     umask(022);
     avoid_oom_killer();
     raise_open_files();
 
     const auto exit_code = [corosync](int code) { return corosync ? corosync_exit_code(code) : code == kExitRunsAlready ? int{kExitStart} : code; };
+    if (is_root_for_good())
+        return exit_code(fail(kExitStart, error("started as root without CAP_SETUID and CAP_SETGID, so its processes cannot become other users. "
+                                                "Grant both, or start motet as an ordinary user.")));
     const Result<std::string> libexec = libexec_dir();
     if (!libexec) return exit_code(fail(kExitStart, libexec.error()));
     const Result<std::string> file = config_file(*options);

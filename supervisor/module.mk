@@ -8,19 +8,21 @@ supervisor_libsupervisor_la_SOURCES = supervisor/access.cpp supervisor/access.h 
 	supervisor/runtime_dir.cpp supervisor/runtime_dir.h \
 	supervisor/scheduling.cpp supervisor/scheduling.h supervisor/spawn.cpp supervisor/spawn.h supervisor/state.cpp supervisor/state.h supervisor/subsystems.cpp supervisor/subsystems.h supervisor/supervisor.cpp \
 	supervisor/deaths.cpp supervisor/health.cpp supervisor/launch.cpp supervisor/messages.cpp supervisor/cpu_group.cpp supervisor/cpu_group.h supervisor/oom.cpp supervisor/oom.h supervisor/parts.h supervisor/permissions.cpp supervisor/permissions.h supervisor/stall.h \
-	supervisor/supervisor.h supervisor/urgency.h supervisor/watchdog.cpp supervisor/watchdog.h supervisor/writer.cpp supervisor/writer.h supervisor/feeding.cpp
+	supervisor/supervisor.h supervisor/urgency.h supervisor/watchdog.cpp supervisor/watchdog.h supervisor/writer.cpp supervisor/writer.h supervisor/namesake.cpp supervisor/feeding.cpp
 supervisor_libsupervisor_la_LIBADD = libs/config/libconfig.la libs/control/libcontrol.la libs/metrics/libmetrics.la \
-	libs/ring/libring.la libs/loop/libloop.la libs/sandbox/libsandbox.la libs/base/libbase.la $(QB_LIBS) -ldl
+	libs/ring/libring.la libs/loop/libloop.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la $(QB_LIBS) -ldl
 
 sbin_PROGRAMS += motet
 motet_SOURCES = supervisor/main.cpp
 motet_LDADD = supervisor/libsupervisor.la
+pkglibexec_PROGRAMS += motet-namesake
+motet_namesake_SOURCES = supervisor/namesake_main.cpp
 dist_man8_MANS = docs/man/motet.8 docs/man/motetctl.8 docs/man/corosync.8 docs/man/corosync-blackbox.8
 # motet does what that program does when it is called so.
 install-exec-hook:
 	cd $(DESTDIR)$(sbindir) && $(LN_S) -f motet corosync
 uninstall-hook:
-	rm -f $(DESTDIR)$(sbindir)/corosync
+	rm -f $(DESTDIR)$(sbindir)/corosync $(DESTDIR)$(systemdunitdir)/motet.service
 
 bin_PROGRAMS += corosync-blackbox
 corosync_blackbox_SOURCES = tools/corosync_blackbox.cpp
@@ -28,14 +30,18 @@ corosync_blackbox_LDADD = tools/libtools.la $(QB_LIBS)
 
 # For the service manager: unit, users, directories.
 systemdunitdir = $(prefix)/lib/systemd/system
-nodist_systemdunit_DATA = etc/systemd/motet.service
+nodist_systemdunit_DATA = etc/systemd/corosync.service
+# Where motet.service was once the unit itself, enabling it has made the opposite link, and the two would lead to each other.
+install-data-hook:
+	cd $(DESTDIR)$(systemdunitdir) && $(LN_S) -f corosync.service motet.service
+	link=$(DESTDIR)/etc/systemd/system/corosync.service; test "$$(readlink $$link)" != $(systemdunitdir)/motet.service || rm $$link
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = etc/systemd/sysusers.d/motet.conf
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
 dist_tmpfiles_DATA = etc/systemd/tmpfiles.d/motet.conf
-etc/systemd/motet.service: etc/systemd/motet.service.in GNUmakefile
-	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed -e 's|@sbindir[@]|$(sbindir)|g' $(srcdir)/etc/systemd/motet.service.in > $@
-EXTRA_DIST += etc/systemd/motet.service.in
-CLEANFILES += etc/systemd/motet.service
+etc/systemd/corosync.service: etc/systemd/corosync.service.in GNUmakefile
+	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed -e 's|@sbindir[@]|$(sbindir)|g' $(srcdir)/etc/systemd/corosync.service.in > $@
+EXTRA_DIST += etc/systemd/corosync.service.in
+CLEANFILES += etc/systemd/corosync.service
 
 include supervisor/reader/module.mk

@@ -16,6 +16,7 @@ public:
     void say_again() { if (!owed_.empty()) say({}); }
     // Text for `systemctl status`, where it has changed.
     void status(const std::string& text);
+    bool has_manager() const { return !address_.empty(); }
     // How often WATCHDOG=1 is due; zero: never.
     Duration watchdog_period() const { return watchdog_; }
 

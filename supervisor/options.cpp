@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <vector>
 
+#include "libs/config/default_file.h"
 #include "libs/config/programs.h"
 #include "supervisor/plan.h"
 
@@ -43,7 +44,8 @@ const char kHelp[] =
     "  --unprotected       for measurements only: children keep every right and are not confined\n"
     "  --version           print the version and exit\n"
     "  --help              print this and exit\n"
-    "Corosync's options are known too: -c FILE, -f (--foreground), -t (--check), -v (--version), -p (nothing is real-time).\n"
+    "Corosync's options are known too: -c FILE, -f (--foreground), -t (--check), -v (--version), -p (nothing is real-time),\n"
+    "-l FILE (a link to the pid file).\n"
     "\n"
     "Signals: TERM, INT, QUIT stop in order; HUP reads the configuration again; USR1 writes every process's state to the log;\n"
     "USR2 replaces the supervisor by the program now under its name, while the node stays up.\n"
@@ -67,7 +69,7 @@ Result<Options> parse_options(int argc, char** argv) {
     Options o;
     opterr = 0;
     optind = 1;
-    for (int c; (c = getopt_long(argc, argv, ":c:fprtv", known, nullptr)) != -1;) {
+    for (int c; (c = getopt_long(argc, argv, ":c:fl:prtv", known, nullptr)) != -1;) {
         const auto path_into = [&](std::string& out, const char* name) -> Status {
             Result<std::string> path = absolute(name, optarg);
             if (!path) return path.error();
@@ -80,6 +82,7 @@ Result<Options> parse_options(int argc, char** argv) {
             case kConfig: ok = path_into(o.config, "config"); break;
             case kRuntime: ok = path_into(o.runtime_dir, "runtime-dir"); break;
             case kState: ok = path_into(o.state_dir, "state-dir"); break;
+            case 'l': ok = path_into(o.pid_link, "l"); break;
             case kNode: o.node = optarg; break;
             case kCanTakeOver: o.can_take_over = optarg; break;
             case kUnprotected: o.unprotected = true; break;
@@ -115,10 +118,9 @@ Result<Options> parse_options(int argc, char** argv) {
 
 Result<std::string> config_file(const Options& options) {
     if (!options.config.empty()) return options.config;
-    const char* const candidates[] = {MOTET_SYSCONFDIR "/motet/motet.yaml", MOTET_SYSCONFDIR "/corosync/corosync.conf"};
-    for (const char* path : candidates)
-        if (access(path, F_OK) == 0) return std::string(path);
-    return error("no configuration: neither %s nor %s exists. Write one, or name it with --config.", candidates[0], candidates[1]);
+    if (std::string file = config::default_file(); !file.empty()) return file;
+    return error("no configuration: neither " MOTET_SYSCONFDIR "/motet/motet.yaml nor " MOTET_SYSCONFDIR
+                 "/corosync/corosync.conf exists. Write one, or name it with --config.");
 }
 
 Result<std::string> libexec_dir() {

@@ -14,10 +14,11 @@ enum ExitCode : int { kExitOk = 0, kExitConfig = 1, kExitUsage = 2, kExitStart =
 inline constexpr int kExitRunsAlready = 18;
 
 struct Options {
-    std::string config;                    // empty: the first of the default files that exists
+    std::string config;                    // empty: config::default_file()
     std::string runtime_dir = MOTET_RUNDIR;
     std::string state_dir = MOTET_STATEDIR;
     std::string node;                      // name or id of the local node; empty: found by name or address
+    std::string pid_link;                  // a second name of the pid file; empty: none
     std::string can_take_over;             // a format of take_over.h: exit 0 if this program reads it
     bool unprotected = false;              // children keep every right: for measuring what their confinement costs
     bool corosync = false;                 // started under that name
@@ -32,7 +33,7 @@ Result<std::string> absolute(const char* option, const char* path);
 Result<Options> parse_options(int argc, char** argv);
 extern const char kHelp[];
 
-// The file to read: as given, else motet.yaml, else corosync.conf. An error says what was looked for.
+// The file to read: as given, else config::default_file(). An error says what was looked for.
 Result<std::string> config_file(const Options& options);
 
 // Where the children's programs lie: $MOTET_LIBEXECDIR (ignored when set-uid), beside this binary (a build tree), in

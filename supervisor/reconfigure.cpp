@@ -62,7 +62,7 @@ void Supervisor::on_operation(const control::Message& message) {
 // Without leaving the ring: who kills a node wants it silent, not polite.
 void Supervisor::die(const std::string& why) {
     MOTET_LOG(error, "%s; exiting with status 255 and not to be started again by itself", why.c_str());
-    notify_.say("STOPPING=1\nSTATUS=killed by another node\n");
+    notify_.say("STOPPING=1\nSTATUS=killed\n");
     for (const Child& child : children_)
         if (child.process.pid > 0) send_signal(child.process, SIGKILL);
     quit_ = kExitKilled;
@@ -77,12 +77,21 @@ void Supervisor::on_hup() {
     MOTET_LOG(error, "%s does not serve at the moment, so nobody can ask the ring to reload; send the signal again", plan_[worker].program);
 }
 
+// Who names a file with --config has chosen.
+std::optional<config::IgnoredFile> Supervisor::ignored_file() const {
+    return start_.options.config.empty() ? config::ignored_file(start_.config_file) : std::nullopt;
+}
+
 void Supervisor::prepare(std::uint64_t number) {
     if (state_.stopping()) return;
     prepared_.reset();
     if (reload_) {
         prepare_next_ = number;   // the file may have changed since the run began
         return;
+    }
+    if (const auto ignored = ignored_file()) {
+        MOTET_LOG(warning, "%s", ignored->text.c_str());
+        if (ignored->newer) return refuse(number, "the file that was changed last is not the one in use: " + ignored->text);
     }
     MOTET_LOG(notice, "reading %s again", start_.config_file.c_str());
     const Bytes running = start_.configuration.snapshot.encode();

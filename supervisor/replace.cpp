@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "libs/base/log.h"
+#include "libs/base/version.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/supervisor.h"
@@ -56,7 +57,9 @@ void Supervisor::replacement_on_time() {
     if (!writers().finish(kWrittenMax)) return refuse_replacement("its log cannot be written: a disk hangs, or nobody reads standard error. Mend that, then ask again");
     TakeOver state;
     transfer(state);
+    stop_namesake();
     refuse_replacement(become(program, start_.arguments, state).text);
+    start_namesake();
 }
 
 Status Supervisor::resume(TakeOver& before) {
@@ -75,8 +78,8 @@ Status Supervisor::resume(TakeOver& before) {
     }
     if (Status administrators = open_administrators(); !administrators) return administrators;
     resumed_ = true;
-    events::note({.process = "motet", .pid = getpid(), .kind = "replaced", .text = "motet " MOTET_VERSION " has taken over"});
-    MOTET_LOG(notice, "motet " MOTET_VERSION " has taken over from its predecessor: %zu children and their clients have stayed", plan_.size());
+    events::note({.process = "motet", .pid = getpid(), .kind = "replaced", .text = std::string("motet ") + version() + " has taken over"});
+    MOTET_LOG(notice, "motet %s has taken over from its predecessor: %zu children and their clients have stayed", version(), plan_.size());
     return Done{};
 }
 

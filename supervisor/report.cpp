@@ -6,6 +6,7 @@
 
 #include "libs/base/json.h"
 #include "libs/base/log.h"
+#include "libs/base/version.h"
 #include "libs/config/changes.h"
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
@@ -36,12 +37,14 @@ std::string Supervisor::answer(const std::string& request) const {
         std::string all;
         for (const std::string& event : events::kept()) all += event + "\n";
         out = section("events", all, 0);
+    } else if (request == "ignored-config") {
+        if (const auto ignored = ignored_file()) out = section("warning", ignored->text, 0);
     } else if (request == "flight-data") {
         const Result<std::string> path = save_flight_data();
         if (!path) return "error " + path.error().text + "\n";
         out = section("file", *path, 0);
     } else {
-        return "error unknown request; known are status, members, groups, quorum, events, values, flight-data\n";
+        return "error unknown request; known are status, members, groups, quorum, events, values, ignored-config, flight-data\n";
     }
     return out + "end\n";
 }
@@ -55,9 +58,10 @@ Result<std::string> Supervisor::save_flight_data() const {
 
 std::string Supervisor::own_section() const {
     JsonWriter json;
-    json.open('{').field("version", MOTET_VERSION).field("pid", getpid());
+    json.open('{').field("version", version()).field("pid", getpid());
     json.field("uptime_ms", (now_ - started_at_).ms()).field("node", start_.node_id).field("node_name", start_.node_name);
     json.field("config", start_.config_file).field("runtime_dir", runtime_.path()).field("state_dir", start_.options.state_dir);
+    if (const auto ignored = ignored_file()) json.field("ignored_config", ignored->text);
     json.field("stopping", state_.stopping()).field("refused_clients", refused_);
     json.open("unenforced", '[');
     for (const std::string& one : unenforced_) json.value(one);
@@ -128,7 +132,7 @@ std::string Supervisor::values_section(const char* process, const StatusPage& pa
 }
 
 void Supervisor::dump() {
-    MOTET_LOG(notice, "state: motet " MOTET_VERSION ", pid %d, node %u, up %lld s, configuration %s", static_cast<int>(getpid()), start_.node_id,
+    MOTET_LOG(notice, "state: motet %s, pid %d, node %u, up %lld s, configuration %s", version(), static_cast<int>(getpid()), start_.node_id,
               static_cast<long long>((now_ - started_at_).ms() / 1000), start_.config_file.c_str());
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         const Child& child = children_[i];

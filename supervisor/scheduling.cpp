@@ -13,6 +13,7 @@
 #include <cstring>
 #include <string>
 
+#include "libs/base/log.h"
 #include "libs/base/unique_fd.h"
 #include "supervisor/cpu_group.h"
 
@@ -67,12 +68,18 @@ Scheduling scheduling_of(const config::Snapshot& snapshot) {
 
 std::string claim_realtime(int priority, std::string_view move) {
     const CpuGroup group;
-    if (move == "yes") (void)group.leave();
+    const auto say_moved = [] {
+        MOTET_LOG(notice, "system.move_to_root_cgroup: motet has moved to the root control group, outside of its unit. Read its log with journalctl -t motet");
+    };
+    if (move == "yes" && group.leave()) say_moved();
     if (realtime_permitted(priority)) return {};
     const int refused = errno;
     if (geteuid() != 0) return "not started as root";
     if (move == "auto" && group.leave()) {
-        if (realtime_permitted(priority)) return {};
+        if (realtime_permitted(priority)) {
+            say_moved();
+            return {};
+        }
         group.come_back();
     }
     return std::string("sched_setscheduler: ") + std::strerror(refused) + "; CAP_SYS_NICE is missing, or the kernel grants it to the root control group only";

@@ -68,8 +68,8 @@ constexpr int kExecFailed = 127;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);
     (void)!chdir("/");
-    execv(argv[0], argv);
-    fail(argv[0]);
+    execv(request.program.c_str(), argv);
+    fail(request.program.c_str());
     _exit(kExecFailed);
 }
 
@@ -83,7 +83,7 @@ Result<Process> spawn(const SpawnRequest& request) {
     const UniqueFd write_end(pipe_ends[1]);
     fcntl(pipe_ends[0], F_SETFL, O_NONBLOCK);
 
-    std::vector<char*> argv = {const_cast<char*>(request.program.c_str())};
+    std::vector<char*> argv = {const_cast<char*>((request.name.empty() ? request.program : request.name).c_str())};
     for (const std::string& a : request.arguments) argv.push_back(const_cast<char*>(a.c_str()));
     argv.push_back(nullptr);
 

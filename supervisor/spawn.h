@@ -20,6 +20,7 @@ struct SpawnRequest {
     int nice = 0;                       // weight in ordinary scheduling; 0: as the supervisor
     std::optional<int> oom_score = {};  // none: as the supervisor
     bool lock_memory = false;           // no limit on locked memory, where permitted
+    std::string name = {};              // its argv[0]; empty: `program`
 };
 
 struct Process {

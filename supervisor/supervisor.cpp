@@ -22,7 +22,7 @@
 namespace motet::supervisor {
 namespace {
 
-enum Tag : std::uint64_t { kTagSignals = 1, kTagAdministrators, kTagReloadExit, kTagReloadErrors, kTagProbe, kTagListening = 16, kTagChildren = 64 };
+enum Tag : std::uint64_t { kTagSignals = 1, kTagAdministrators, kTagReloadExit, kTagReloadErrors, kTagProbe, kTagNamesake, kTagListening = 16, kTagChildren = 64 };
 constexpr std::uint64_t kTagAdministratorClients = std::uint64_t{1} << 32;
 constexpr std::uint64_t kTagsPerChild = 4;
 enum ChildTag : std::uint64_t { kControlLine, kExit, kErrors };
@@ -100,6 +100,7 @@ Status Supervisor::open() {
     if (realtime_priority_ > 0 && scheduling_of(start_.configuration.snapshot).real_time == Scheduling::RealTime::as_needed) be_realtime(realtime_priority_);
     if (geteuid() != 0) unenforced_.emplace_back("other users for the children (not started as root)");
     prepare_quarters();
+    if (const auto ignored = ignored_file()) MOTET_LOG(warning, "%s", ignored->text.c_str());
     if (!unenforced_.empty())
         MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", list_of(unenforced_).c_str());
     return Done{};
@@ -122,6 +123,7 @@ int Supervisor::run() {
         act(std::move(first));
     }
     configure_watchdog();
+    start_namesake();
     while (!quit_) {
         const std::span<const loop::Ready> ready = poller_->wait(deadline());
         now_ = loop::monotonic_now();
@@ -130,6 +132,7 @@ int Supervisor::run() {
         for (const loop::Ready& r : ready) on_ready(r);
         tick();
     }
+    stop_namesake();
     if (*quit_ == kExitOk) {   // else the machine has reason to be reset
         say_endless();
         device_.disarm();
@@ -150,6 +153,7 @@ void Supervisor::prepare_quarters() {
 
 std::uint64_t Supervisor::listening_tag(std::size_t index) { return kTagListening + index; }
 std::uint64_t Supervisor::probe_tag() { return kTagProbe; }
+std::uint64_t Supervisor::namesake_tag() { return kTagNamesake; }
 
 void Supervisor::watch_child(std::size_t index) {
     const Child& child = children_[index];
@@ -274,6 +278,7 @@ void Supervisor::on_ready(const loop::Ready& ready) {
             return;
         case kTagReloadExit: return on_reload();
         case kTagProbe: return on_probe();
+        case kTagNamesake: return on_namesake();
     }
 }
 

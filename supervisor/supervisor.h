@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/config/default_file.h"
 #include "libs/control/control.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/status_page.h"
@@ -63,6 +64,11 @@ private:
     void replacement_on_time();
     void transfer(TakeOver& t);
     static std::uint64_t probe_tag();
+    // The process called corosync: see namesake.cpp.
+    void start_namesake();
+    void stop_namesake();
+    void on_namesake();
+    static std::uint64_t namesake_tag();
     void act(Actions actions);
     void launch(std::size_t index);
     void hand_over(std::size_t index);
@@ -115,6 +121,7 @@ private:
     void on_operation(const control::Message& message);
     void die(const std::string& why);
     void on_hup();
+    std::optional<config::IgnoredFile> ignored_file() const;
     void prepare(std::uint64_t number);
     void watch_reload();
     void on_reload();
@@ -196,6 +203,7 @@ private:
     };
     std::optional<Probe> probe_;                  // whether the program can take over
     std::string replace_when_quiet_;              // it can: the program to become
+    Process namesake_;
     std::optional<int> quit_;
 };
 

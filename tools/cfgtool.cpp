@@ -194,6 +194,7 @@ int reload() {
     if (const int failed = cfg.need(true); failed != kOk) return failed;
     std::printf("Reloading corosync.conf...\n");
     std::fflush(stdout);
+    if (const std::string ignored = motet::tools::ignored_config(); !ignored.empty()) std::fprintf(stderr, "Warning: %s\n", ignored.c_str());
     const cs_error_t result = corosync_cfg_reload_config(*cfg);
     if (result != CS_OK) {
         std::fprintf(stderr, "Could not reload configuration. Error %s\n", cs_strerror(result));

@@ -23,6 +23,11 @@ std::string runtime_dir() {
     return given != nullptr && *given != '\0' ? given : MOTET_RUNDIR;
 }
 
+std::string ignored_config() {
+    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "ignored-config", kAsk_ms);
+    return answer && answer->contains("warning") ? answer->at("warning").body : std::string();
+}
+
 std::string who_is_silent(const std::string& runtime_dir, int limit_ms) {
     const Result<ctl::Answer> answer = ctl::ask(runtime_dir, "status", limit_ms);
     if (!answer) return answer.error().text;

@@ -32,6 +32,9 @@ private:
 // $MOTET_RUNTIME_DIR (not in set-uid programs), else the built-in one.
 std::string runtime_dir();
 
+// What the supervisor says of a second configuration file beside the one in use; "" if there is none, or no answer.
+std::string ignored_config();
+
 // "motet-cpg has been silent for 2 s", of all processes that are; "" if none is.
 std::string who_is_silent(const std::string& runtime_dir, int limit_ms);
 

@@ -11,7 +11,7 @@ tools_libmotetctl_la_SOURCES = tools/motetctl_text.cpp tools/motetctl_text.h \
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl.cpp tools/motetctl_config.cpp tools/motetctl_config.h tools/motetctl_create.cpp tools/motetctl_create.h \
 	tools/motetctl_why_run.cpp tools/motetctl_screen.cpp
-motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la
+motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 sbin_PROGRAMS += corosync-keygen
 corosync_keygen_SOURCES = tools/corosync_keygen.cpp
 dist_man8_MANS += docs/man/corosync-keygen.8

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/version.h"
 #include "tools/motetctl_confdb.h"
 #include "tools/motetctl_config.h"
 #include "tools/motetctl_create.h"
@@ -110,7 +111,7 @@ int main(int argc, char** argv) {
                 limit_ms = static_cast<int>(seconds * 1000);
                 break;
             }
-            case 'v': return std::puts("motetctl " MOTET_VERSION) < 0 ? kNoAnswer : kOk;
+            case 'v': return std::printf("motetctl %s\n", motet::version()) < 0 ? kNoAnswer : kOk;
             case 'h':
                 if (tool() == std::end(kTools) || !tool()->helps) return std::fputs(kHelp, stdout) < 0 ? kNoAnswer : kOk;
                 words.emplace_back("--help");

@@ -61,6 +61,7 @@ std::vector<std::string> troubles(const Answer& answer, const Json& supervisor, 
     for (const Json& child : list_of(supervisor, "children"))
         if (const std::string state = text_of(child, "state", "?"); state != "ready") out.push_back(text_of(child, "name", "?") + " is not ready: " + state);
     if (quorum.is_object() && !flag_of(quorum, "quorate", true)) out.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
+    if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) out.push_back(ignored);
     if (membership.is_null()) return out;
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational") out.push_back("the ring is being formed (" + state + ")");
     std::vector<std::int64_t> away;
@@ -111,10 +112,13 @@ Printed print_status(const Answer& answer, bool json) {
         if (one.is_string()) unenforced.push_back(printable(one.get<std::string>()));
     for (const Json& one : list_of(membership, "unenforced"))
         if (one.is_string()) unenforced.push_back(printable(one.get<std::string>()));
-    for (const std::string& one : unenforced) notices += "not enforced: " + one + "\n";
+    for (const std::string& one : unenforced)   // what a child misses, the supervisor may have said with the reason
+        if (std::none_of(unenforced.begin(), unenforced.end(), [&one](const std::string& other) { return other.starts_with(one + ": "); }))
+            notices += "not enforced: " + one + "\n";
     std::string changed;
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
-        if (key.is_string()) changed += (changed.empty() ? "" : ", ") + printable(key.get<std::string>());
+        if (key == "the program motet-membership") notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
+        else if (key.is_string()) changed += (changed.empty() ? "" : ", ") + printable(key.get<std::string>());
     if (!changed.empty()) notices += "changed in the file, in force after a restart: " + changed + "\n";
     if (number_of(supervisor, "refused_clients") > 0)
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";

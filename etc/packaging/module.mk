@@ -43,11 +43,26 @@ dist_motetdata_DATA = etc/packaging/one-node.yaml
 
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
 
+# The version of this build. Only the programs that print it are linked again after a commit.
+build_version = $(srcdir)/etc/packaging/version '$(PACKAGE_VERSION)'
+EXTRA_DIST += etc/packaging/version
+noinst_LTLIBRARIES += libs/base/libversion.la
+libs_base_libversion_la_SOURCES = libs/base/version.h
+nodist_libs_base_libversion_la_SOURCES = build-aux/version.cpp
+CLEANFILES += build-aux/version.cpp
+.PHONY: look-at-version
+build-aux/version.cpp: look-at-version
+	@$(MKDIR_P) build-aux && version=$$($(build_version)) && \
+		printf '#include "libs/base/version.h"\nconst char* motet::version() { return MOTET_VERSION "%s"; }\n' "$${version#$(PACKAGE_VERSION)}" >$@.new && \
+		{ cmp -s $@.new $@ && rm $@.new || mv $@.new $@; }
+dist-hook:
+	@version=$$($(build_version)) && echo "$$version" >$(distdir)/.tarball-version
+
 # Packages of this source for the machine's own release, in packages/. The compiler, with its cache if it has one, is that of this tree.
 .PHONY: deb rpm
 deb: dist
-	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_deb '$(distdir).tar.xz' '$(PACKAGE_VERSION)' packages
+	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_deb '$(distdir).tar.xz' "$$($(build_version))" packages
 rpm: dist
-	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_rpm '$(distdir).tar.xz' '$(PACKAGE_VERSION)' packages
+	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_rpm '$(distdir).tar.xz' "$$($(build_version))" packages
 
 include tests/machines/module.mk

@@ -8,8 +8,8 @@ Version:        %{version_motet}
 Release:        1%{?dist}
 Summary:        Cluster engine compatible with Corosync
 License:        BSD-3-Clause
-Source0:        motet-%{version}.tar.xz
-ExclusiveArch:  x86_64 aarch64 ppc64le riscv64
+Source0:        motet.tar.xz
+ExclusiveArch:  x86_64
 
 BuildRequires:  gcc-c++ make python3 pkgconfig
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.3 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
@@ -45,7 +45,8 @@ Conflicts:      corosynclib-devel
 Headers, pkg-config files, manual pages of all functions and examples.
 
 %prep
-%setup -q
+%setup -q -c -T
+tar --strip-components=1 -xf %{SOURCE0}
 
 %build
 %configure --docdir=%{documents} --with-knet --with-rdma --with-microhttpd
@@ -54,23 +55,23 @@ Headers, pkg-config files, manual pages of all functions and examples.
 %install
 %make_install
 rm -f %{buildroot}%{_libdir}/*.la
-sed -i '/^Alias=corosync.service$/d' %{buildroot}%{_prefix}/lib/systemd/system/motet.service
-ln -s motet.service %{buildroot}%{_prefix}/lib/systemd/system/corosync.service
-mkdir -p %{buildroot}%{documents}
+mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d %{buildroot}%{documents}
 cp -R docs/*.md docs/decisions %{buildroot}%{documents}
 
 %post
 systemd-sysusers motet.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create motet.conf >/dev/null 2>&1 || :
 systemctl daemon-reload >/dev/null 2>&1 || :
-if [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconfdir}/corosync/corosync.conf ]; then
-    mkdir -p %{_sysconfdir}/motet && cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
+# pcs and crmsh refuse a machine that is in a cluster already, also in one of its own.
+if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconfdir}/corosync/corosync.conf ] &&
+    [ ! -e /usr/sbin/pcs ] && [ ! -e /usr/sbin/crm ]; then
+    cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
 fi
 # An engine that runs is replaced under its process id: ring, services and clients stay.
 [ "$1" -lt 2 ] || systemctl kill --kill-who=main --signal=USR2 motet.service >/dev/null 2>&1 || :
 
 %preun
-[ "$1" != 0 ] || systemctl disable --now motet.service >/dev/null 2>&1 || :
+[ "$1" != 0 ] || systemctl disable --now corosync.service >/dev/null 2>&1 || :
 
 %post libs -p /sbin/ldconfig
 %postun libs -p /sbin/ldconfig
@@ -82,6 +83,9 @@ fi
 %{_prefix}/lib/systemd/system/*
 %{_prefix}/lib/sysusers.d/motet.conf
 %{_prefix}/lib/tmpfiles.d/motet.conf
+%dir %{_sysconfdir}/motet
+%dir %{_sysconfdir}/corosync
+%dir %{_sysconfdir}/corosync/uidgid.d
 %config(noreplace) %{_sysconfdir}/logrotate.d/motet
 %{_datadir}/motet
 %{_datadir}/bash-completion/completions/*

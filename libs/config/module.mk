@@ -3,7 +3,7 @@ libs_config_libconfig_la_SOURCES = libs/config/snapshot.cpp libs/config/snapshot
 	libs/config/explain.cpp libs/config/explain.h libs/config/changes.cpp libs/config/changes.h \
 	libs/config/checks.cpp libs/config/checks.h libs/config/totem_settings.cpp libs/config/totem_settings.h \
 	libs/config/dscp.cpp libs/config/dscp.h libs/config/key_file.cpp libs/config/key_file.h \
-	libs/config/new_cluster.cpp libs/config/new_cluster.h \
+	libs/config/new_cluster.cpp libs/config/new_cluster.h libs/config/default_file.cpp libs/config/default_file.h \
 	libs/config/address.cpp libs/config/address.h libs/config/programs.cpp libs/config/programs.h libs/config/host.cpp libs/config/host.h \
 	libs/config/services.cpp libs/config/services.h \
 	libs/config/listen.cpp libs/config/listen.h libs/config/live.cpp libs/config/live.h

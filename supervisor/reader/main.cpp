@@ -22,6 +22,8 @@
 #include <string>
 
 #include "libs/base/result.h"
+#include "libs/base/version.h"
+#include "libs/config/default_file.h"
 #include "libs/config/host.h"
 #include "libs/sandbox/sandbox.h"
 #include "supervisor/reader/compile.h"
@@ -140,8 +142,8 @@ Result<std::string> read_file(const std::string& path, std::size_t limit) {
 }
 
 std::string default_path() {
-    const std::string own = MOTET_SYSCONFDIR "/motet/motet.yaml", corosync = MOTET_SYSCONFDIR "/corosync/corosync.conf";
-    return access(own.c_str(), F_OK) == 0 || access(corosync.c_str(), F_OK) != 0 ? own : corosync;
+    const std::string file = config::default_file();
+    return file.empty() ? MOTET_SYSCONFDIR "/motet/motet.yaml" : file;
 }
 
 // The files of uidgid.d beside the configuration, by name; none if there is no such directory.
@@ -326,6 +328,7 @@ int run(Options options) {
 // against this machine with the rights that motet would have.
 int check(Options options) {
     const std::string file = options.file.empty() ? default_path() : options.file;
+    if (const auto ignored = config::ignored_file(file)) std::fprintf(stderr, "%s: warning: %s\n", file.c_str(), ignored->text.c_str());
     signal(SIGCHLD, SIG_DFL);   // ignored, it would keep the child's exit code from us
     const int memory = memfd_create("motet-check", MFD_CLOEXEC);
     const pid_t pid = memory < 0 ? -1 : fork();
@@ -365,7 +368,7 @@ int main(int argc, char** argv) {
         return kBadUsage;
     }
     if (options.help) return std::fputs(kUsage, stdout) < 0 ? kCannot : kOk;
-    if (options.version) return std::puts("motet-config " MOTET_VERSION) < 0 ? kCannot : kOk;
+    if (options.version) return std::printf("motet-config %s\n", motet::version()) < 0 ? kCannot : kOk;
     if (options.print_man || options.print_default) {
         const std::string text = options.print_man ? manual_page() : default_file();
         return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;

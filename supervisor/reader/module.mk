@@ -12,7 +12,7 @@ supervisor_reader_libreader_la_LIBADD = libs/config/libconfig.la $(YAML_LIBS)
 
 pkglibexec_PROGRAMS += motet-config
 motet_config_SOURCES = supervisor/reader/main.cpp
-motet_config_LDADD = supervisor/reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la \
+motet_config_LDADD = supervisor/reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
 	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
 
 dist_man5_MANS = docs/man/motet.yaml.5
