@@ -8,6 +8,9 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged
   upgrade   a node with an installation of the first release gets the packages while clients send
+  package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
+  pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
+  crmsh     crm cluster init, and the way back from the package that it needs
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
   units     the unit tests, with the compiler and libraries of each of these; an hour
@@ -24,13 +27,18 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
+import cluster_tools
+import package
+from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
+from lab import succeeds, tool, works_again
+
 TOP = HERE.parent.parent
 sys.path.insert(0, str(TOP / "tests/integration"))
-from nodes import DELIVERED, holes, order_faults, read_log  # noqa: E402
+from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E402
 
 HOME = Path(os.environ.get("MACHINES_DIR", "/var/tmp"))
 FIRST_RELEASE = "397fc09"
+RELEASE_BEFORE = "355fe9d"
 SUITES = ("bookworm", "trixie")
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
@@ -39,6 +47,14 @@ PACKAGES = """
     libqb-dev librdmacm-dev libseccomp-dev libssl-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
     +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
+# Debian 13 on which no cluster software is installed, and from which apt can install it.
+FRESH = """
+    -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo
+    libmicrohttpd12t64 librdmacm1t64 libyaml-cpp0.8
+    +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils)? +pcs +crmsh +systemd-standalone-sysusers
+    +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
+""".split()
+ON_FRESH = {"package", "pcs", "crmsh"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
 UPGRADED = {"d": "bookworm", "e": "bookworm"}
 PAIRS = {"bookworm": ("p", "q"), "trixie": ("r", "s"), "sid": ("t", "u")}
@@ -67,109 +83,17 @@ RESOURCE = (
 )
 
 
-def skip(why: str) -> None:
-    """Ends the test as skipped."""
-    print(f"skip - check-machines: {why}")
-    sys.exit(77)
-
-
-def tool(*words: str | Path, timeout: float = 300, check: bool = True, text: str | None = None) -> subprocess.CompletedProcess[str]:
-    """tests/machines/machines with these words."""
-    done = subprocess.run([HERE / "machines", *words], text=True, input=text, capture_output=True, timeout=timeout, check=False)
-    if check and done.returncode != 0:
-        raise RuntimeError(f"{' '.join(map(str, words))}: status {done.returncode}: {(done.stderr + done.stdout).strip()[-1500:]}")
-    return done
-
-
-def run(node: str, command: str, timeout: float = 300, check: bool = True, text: str | None = None) -> str:
-    """A shell command on a machine, as root; what it prints."""
-    return tool("run", node, "bash", "-c", command, timeout=timeout, check=check, text=text or "").stdout.strip()
-
-
-def succeeds(node: str, command: str) -> bool:
-    """Whether a command on a machine ends with 0, within 20 seconds."""
-    return tool("run", node, "timeout", "20", "bash", "-c", command, check=False, text="").returncode == 0
-
-
-class Checks:
-    """Prints a line for each check and counts what failed."""
-
-    def __init__(self) -> None:
-        self.bad = 0
-        self.lock = threading.Lock()
-        self.start = time.monotonic()
-
-    def that(self, name: str, good: bool, evidence: object = "") -> bool:
-        """One check."""
-        with self.lock:
-            line = f"{'ok' if good else 'not ok'} - {name}{'' if good else ': ' + str(evidence)[-3000:]}"
-            print(f"{line} # {time.monotonic() - self.start:.0f} s", flush=True)
-            self.bad += not good
-        return good
-
-    def soon(self, name: str, look: Callable[[], bool], seconds: float, evidence: Callable[[], object] = str) -> bool:
-        """One check of something that takes a while."""
-        end = time.monotonic() + seconds
-        while not (good := look()) and time.monotonic() < end:
-            time.sleep(0.5)
-        return self.that(name, good, "" if good else evidence())
-
-
-def members(node: str) -> int:
-    """How many nodes the ring has, by whatever engine the machine runs."""
-    said = run(node, "corosync-quorumtool -s", check=False)
-    return int(next((line.split()[-1] for line in said.splitlines() if line.startswith("Nodes:")), "0"))
-
-
-def ring_of(node: str, size: int) -> Callable[[], bool]:
-    """The question whether the ring has as many nodes."""
-    return lambda: members(node) == size
-
-
-def quorate(node: str) -> bool:
-    """Whether this node may act."""
-    return "Quorate:          Yes" in run(node, "corosync-quorumtool -s", check=False)
-
-
-def place_of_work(node: str) -> str:
-    """Where the resource runs."""
-    said = run(node, "crm_resource --resource work --locate 2>/dev/null", check=False)
-    return said.split("running on: ")[1].split()[0] if "running on: " in said else ""
-
-
-def online(asked: str, node: str) -> bool:
-    """Whether Pacemaker on one machine has another one online."""
-    return succeeds(asked, f"crm_mon -1 | grep -i 'online:' | grep -qw {node}")
-
-
-def works_again(asked: str, node: str) -> bool:
-    """Ends a node's standby. It is another machine's Pacemaker that is told: one that has just been started may not answer yet."""
-    return succeeds(asked, f"crm_standby -N {node} -D") and online(asked, node)
-
-
 def serves(node: str) -> bool:
     """Whether Motet and Pacemaker run and the ring is whole."""
     return members(node) == 3 and succeeds(node, "systemctl is-active -q pacemaker motet")
 
 
-def evidence(node: str) -> Callable[[], str]:
-    """What a machine has to say when a check fails."""
-    return lambda: run(
-        node,
-        "systemctl --no-pager status corosync motet pacemaker | tail -n 30; journalctl -b --no-pager -n 40; crm_mon -1 2>&1 | head -30",
-        check=False,
-    )
-
-
-def roots(directory: Path, suites: tuple[str, ...]) -> dict[str, Path]:
-    """A root file system for each release, made once."""
-    out = {}
-    for suite in suites:
-        out[suite] = directory / suite
-        done = tool("make", suite, out[suite], *PACKAGES, timeout=1500, check=False)
-        if done.returncode != 0:
-            skip(f"no root file system of {suite} can be made here: {done.stderr.strip()}")
-    return out
+def make_root(suite: str, place: Path, packages: list[str]) -> Path:
+    """A root file system, made once."""
+    done = tool("make", suite, place, *packages, timeout=1500, check=False)
+    if done.returncode != 0:
+        skip(f"no root file system of {suite} can be made here: {done.stderr.strip()}")
+    return place
 
 
 def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *how: str) -> None:
@@ -192,12 +116,6 @@ def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *
     mark.write_text(said)
 
 
-def install(node: str, packages: Path) -> str:
-    """What the manual says: one command."""
-    tool("copy", *packages.glob("*.deb"), f"{node}:/root/packages")
-    return run(node, "export DEBIAN_FRONTEND=noninteractive; apt-get -q -y install /root/packages/*.deb 2>&1", timeout=600)
-
-
 def configure(nodes: dict[str, int], transport: str = "knet") -> None:
     """One corosync.conf and key for these machines, of the numbers that their addresses have."""
     entries = "".join(
@@ -210,12 +128,6 @@ def configure(nodes: dict[str, int], transport: str = "knet") -> None:
         if node != first:
             tool("copy", f"{first}:/etc/corosync/authkey", f"{node}:/etc/corosync")
         run(node, "cat > /etc/corosync/corosync.conf", text=CONFIGURATION.format(nodes=entries, transport=transport))
-
-
-def numbers(nodes: tuple[str, ...]) -> dict[str, int]:
-    """The last part of the address of each of these machines."""
-    listed = [line.split() for line in tool("list").stdout.splitlines()]
-    return {name: int(address.split(".")[-1]) for name, address, *_ in listed if name in nodes}
 
 
 def first_cluster(checks: Checks) -> None:
@@ -244,10 +156,11 @@ def move(checks: Checks, node: str, other: str, packages: Path) -> None:
     after = set(run(node, installed).split())
     checks.that(f"{node}: one apt command installs Motet and removes Corosync alone", before | {"motet"} <= after, (before - after, said))
     checks.soon(f"{node}: Motet runs and the ring is whole", lambda: members(node) == 3 and quorate(node), 60, evidence(node))
-    checks.that(f"{node}: corosync.service is Motet", run(node, "systemctl show -p Id --value corosync.service") == "motet.service")
+    checks.that(f"{node}: corosync.service is Motet", run(node, "systemctl show -p MainPID --value corosync") == engine_pid(node) != "0")
     run(node, "systemctl start pacemaker")
     checks.soon(f"{node}: Pacemaker is online on Motet", lambda: works_again(other, node), 90, evidence(node))
     checks.that(f"{node}: the log file is written", succeeds(node, "test -s /var/log/corosync/corosync.log"))
+    package.logs_rotate(checks, node)
 
 
 def migrate(checks: Checks, packages: dict[str, Path]) -> None:
@@ -263,6 +176,7 @@ def migrate(checks: Checks, packages: dict[str, Path]) -> None:
 def convert(checks: Checks, node: str, other: str) -> None:
     """From Corosync's file to Motet's own, as docs/migration.md has it, the key's move included."""
     run(node, "motetctl config convert /etc/corosync/corosync.conf >/etc/motet/motet.yaml")
+    run(node, "mv /etc/corosync/corosync.conf /etc/corosync/corosync.conf.old")
     if node == "a":
         run(node, "mv /etc/corosync/authkey /etc/motet/ && sed -i '/keyfile:/d' /etc/motet/motet.yaml")
     run(node, f"crm_standby -N {node} -v on; systemctl restart motet")
@@ -295,14 +209,15 @@ def cluster(checks: Checks) -> None:
 
 def compile_member(node: str) -> None:
     """A program outside of the source, as a user builds it."""
-    tool("copy", TOP / "tests/integration/ordercheck.c", f"{node}:/root")
+    tool("copy", TOP / "tests/integration/clients/ordercheck.c", f"{node}:/root")
     run(node, "cc -Wall -o ordercheck ordercheck.c $(pkg-config --cflags --libs libcpg)")
 
 
 def back(checks: Checks) -> None:
     """One node returns to Debian's corosync, then nothing of Motet is left there."""
-    run("c", "crm_standby -N c -v on; systemctl stop pacemaker motet; apt-get -q update")
-    said = run("c", "DEBIAN_FRONTEND=noninteractive apt-get -q -y install corosync pacemaker 2>&1", timeout=600)
+    run("c", "crm_standby -N c -v on; systemctl stop pacemaker motet")
+    run("c", "motetctl config convert /etc/motet/motet.yaml >/etc/corosync/corosync.conf")
+    said = apt("c", "install corosync pacemaker")
     kept = succeeds("c", "dpkg-query -W -f '${db:Status-Abbrev}\\n' corosync pacemaker | grep -c ^ii | grep -qx 2")
     checks.that("c: one apt command leads back, and Pacemaker stays", kept, said)
     run("c", "systemctl start corosync pacemaker")
@@ -311,11 +226,12 @@ def back(checks: Checks) -> None:
         "c: Debian's corosync in a ring with Motet", lambda: members("c") == 3 and succeeds("c", "pgrep -x corosync"), 60, evidence("c")
     )
     checks.soon("c: Pacemaker is online again", lambda: online("a", "c"), 90, evidence("c"))
+    package.logs_rotate(checks, "c")
     run("c", "DEBIAN_FRONTEND=noninteractive apt-get -q -y purge motet 'libmotet-*' 2>&1", check=False)
-    places = "/etc/motet /var/lib/motet /usr/libexec/motet /etc/systemd/system/motet.service /etc/logrotate.d/motet"
+    places = "/etc/motet /var/lib/motet /usr/libexec/motet /etc/systemd/system/motet.service /etc/logrotate.d/*motet"
     left = run("c", f"ls -d {places} 2>/dev/null; getent passwd | grep ^motet-", check=False)
     checks.that("c: a purge leaves nothing of Motet", left == "", left)
-    checks.that("c: and Debian's corosync goes on", members("c") == 3)
+    checks.that("c: and Debian's corosync goes on, enabled", members("c") == 3 and succeeds("c", "systemctl is-enabled corosync"))
 
 
 def upgrade(checks: Checks, packages: Path, old: Path) -> None:
@@ -347,8 +263,8 @@ def upgrade(checks: Checks, packages: Path, old: Path) -> None:
     checks.that("e: its client has gone on", succeeds("e", "pgrep -x ordercheck"), evidence("e")())
     # From packages to packages: nobody notices.
     start_member("d")
-    pid = run("d", "systemctl show -p MainPID --value motet")
-    said = run("d", "DEBIAN_FRONTEND=noninteractive apt-get -q -y install --reinstall /root/packages/*.deb 2>&1", timeout=600)
+    pid = engine_pid("d")
+    said = apt("d", "install --reinstall ./packages/*.deb")
     checks.that("d: the engine is replaced under its process id", "has taken over" in run("d", f"journalctl --no-pager _PID={pid}"), said)
     before = int(run("d", "stat -c %s log"))
     checks.soon(
@@ -427,17 +343,16 @@ def unit_tests(checks: Checks, directory: Path, root: Path, tarball: Path, versi
         checks.that(f"{root.name}: all unit tests pass (logs in {out})", False, error)
 
 
-def first_release(directory: Path, root: Path) -> bool:
-    """Builds an installation of the first release; needs the repository."""
-    archive = directory / "first.tar.xz"
-    if not (directory / "first/built-from").exists():
-        if not (TOP / ".git").exists():
-            print("skip - upgrade: needs the repository, for the first release")
-            return False
-        command = f"git archive --prefix=motet/ {FIRST_RELEASE} | xz -0 > {archive}"
-        subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, check=True)
-    build(directory, root, archive, "0", directory / "first", "--install")
-    return True
+def older_release(directory: Path, root: Path, commit: str, *how: str) -> Path | None:
+    """Builds an older release, which needs the repository; where the result is."""
+    archive, out = directory / f"{commit}.tar.xz", directory / f"{commit}-{root.name}"
+    if not (out / "built-from").exists():
+        command = f"git archive --prefix=motet-0.1.0/ {commit} | xz -0 > {archive}"
+        if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
+            print(f"skip - the upgrade from {commit} needs a repository with that commit")
+            return None
+        build(directory, root, archive, "0.1.0", out, *how)
+    return out
 
 
 def up(nodes: dict[str, str], root: dict[str, Path]) -> None:
@@ -467,7 +382,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="migrate,cluster,back,upgrade")
+    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -486,8 +401,12 @@ def main() -> int:
     os.environ.setdefault("MACHINES", "motet-check")
     directory = HOME / "motet-machines"
     directory.mkdir(parents=True, exist_ok=True)
-    suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else SUITES
-    root = roots(directory, suites)
+    if unknown := set(steps) - {"migrate", "cluster", "back", "upgrade", "releases", "units", *ON_FRESH}:
+        parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
+    suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH else SUITES
+    root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
+    if ON_FRESH & set(steps):
+        root["fresh"] = make_root("trixie", directory / "fresh", FRESH)
     packages = {suite: directory / f"packages-{suite}" for suite in suites}
     given = {suite: Path(place).resolve() for suite, _, place in (word.partition("=") for word in options.packages)}
     for suite, place in given.items():
@@ -497,7 +416,18 @@ def main() -> int:
     for suite in suites if set(steps) != {"units"} else ():
         if suite not in given:
             build(directory, root[suite], options.tarball, options.version, packages[suite])
+    before = older_release(directory, root["trixie"], RELEASE_BEFORE) if {"package", "pcs"} & set(steps) else None
     checks = Checks()
+
+    def single_machines() -> None:
+        if "package" in steps:
+            package.check(checks, root["fresh"], packages["trixie"], before)
+        if "crmsh" in steps:
+            cluster_tools.with_crmsh(checks, root["fresh"], packages["trixie"])
+
+    def managed_cluster() -> None:
+        if "pcs" in steps:
+            cluster_tools.with_pcs(checks, root["fresh"], packages["trixie"], before)
 
     def one_cluster() -> None:
         if "migrate" in steps:
@@ -509,9 +439,9 @@ def main() -> int:
             back(checks)
 
     def another() -> None:
-        if "upgrade" in steps and first_release(directory, root["bookworm"]):
+        if "upgrade" in steps and (first := older_release(directory, root["bookworm"], FIRST_RELEASE, "--install")):
             up(UPGRADED, root)
-            upgrade(checks, packages["bookworm"], directory / "first")
+            upgrade(checks, packages["bookworm"], first)
         if "releases" in steps:
             up({node: suite for suite, pair in PAIRS.items() for node in pair}, root)
             releases(checks, packages)
@@ -521,6 +451,7 @@ def main() -> int:
 
     try:
         side_by_side(checks, one_cluster, another)
+        side_by_side(checks, managed_cluster, single_machines)
     finally:
         if not options.keep:
             with contextlib.suppress(RuntimeError):

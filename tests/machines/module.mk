@@ -1,8 +1,18 @@
 # Packages on real systemd machines: four minutes, and before that the time to build them for two releases. A part of it:
 # MACHINES_STEPS="--only upgrade --keep". Debian unstable, on request: MACHINES_STEPS="--only releases". Packages that are
 # there already, for instance from `make deb`: MACHINES_STEPS="--packages trixie=DIR".
-EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.py
+EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.py tests/machines/lab.py \
+	tests/machines/package.py tests/machines/cluster_tools.py tests/machines/architectures tests/machines/emulated
 .PHONY: check-machines
 check-machines: dist
-	@$(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version '$(PACKAGE_VERSION)' $(MACHINES_STEPS); \
+	@$(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version "$$($(build_version))" $(MACHINES_STEPS); \
 	status=$$?; test $$status = 77 || exit $$status
+
+# Other processors, emulated. One of them: ARCHITECTURES=arm64.
+.PHONY: check-architectures
+check-architectures: dist
+	@$(srcdir)/tests/machines/architectures '$(distdir).tar.xz' $(ARCHITECTURES); status=$$?; test $$status = 77 || exit $$status
+
+# Needs no machine.
+dist_check_SCRIPTS += tests/machines/versions.py
+TESTS += tests/machines/versions.py

@@ -1,0 +1,168 @@
+"""What the packages do to a single machine. Each part starts from a fresh one."""
+import functools
+import os
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from lab import Checks, engine_pid, evidence, install, ring_of, run, succeeds, tool
+
+NODE = "n"
+PAIR = """totem {
+    version: 2
+    cluster_name: real
+    crypto_cipher: none
+    crypto_hash: none
+}
+nodelist {
+    node {
+        name: n
+        nodeid: 1
+        ring0_addr: n
+    }
+    node {
+        name: other
+        nodeid: 2
+        ring0_addr: 10.77.0.250
+    }
+}
+quorum {
+    provider: corosync_votequorum
+}
+"""
+
+
+def said_by(command: str) -> str:
+    """Both streams of a command, whether or not it succeeds."""
+    return run(NODE, f"{command} 2>&1", check=False)
+
+
+def write_corosync_conf(text: str = PAIR) -> None:
+    """As pcs, crmsh and pvecm do: without making the directory."""
+    run(NODE, "cat >/etc/corosync/corosync.conf", text=text)
+
+
+def logs_rotate(checks: Checks, node: str) -> None:
+    """logrotate takes its files, and has one for Corosync's log."""
+    said = run(node, "logrotate --debug /etc/logrotate.conf 2>&1; echo status $?", check=False)
+    good = said.endswith("status 0") and "error:" not in said and "considering log /var/log/corosync/corosync.log" in said
+    checks.that(f"{node}: logrotate works", good, [line for line in said.splitlines() if "error" in line or "corosync" in line])
+
+
+def first_installation(checks: Checks, packages: Path) -> None:
+    """The starter cluster, the unit under both names, and the way from there to a real file."""
+    said = install(NODE, packages)
+    checks.that("the node runs when apt ends", "cluster motet" in said_by("motetctl status"), said)
+    found = said_by("lintian --allow-root --fail-on error packages/*.deb packages/crmsh/*.deb 2>&1; echo status $?")
+    checks.that("Lintian finds no error", found.endswith("status 0"), found)
+    version = run(NODE, "dpkg-query -W -f '${Version}' motet").split("~")[0]
+    versions = said_by("motet --version; motetctl --version; corosync -v")
+    checks.that("the programs say the package's version", versions.count(version) == 3, (version, versions))
+    checks.that("/etc/corosync and its uidgid.d are there", succeeds(NODE, "test -d /etc/corosync/uidgid.d && corosync-keygen"))
+    for name in ("corosync", "motet"):
+        checks.that(f"journalctl -u {name} has the log", "starts as node" in said_by(f"journalctl -u {name}"))
+        told = said_by(f"for verb in enable disable disable enable; do systemctl -q $verb {name} && systemctl is-enabled corosync; done")
+        expected = ["enabled", "disabled", "disabled", "enabled"]
+        checks.that(f"enable and disable {name} succeed, and is-enabled follows", told.split() == expected, told)
+
+    write_corosync_conf()
+    checks.that("status names a corosync.conf beside the running starter cluster", "takes the place of" in said_by("motetctl status"))
+    checks.that("and a reload fails", not succeeds(NODE, "corosync-cfgtool -R"))
+    run(NODE, "systemctl restart corosync")
+    status = said_by("motetctl status")
+    checks.that("corosync.conf wins over the starter file", "cluster real" in status and "motet.yaml" not in status, status)
+
+    run(NODE, "motetctl config convert /etc/corosync/corosync.conf >/etc/motet/motet.yaml; systemctl restart motet")
+    for command in ("motetctl status", "motetctl config check", "corosync -t", "corosync-cfgtool -R"):
+        said = said_by(command)
+        checks.that(f"{command} tells of two real files", "/etc/motet/motet.yaml" in said and "/etc/corosync/corosync.conf" in said, said)
+    checks.that("a reload succeeds while the file in use is the newer one", succeeds(NODE, "corosync-cfgtool -R"))
+    write_corosync_conf()
+    checks.that("and fails when the ignored one was changed", not succeeds(NODE, "corosync-cfgtool -R"))
+
+    run(NODE, "kill $(pidof corosync)")
+    checks.soon("TERM to the process called corosync stops the node", lambda: engine_pid(NODE) == "0", 20, evidence(NODE))
+    checks.that("in order", run(NODE, "systemctl show -p Result --value corosync") == "success")
+
+
+def upgrade(checks: Checks, packages: Path, before: Path) -> None:
+    """From the release before, whose unit was motet.service and whose starter file hid corosync.conf."""
+    install(NODE, before)
+    run(NODE, "systemctl disable -q motet; mkdir /etc/corosync")
+    write_corosync_conf()
+    pid = engine_pid(NODE)
+    said = install(NODE, packages)
+    checks.that("an upgrade keeps the engine's process", engine_pid(NODE) == pid and "restarted" not in said, said)
+    checks.that("and a disabled unit disabled", said_by("systemctl is-enabled corosync") == "disabled")
+    checks.soon("the workers are replaced", lambda: said_by("motetctl status").count("after an upgrade") == 4, 30, evidence(NODE))
+    status = said_by("motetctl status")
+    checks.that("status tells of no death and no changed file", "signal 9" not in status and "changed in the file" not in status, status)
+    checks.that("and names the file that was hidden", "takes the place of" in status, status)
+    checks.that("one process is called corosync", len(said_by("pgrep -x corosync").split()) == 1)
+    run(NODE, "systemctl restart motet")
+    checks.that("which a restart reads", "cluster real" in said_by("motetctl status"), evidence(NODE)())
+    checks.that("no process is left of the old unit", len(said_by("pgrep -x motet").split()) == 1 and not succeeds(NODE, f"kill -0 {pid}"))
+
+
+def without_address(checks: Checks, packages: Path) -> None:
+    """A node that waits for a name does not hold apt up."""
+    run(NODE, "mkdir -p /etc/corosync")
+    write_corosync_conf(PAIR.replace("ring0_addr: n", "ring0_addr: later"))
+    began = time.monotonic()
+    said = install(NODE, packages)
+    checks.that("apt ends while the node waits for its address", time.monotonic() - began < 150 and "in the background" in said, said)
+    run(NODE, "systemctl kill -s HUP --kill-whom=main motet; sed -i 's/ n$/ n later/' /etc/hosts")
+    checks.soon("and the node starts when it has it", ring_of(NODE, 1), 30, evidence(NODE))
+
+
+def under_proxmox(checks: Checks, packages: Path) -> None:
+    """Of Proxmox VE there is only the file by which the package knows it; the commands are those of pvecm."""
+    run(NODE, "touch /usr/bin/pmxcfs")
+    said = install(NODE, packages)
+    run(NODE, "systemctl start corosync")
+    checks.that("Proxmox VE: no starter cluster", not succeeds(NODE, "corosync-quorumtool -l || ls /etc/motet/motet.yaml"), said)
+    checks.that("Proxmox VE: and no failed unit", not succeeds(NODE, "systemctl is-failed corosync"))
+    write_corosync_conf()
+    run(NODE, "systemctl start corosync")
+    checks.that("Proxmox VE: the engine starts with corosync.conf", "cluster real" in said_by("motetctl status"), evidence(NODE)())
+
+
+def in_a_container(checks: Checks, packages: Path) -> None:
+    """With the rights that containers get, as docs/installation.md lists them."""
+    install(NODE, packages)
+    run(NODE, "systemctl stop motet")
+    usual = "+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,+net_raw,+sys_chroot,+mknod,+setfcap"
+    for who, rights in (("root", f"--bounding-set=-all,{usual}"), ("nobody", "--reuid=nobody --regid=nogroup --clear-groups")):
+        run(NODE, f"rm -rf /run/motet /var/lib/motet; install -d -o {who} /run/motet /var/lib/motet")
+        run(NODE, f"setsid setpriv {rights} corosync -f -l /run/motet/other.pid >log 2>&1 </dev/null &")
+        checks.soon(f"a node runs as {who} in a container", ring_of(NODE, 1), 30, lambda: said_by("cat log"))
+        status = said_by("motetctl status")
+        checks.that("and status names what is not enforced once", status.count("own namespaces") <= 5 and "not enforced" in status, status)
+        run(NODE, "pid=$(cat /run/motet/other.pid) && kill $pid && timeout 20 tail --pid=$pid -f /dev/null")
+    said = said_by("setpriv --bounding-set=-all motet --foreground 2>&1; echo status $?")
+    checks.that("root without capabilities is told what it lacks", "CAP_SETUID" in said and said.endswith("status 3"), said)
+
+
+def without_systemd(checks: Checks, packages: Path) -> None:
+    """As when an image for containers is built: on the disk of a machine that is off."""
+    tool("copy", *packages.glob("*.deb"), f"{NODE}:/root/packages")
+    tool("off", NODE)
+    disk = Path(os.environ.get("MACHINES_DIR", "/var/tmp")) / os.environ["MACHINES"] / NODE / "root"
+    script = """set -e; export PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive; mount -t proc proc /proc; mount -t devtmpfs dev /dev
+        apt-get -qq update; apt-get -q -y --allow-remove-essential purge systemd systemd-sysv systemd-standalone-sysusers+
+        apt-get -q -y --allow-remove-essential install /root/packages/*.deb; test ! -e /usr/bin/systemctl; id motet-cpg; motet --check"""
+    command = ["unshare", "--mount", "--net", "--pid", "--fork", "chroot", str(disk), "sh", "-c", script]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+    checks.that("the packages install without systemd", done.returncode == 0, done.stdout + done.stderr)
+
+
+def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
+    """All parts."""
+    parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
+    if before:
+        parts.append(functools.partial(upgrade, before=before))
+    for part in parts:
+        tool("up", NODE, "--from", root)
+        part(checks, packages)
+        tool("down", NODE)
