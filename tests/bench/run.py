@@ -487,16 +487,6 @@ def report(recs, labels):
     return "\n".join(out)
 
 
-def slowly(factor):
-    """Runs this program again, and all that it starts, with slower time."""
-    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        library = os.path.join(folder, "slow_time.so")
-        subprocess.run([os.environ.get("CC", "cc"), "-O2", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "slow_time.c")], check=True)
-        signal.signal(signal.SIGTERM, lambda *a: child.terminate())
-        child = subprocess.Popen([sys.executable, *sys.argv], env={**os.environ, "SLOW_TIME": str(factor), "LD_PRELOAD": library})
-        sys.exit(child.wait())
-
-
 PARTS = ["startup", "idle", "throughput", "latency", "fanout", "zerocopy", "join", "failover", "cut", "stop"]
 
 
@@ -516,8 +506,6 @@ def main():
     ap.add_argument("--nodes", type=lambda s: [int(x) for x in s.split(",")])
     ap.add_argument("--tokens", type=lambda s: [int(x) for x in s.split(",")], help="token times for failover; 0 = engine default")
     ap.add_argument("--away", type=float, help="seconds from a kill to the node's return; by default enough for corosync")
-    ap.add_argument("--slow", type=int, default=1, metavar="K",
-                    help="time goes K times as slowly, as though there were K times as many processors; not for idle")
     ap.add_argument("--interleave", choices=["fine", "block"], default="fine")
     ap.add_argument("--client-args", default="", help="extra cpgload options, e.g. '-T -b spin'")
     ap.add_argument("--client-prio", type=int, default=0, metavar="N",
@@ -534,8 +522,6 @@ def main():
     engines = [Engine(s) for s in cfg.engines]
     if len({e.label for e in engines}) != len(engines):
         ap.error("labels must differ")
-    if cfg.slow > 1 and "SLOW_TIME" not in os.environ:
-        slowly(cfg.slow)
     cfg.only = cfg.only.split(",")
     cfg.secs = cfg.secs or (1.0 if cfg.quick else 2.0)
     cfg.tag = cfg.tag or "-vs-".join(e.label for e in engines)
