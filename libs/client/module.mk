@@ -13,22 +13,22 @@ libs_client_libcpg_la_SOURCES = libs/client/cpg/connect.cpp libs/client/cpg/conn
 	libs/client/cpg/send.cpp libs/client/connections.h libs/client/handles.h
 libs_client_libcpg_la_LIBADD = libs/ipc/libclient.la libs/ring/libring.la
 libs_client_libcpg_la_LDFLAGS = -version-info 5:0:1 -no-undefined -Wl,--as-needed \
-	-Wl,--version-script,$(top_srcdir)/libs/client/cpg/cpg.map
-EXTRA_libs_client_libcpg_la_DEPENDENCIES = libs/client/cpg/cpg.map
+	-Wl,--version-script,$(top_srcdir)/libs/client/cpg/cpg.map -Wl,$(top_srcdir)/libs/client/cpg/cpg.ld
+EXTRA_libs_client_libcpg_la_DEPENDENCIES = libs/client/cpg/cpg.map libs/client/cpg/cpg.ld
 
 libs_client_libcfg_la_SOURCES = libs/client/cfg/connection.cpp libs/client/cfg/connection.h libs/client/cfg/control.cpp \
 	libs/client/cfg/dispatch.cpp libs/client/cfg/status.cpp libs/client/ask.h libs/client/dispatch.h libs/client/handles.h
 libs_client_libcfg_la_LIBADD = libs/ipc/libclient.la libs/ring/libring.la
 libs_client_libcfg_la_LDFLAGS = -version-info 10:0:3 -no-undefined -Wl,--as-needed \
-	-Wl,--version-script,$(top_srcdir)/libs/client/cfg/cfg.map
-EXTRA_libs_client_libcfg_la_DEPENDENCIES = libs/client/cfg/cfg.map
+	-Wl,--version-script,$(top_srcdir)/libs/client/cfg/cfg.map -Wl,$(top_srcdir)/libs/client/cfg/cfg.ld
+EXTRA_libs_client_libcfg_la_DEPENDENCIES = libs/client/cfg/cfg.map libs/client/cfg/cfg.ld
 
 libs_client_libcmap_la_SOURCES = libs/client/cmap/connection.cpp libs/client/cmap/connection.h libs/client/cmap/tracks.cpp \
 	libs/client/cmap/values.cpp libs/client/cmap/walks.cpp libs/client/dispatch.h libs/client/handles.h
 libs_client_libcmap_la_LIBADD = libs/ipc/libclient.la libs/ring/libring.la
 libs_client_libcmap_la_LDFLAGS = -version-info 5:0:1 -no-undefined -Wl,--as-needed \
-	-Wl,--version-script,$(top_srcdir)/libs/client/cmap/cmap.map
-EXTRA_libs_client_libcmap_la_DEPENDENCIES = libs/client/cmap/cmap.map
+	-Wl,--version-script,$(top_srcdir)/libs/client/cmap/cmap.map -Wl,$(top_srcdir)/libs/client/cmap/cmap.ld
+EXTRA_libs_client_libcmap_la_DEPENDENCIES = libs/client/cmap/cmap.map libs/client/cmap/cmap.ld
 
 libs_client_libconfdb_la_SOURCES = libs/client/confdb/connection.cpp libs/client/confdb/connection.h libs/client/confdb/keys.cpp \
 	libs/client/confdb/objects.cpp libs/client/dispatch.h libs/client/handles.h
@@ -37,8 +37,8 @@ libs_client_libconfdb_la_LDFLAGS = -version-info 5:0:1 -no-undefined -Wl,--as-ne
 	-Wl,--version-script,$(top_srcdir)/libs/client/confdb/confdb.map
 EXTRA_libs_client_libconfdb_la_DEPENDENCIES = libs/client/confdb/confdb.map
 
-EXTRA_DIST += libs/client/cmap/cmap.map libs/client/confdb/confdb.map
-EXTRA_DIST += libs/client/common.map libs/client/cpg/cpg.map libs/client/cfg/cfg.map
+EXTRA_DIST += libs/client/cmap/cmap.map libs/client/cmap/cmap.ld libs/client/confdb/confdb.map
+EXTRA_DIST += libs/client/common.map libs/client/cpg/cpg.map libs/client/cpg/cpg.ld libs/client/cfg/cfg.map libs/client/cfg/cfg.ld
 
 corosyncincludedir = $(includedir)/corosync
 corosyncinclude_HEADERS = libs/client/include/corosync/cfg.h libs/client/include/corosync/cmap.h libs/client/include/corosync/confdb.h libs/client/include/corosync/cpg.h libs/client/include/corosync/corotypes.h \

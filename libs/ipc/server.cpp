@@ -144,8 +144,9 @@ void Server::resumed() {
     for (auto& [id, client] : by_id_) {
         client->own.page()->flow_control.store(flow_, std::memory_order_release);
         if (!client->adopted_used || client->closing) continue;
-        token(*client, 'r');    // a token of the predecessor may have died with it
-        wake_caller(*client);   // and so may the end of a call
+        // The token for an event may have died with the predecessor, and so may the end of a call.
+        if (client->events->published() != client->peer.page()->tail.load(std::memory_order_acquire)) token(*client, 'r');
+        wake_caller(*client);
     }
 }
 
@@ -283,6 +284,7 @@ void Server::describe(const std::function<void(const ClientValues&)>& each) cons
     for (const auto& [id, client] : by_id_)
         each({.id = id, .pid = client->conn.pid, .process = client->conn.process, .requests = client->requests_taken, .replies = client->replies,
               .events = client->events_given, .lags = client->lags, .queued = client->backlog->bytes(), .lagging = client->lagging});
+    for (const Connection& conn : closed_) each({.id = conn.id, .pid = conn.pid, .process = conn.process, .closed = true});
 }
 
 bool Server::anything_waiting() {
@@ -340,6 +342,8 @@ bool Server::reap() {
     // What the service does about one closed link may close others: the list grows while we walk it.
     for (std::size_t i = 0; i < closing_.size(); ++i) {
         const ConnId id = closing_[i]->conn.id;
+        closed_.push_back(closing_[i]->conn);
+        if (closed_.size() > kClosedMax) closed_.pop_front();
         close_link(*closing_[i]);
         crash_point("link: closed and nobody told");
         service_.on_closed(id);

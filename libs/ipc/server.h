@@ -45,6 +45,7 @@ struct ClientValues {
     std::uint64_t requests = 0, replies = 0, events = 0, lags = 0;
     std::size_t queued = 0;
     bool lagging = false;
+    bool closed = false;
 };
 
 struct Request {
@@ -58,8 +59,11 @@ struct Request {
 struct Limits {
     unsigned requests_per_round = 16;            // per client
     Duration round = milliseconds(20);           // no further request is taken in a round that has lasted longer
-    std::size_t backlog_per_client = 32u << 20;  // bytes of events beyond the ring; at the bound the client is cut off
+    // Bytes of events beyond the ring; at the bound the client is cut off. A member that hands its state to a newcomer from inside
+    // a callback reads nothing meanwhile and gets all of it too: 128 MiB with Proxmox VE's file system.
+    std::size_t backlog_per_client = 192u << 20;
     std::size_t backlog_total = 256u << 20;      // of all clients; at the bound the one with most is cut off
+    std::size_t backlog_paced = 32u << 20;       // a client that reads, but slowly, is kept below this by slowing senders
     unsigned idle_tokens_per_second = 1000;      // wake-ups without any work; beyond: not listened to for the penalty
     Duration token_penalty = milliseconds(10);
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
@@ -153,7 +157,7 @@ public:
     // Everybody's events that are ready become visible; requests stay taken and not given back.
     void publish_events();
 
-    void describe(const std::function<void(const ClientValues&)>& each) const;   // every client, in any order
+    void describe(const std::function<void(const ClientValues&)>& each) const;   // every client, in any order; then the last closed ones
     std::size_t clients() const { return by_id_.size(); }
     std::size_t backlog_bytes() const { return backlog_total_; }
 
@@ -194,6 +198,8 @@ private:
     Instant held_since_{};          // zero until the next look at the clock
     std::vector<Client*> replied_;  // since raise_epochs()
     std::vector<Client*> closing_;
+    static constexpr std::size_t kClosedMax = 256;
+    std::deque<Connection> closed_;   // for who follows the clients in the statistics: a short connection falls between two looks
     std::vector<Client*> penalised_;
     std::size_t backlog_total_ = 0;
     std::uint64_t flow_ = 0;

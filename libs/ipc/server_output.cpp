@@ -3,6 +3,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include "libs/base/crash_point.h"
@@ -14,6 +15,8 @@ namespace {
 
 constexpr unsigned kSpaceTries = 4;
 constexpr Duration kThrottledWatch = milliseconds(20);  // how often a sleeping worker looks at laggards
+
+std::size_t paced(const Limits& limits) { return std::min(limits.backlog_paced, limits.backlog_per_client); }
 
 std::size_t total(std::span<const ByteView> pieces) {
     std::size_t length = 0;
@@ -67,12 +70,11 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
         give_up(*most);
         if (most == &client) return;
     }
-    if (!client.warned && bytes > limits_.backlog_per_client / 4) {
+    if (!client.warned && bytes > paced(limits_) / 4) {
         client.warned = true;
         MOTET_LOG(notice,
-                  "connection %llu of process %d reads its events slowly: a quarter of %zu bytes is waiting; it is cut off "
-                  "when all are",
-                  id, client.conn.pid, limits_.backlog_per_client);
+                  "connection %llu of process %d reads its events slowly: %zu bytes are waiting; it is cut off at %zu",
+                  id, client.conn.pid, bytes, limits_.backlog_per_client);
     }
     // What waits counts at once; so everything before it must have been published.
     if (client.backlog->empty()) publish_link(client);
@@ -227,7 +229,6 @@ void Server::set_flow(ring::FlowBits bit, bool on) {
     for (auto& [id, client] : by_id_) {
         if (client->closing) continue;
         client->own.page()->flow_control.store(flow_, std::memory_order_release);
-        if (!on) token(*client, 'w');
     }
 }
 
@@ -249,10 +250,10 @@ void Server::watch_laggards(Instant now) {
         const std::uint64_t tail = client.peer.page()->tail.load(std::memory_order_relaxed);
         if (tail != client.lag_tail) client.lag_tail = tail, client.lag_moved = now;
         const bool moves = now - client.lag_moved < limits_.lag_moved;
-        const std::size_t bound = limits_.backlog_per_client / (client.throttles ? 8 : 4);
+        const std::size_t bound = paced(limits_) / (client.throttles ? 8 : 4);
         client.throttles = moves && client.backlog->bytes() > bound;
         throttled |= client.throttles;
-        far_behind |= client.throttles && client.backlog->bytes() > limits_.backlog_per_client / 2;
+        far_behind |= client.throttles && client.backlog->bytes() > paced(limits_) / 2;
         ++i;
     }
     if (!far_behind) {

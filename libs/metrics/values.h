@@ -85,7 +85,8 @@ struct ConnectionValues {
     std::uint64_t requests = 0, replies = 0, events = 0;
     std::uint64_t invalid = 0, flow_control_count = 0;
     std::uint32_t queued = 0;              // bytes of events that wait beyond its ring
-    std::uint32_t flow_control = 0;
+    std::uint16_t flow_control = 0;
+    std::uint16_t closed = 0;              // 1: one of the last that have gone
 };
 static_assert(sizeof(ConnectionValues) == 80);
 inline constexpr std::size_t kConnectionValuesMax = 4096;

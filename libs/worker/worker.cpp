@@ -35,7 +35,8 @@ Worker::Worker(const Program& program, loop::Poller& poller, Started started)
                 static_cast<std::uint32_t>(started_.delivery.capacity() / 2), started_.delivery.capacity()),
       uplink_(ring::Producer(started_.submit.page(), started_.delivery.page()),
               ring::Producer(started_.submit.second(), started_.delivery.second())),
-      clients_(poller, *this, {}, started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
+      clients_(poller, *this, {.backlog_per_client = started_.settings.config.number_or("ipc.client_backlog_bytes", ipc::Limits().backlog_per_client)},
+               started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
       spin_(loop::spin_limit(started_.settings.config.number_or("workers.spin_us", loop::kSpinDefaultUs))),
       values_(metrics::values_area(started_.status)),
       traffic_(started_.settings.services) {

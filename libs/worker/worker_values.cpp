@@ -47,7 +47,7 @@ void Worker::publish_values(Instant now) {
         metrics::ConnectionValues& values = connections_.emplace_back();
         values.id = client.id;
         values.pid = client.pid;
-        const std::uint32_t service = engine_->service_of(client.id);
+        const std::uint32_t service = client.closed ? Engine::kFirstService : engine_->service_of(client.id);
         values.service = service == Engine::kFirstService ? first : service;
         std::copy_n(client.process, sizeof values.process - 1, values.process);
         values.requests = client.requests;
@@ -55,6 +55,7 @@ void Worker::publish_values(Instant now) {
         values.events = client.events;
         values.queued = static_cast<std::uint32_t>(client.queued);
         values.flow_control = client.lagging;
+        values.closed = client.closed;
         values.flow_control_count = client.lags;
     });
     metrics::write_connections(metrics::connections_area(started_.status), connections_, closed_);

@@ -19,7 +19,7 @@ def exported(path):
         fields = re.match(r"[0-9a-f]{16} .{7} (\S+)\s+[0-9a-f]{16}\s+(.*)$", line)
         if fields and fields[1] != "*UND*":
             version, _, name = fields[2].strip().rpartition(" ")
-            symbols.add((name, version.strip().strip("()") or "Base"))
+            symbols.add((name, version.strip() or "Base"))
     return symbols
 
 
@@ -30,9 +30,10 @@ def compare_symbols(checks):
             print(f"skip - {library}: the distribution's library or objdump is not installed")
             continue
         ours, wanted = exported(os.path.join(LIBRARIES, library)), exported(theirs)
-        # Newer releases of Corosync name a version where there was none. The loader takes a function without one for any.
+        # Corosync 3.1.9 names a version where there was none. Ours have both; abi.sh has the table of those in brackets.
+        ours = {(name, version) for name, version in ours if not version.startswith("(")}
         bare = {name for name, version in ours if version == "Base"}
-        wanted = {(name, "Base" if name in bare else version) for name, version in wanted}
+        wanted = {(name, "Base" if name in bare else version.strip("()")) for name, version in wanted}
         checks.that(f"{library} exports exactly what the distribution's does, versions included", ours == wanted and ours,
                     {"missing": sorted(wanted - ours), "too many": sorted(ours - wanted)})
 

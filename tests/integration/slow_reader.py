@@ -84,7 +84,7 @@ def main():
     parser.add_argument("--rate", type=float, default=2000)
     args = parser.parse_args()
     checks = Checks()
-    with Cluster(1) as area:
+    with Cluster(1, extra=f"ipc:\n  client_backlog_bytes: {32 << 20}\n") as area:
         node = area.nodes[0]
         pids, started, number = node.pids(), time.monotonic(), 0
         memory = Memory(pids)

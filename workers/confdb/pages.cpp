@@ -70,11 +70,13 @@ void Pages::read_connections(const metrics::MappedPages::Page& page) {
     if (!connections) return;
     closed_ += connections->closed;
     for (const metrics::ConnectionValues& one : connections->all) {
-        ++active_;
         char base[96];
         // The third part is an identity that looks like Corosync's, whose readers expect one.
         std::snprintf(base, sizeof base, "stats.ipcs.service%" PRIu32 ".%" PRId32 ".0x%012" PRIx64 ".", one.service, one.pid, one.id);
         const std::string prefix = base;
+        connections_[page.name + std::to_string(one.id)] = one.closed != 0 ? std::optional(std::pair(prefix + "procname", Value::text(one.process))) : std::nullopt;
+        if (one.closed != 0) continue;
+        ++active_;
         const auto count = [&](const char* name, std::uint64_t value) {
             std::string key = prefix + name;
             const std::uint64_t shown = count_from_zero(key, value);
@@ -112,6 +114,7 @@ bool Pages::unchanged() {
 const ValueMap& Pages::read() {
     if (unchanged()) return statistics_;
     statistics_.clear();
+    connections_.clear();
     active_ = closed_ = 0;
     for (const metrics::MappedPages::Page& page : pages_) {
         read_values(page);
@@ -138,6 +141,18 @@ void Pages::clear(std::string_view group) {
     read_.clear();
 }
 
+// A client that has come and gone since the last look is shown once, so that those who track the statistics hear of both.
+ValueMap Pages::with_short_connections() {
+    ValueMap all = read();
+    std::set<std::string> known;
+    for (const auto& [name, closed] : connections_) {
+        if (closed && told_ && !told_->contains(name)) all.insert(*closed);
+        known.insert(name);
+    }
+    told_ = std::move(known);
+    return all;
+}
+
 Bytes Pages::look(Instant now, bool statistics_wanted) {
     due_ = now + kLookEvery;
     Bytes bytes;
@@ -157,10 +172,11 @@ Bytes Pages::look(Instant now, bool statistics_wanted) {
         encode(keys, out);
         any = true;
     }
+    if (!statistics_wanted) told_.reset();
     if (statistics_wanted && now >= statistics_due_) {
         statistics_due_ = now + kStatisticsEvery;
         out.u8(0);
-        encode(read(), out);
+        encode(with_short_connections(), out);
         any = true;
     }
     return any ? bytes : Bytes{};

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -31,6 +32,7 @@ public:
 
 private:
     bool unchanged();
+    ValueMap with_short_connections();
     void read_values(const metrics::MappedPages::Page& page);
     void read_connections(const metrics::MappedPages::Page& page);
     std::uint64_t count_from_zero(std::string_view key, std::uint64_t value) const;
@@ -40,6 +42,9 @@ private:
     std::vector<std::uint64_t> read_;   // what the pages' sequences were when `statistics_` was put together; empty: never
     ValueMap statistics_;
     std::map<std::string, std::uint64_t, std::less<>> cleared_;   // what counters stood at when they were cleared
+    // By worker and number; of a closed connection the key and the value of its program's name.
+    std::map<std::string, std::optional<std::pair<std::string, Value>>> connections_;
+    std::optional<std::set<std::string>> told_;   // those of the last look; nothing while nobody tracks statistics
     std::uint64_t active_ = 0, closed_ = 0;
     Instant due_{}, statistics_due_{};
 };

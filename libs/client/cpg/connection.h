@@ -10,6 +10,8 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <span>
 #include <utility>
 #include <vector>
@@ -59,12 +61,20 @@ struct Assembly {
     std::uint32_t total = 0, got = 0; // total 0: none
 };
 
+// A leave of this connection whose event the application has not taken yet.
+struct Leave {
+    std::string group;
+    std::uint32_t node = 0, pid = 0;
+};
+inline std::string text_of(const wire::Name& name) { return {reinterpret_cast<const char*>(name.value), std::min<std::size_t>(name.length, sizeof name.value)}; }
+
 struct Connection {
     std::unique_ptr<ipc::ClientLink> link;
     cpg_model_v1_data_t model{};
     std::atomic<void*> context{nullptr};
     std::atomic<bool> polled{false};  // the application has the descriptor and may wait on it
     std::atomic<bool> joined{false};  // the last join or leave that was answered was a join
+    std::atomic<std::uint32_t> joined_pid{0};   // stays the member's when the process forks
 
     // Under link->event_mutex().
     EventBuffer spare;
@@ -72,7 +82,8 @@ struct Connection {
 
     std::mutex parts_mutex;           // parts of two long messages must not interleave
 
-    std::mutex mutex;                 // the two below
+    std::mutex mutex;                 // the three below
+    std::optional<Leave> unread_leave;
     std::map<void*, std::size_t> buffers;   // zero-copy buffers by address, with the size asked for
     std::vector<cpg_iteration_handle_t> iterations;
 

@@ -55,6 +55,19 @@ Taken dead(Connection& connection) {
     return Taken::dead;
 }
 
+void look_for_own_leave(Connection& connection, ByteView payload) {
+    const std::lock_guard lock(connection.mutex);
+    std::optional<Leave>& own = connection.unread_leave;
+    wire::ConfchgEvent e;
+    if (!own || !header_of(payload.data(), payload.size(), e) || text_of(e.group) != own->group) return;
+    const std::uint64_t entries = (payload.size() - sizeof e) / sizeof(wire::MemberEntry);
+    for (std::uint64_t i = e.members; i < std::min(std::uint64_t{e.members} + e.left, entries); ++i) {
+        wire::MemberEntry left;
+        std::memcpy(&left, payload.data() + sizeof e + i * sizeof left, sizeof left);
+        if (left.nodeid == own->node && left.pid == own->pid) return own.reset();
+    }
+}
+
 // Adds one part. Taken::nothing: more are to come.
 Taken take_part(Connection& connection, ByteView payload, EventBuffer& buffer, TakenEvent& out) {
     Assembly& assembly = connection.assembly;
@@ -104,6 +117,7 @@ Taken take_event(Connection& connection, EventBuffer& buffer, TakenEvent& out) {
             continue;
         }
         if (connection.assembly.total != 0) return dead(connection);  // parts follow each other without a gap
+        if (out.type == wire::Event::confchg) look_for_own_leave(connection, record.payload);
         if (!wanted(connection, out.type)) {
             out.size = 0;
             link.pop();

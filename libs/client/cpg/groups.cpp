@@ -16,6 +16,27 @@ namespace {
 constexpr unsigned kBusyPauseMs = 5;
 constexpr unsigned kBusyTries = 1000;   // five seconds
 
+template <class T>
+cs_error_t ask_to_leave(Connection& connection, const T& request) {
+    std::uint32_t node = 0;
+    const cs_error_t known = ask(connection, wire::Request::local, {}, {reinterpret_cast<std::uint8_t*>(&node), sizeof node}, sizeof node);
+    if (known != CS_OK) return known;
+    // Set first: another thread may take the event before the answer is here.
+    const auto set = [&connection](std::optional<Leave> leave) {
+        const std::lock_guard lock(connection.mutex);
+        connection.unread_leave = std::move(leave);
+    };
+    set(Leave{text_of(request.name), node, connection.joined_pid});
+    const cs_error_t answer = ask(connection, wire::Request::leave, request);
+    if (answer != CS_OK) set(std::nullopt);
+    return answer;
+}
+
+bool leave_is_unread(Connection& connection, const wire::Name& group) {
+    const std::lock_guard lock(connection.mutex);
+    return connection.unread_leave && connection.unread_leave->group == text_of(group);
+}
+
 // Joins and leaves. BUSY means that an earlier change of the same process is still on its way: it passes by itself.
 template <class T>
 cs_error_t change(cpg_handle_t handle, wire::Request type, const cpg_name* group) {
@@ -26,11 +47,14 @@ cs_error_t change(cpg_handle_t handle, wire::Request type, const cpg_name* group
     T request;
     request.pid = static_cast<std::uint32_t>(getpid());
     request.name = to_wire(*group);
+    // As with Corosync. A program would take the event of its old leave for the end of its new membership.
+    if (type == wire::Request::join && leave_is_unread(*ref, request.name)) return CS_ERR_EXIST;
     for (unsigned tries = 0; tries < kBusyTries; ++tries) {
         if (const Outcome state = ref->link->health_now(); state != Outcome::ok) return to_cs(state);
         if ((ref->link->flow() & kNoChange) != 0) return CS_ERR_TRY_AGAIN;
-        const cs_error_t answer = ask(*ref, type, request);
+        const cs_error_t answer = type == wire::Request::leave && ref->joined ? ask_to_leave(*ref, request) : ask(*ref, type, request);
         if (answer == CS_OK) ref->joined = type == wire::Request::join;
+        if (answer == CS_OK && ref->joined) ref->joined_pid = request.pid;
         if (answer != CS_ERR_BUSY) return answer;
         const timespec pause{0, kBusyPauseMs * 1'000'000L};
         nanosleep(&pause, nullptr);

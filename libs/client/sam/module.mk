@@ -11,10 +11,10 @@ lib_LTLIBRARIES += libs/client/libsam.la
 libs_client_libsam_la_SOURCES = libs/client/sam/api.cpp
 libs_client_libsam_la_LIBADD = libs/client/libquorum.la libs/client/libcmap.la libs/client/sam/libparts.la libs/ipc/libclient.la libs/ring/libring.la
 libs_client_libsam_la_LDFLAGS = -version-info 8:0:4 -no-undefined -Wl,--as-needed \
-	-Wl,--version-script,$(top_srcdir)/libs/client/sam/sam.map
-EXTRA_libs_client_libsam_la_DEPENDENCIES = libs/client/sam/sam.map
+	-Wl,--version-script,$(top_srcdir)/libs/client/sam/sam.map -Wl,$(top_srcdir)/libs/client/sam/sam.ld
+EXTRA_libs_client_libsam_la_DEPENDENCIES = libs/client/sam/sam.map libs/client/sam/sam.ld
 
-EXTRA_DIST += libs/client/sam/sam.map
+EXTRA_DIST += libs/client/sam/sam.map libs/client/sam/sam.ld
 corosyncinclude_HEADERS += libs/client/include/corosync/sam.h
 pkgconfig_DATA += libs/client/pkgconfig/libsam.pc
 dist_examples_DATA += etc/examples/sam/counter.c

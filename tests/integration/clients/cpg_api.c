@@ -368,6 +368,10 @@ static void joining(void)
 	if (motet) returns("leave with another group's name", RETRY(cpg_leave(other, &second)), CS_ERR_NOT_EXIST);   /* corosync: succeeds, and blocks the handle */
 	returns("leave", RETRY(cpg_leave(other, &longest)), CS_OK);
 	returns("leave again", RETRY(cpg_leave(other, &longest)), CS_ERR_NOT_EXIST);
+	if (motet) {
+		usleep(100000);
+		returns("join while the own leave is unread", RETRY(cpg_join(other, &longest)), CS_ERR_EXIST);
+	}
 	check(pump(other, CONFCHG, from, 2, 5) == 2, "the leaver gets its own leave", "");
 	view = last(CONFCHG, other);
 	check(view->members == 0 && view->left == 1 && view->joined == 0 && view->first_left.reason == CPG_REASON_LEAVE && view->pointers, "the leave has its reason", "%zu %zu %zu reason %u", view->members, view->left, view->joined, view->first_left.reason);
@@ -770,6 +774,27 @@ static void handles(void)
 	check(open_fds() == before, "and their descriptors are given back", "%d before, %d after", before, open_fds());
 }
 
+/* As Proxmox VE's file system hands its state to a newcomer: all of it from inside one callback, so nothing is read meanwhile. */
+#define STATE_PIECES 1024
+static size_t state_sent;
+static void send_state(cpg_handle_t h)
+{
+	static char piece[128 << 10];
+	during = NULL;
+	while (state_sent < STATE_PIECES && send_bytes(h, CPG_TYPE_AGREED, piece, sizeof piece) == CS_OK) state_sent++;
+}
+
+static void state_from_a_callback(void)
+{
+	cpg_handle_t h = open_joined("state");
+	size_t from = seen_count;
+	during = send_state;
+	send_bytes(h, CPG_TYPE_AGREED, "go", 2);
+	size_t got = pump(h, DELIVER, from, STATE_PIECES + 1, 40);
+	check(got == STATE_PIECES + 1, "128 MiB can be sent from inside one callback", "%zu pieces sent, %zu delivered", state_sent, got);
+	cpg_finalize(h);
+}
+
 int main(int argc, char **argv)
 {
 	motet = argc == 3 && !strcmp(argv[1], "--engine") && !strcmp(argv[2], "motet");
@@ -790,5 +815,6 @@ int main(int argc, char **argv)
 	ring_changes();
 	processes();
 	handles();
+	if (motet) state_from_a_callback();
 	return failures != 0;
 }

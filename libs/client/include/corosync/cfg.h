@@ -183,10 +183,11 @@ cs_error_t corosync_cfg_local_get(corosync_cfg_handle_t handle, unsigned int *lo
  * Make every node of the ring read its configuration file again. In a ring of Motet nodes all of them switch at the same
  * point of the order of messages, or none does.
  *
- * @retval CS_OK                 the new configuration is in force here
- * @retval CS_ERR_INVALID_PARAM  it was refused; the reasons are in the log, and nothing has changed
- * @retval CS_ERR_BUSY           a reload is under way
- * @retval CS_ERR_TRY_AGAIN      membership is changing
+ * @retval CS_OK                    the new configuration is in force on all of them; beside Corosync nodes, here
+ * @retval CS_ERR_INVALID_PARAM     it was refused, and nothing has changed; the key config.reload_error_message says why
+ * @retval CS_ERR_FAILED_OPERATION  a node has not carried it out; the same key says which, and why
+ * @retval CS_ERR_BUSY              this handle is waiting for a reload already
+ * @retval CS_ERR_TRY_AGAIN         membership is changing
  */
 cs_error_t corosync_cfg_reload_config(corosync_cfg_handle_t handle);
 

@@ -224,8 +224,9 @@ cs_error_t cpg_dispatch(cpg_handle_t handle, cs_dispatch_flags_t dispatch_types)
  *
  * @retval CS_OK                accepted
  * @retval CS_ERR_NAME_TOO_LONG length above 128
- * @retval CS_ERR_EXIST         this handle has joined a group, or this process is a member through another handle
- * @retval CS_ERR_TRY_AGAIN     membership is changing, or a leave of the same group is not delivered yet
+ * @retval CS_ERR_EXIST         this handle has joined a group or has not yet dispatched its leave of this one, or this process is a
+ *                              member through another handle
+ * @retval CS_ERR_TRY_AGAIN     membership is changing, or a leave of the same group through another handle is not delivered yet
  *
  * Waits for the local service, not for other nodes.
  */

@@ -277,7 +277,7 @@ TEST_F(ServerTest, OnlyALaggardThatMovesThrottles) {
     now = now + milliseconds(5);
     round();
     EXPECT_FALSE(throttled());
-    EXPECT_EQ(sender.tokens(), 1u);
+    EXPECT_EQ(sender.tokens(), 0u);
     EXPECT_FALSE(lagging.cut());
 }
 
