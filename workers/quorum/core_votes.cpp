@@ -153,15 +153,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
             high_ = std::max(high_, v.id);
         }
     }
-    const char* why = "";
-    if (!ok && settings_.breaks_ties() && breaks_tie(total)) {
-        ok = true;
-        why = ", by the tie breaker";
-    }
-    if (!ok && device_master_wins()) {
-        ok = true;
-        why = ", because the master's device votes for this part";
-    }
+    ok = ok || (settings_.breaks_ties() && breaks_tie(total)) || device_master_wins();
     const bool changed = ok != quorate_;
     quorate_ = ok;
     if (!ok && !counting_) tie_allowed_ = false;   // who has lost quorum does not get it back by a tie, whatever is reloaded
@@ -170,13 +162,18 @@ void Votes::decide(std::uint32_t total, Effects& out) {
     else
         us().flags &= ~wire_vq::kQuorate;
     if (settings_.wait_for_all && !counting_) set_wait(!ok);
-    if (!changed) return;
-    out.note_quorum(ok, std::to_string(total) + " of " + std::to_string(us().expected_votes) +
-             " votes present, " + std::to_string(quorum_) + " needed" + why);
-    if (!in_sync_ && ring_ != RingId{}) {
+    if (!changed || in_sync_) return;   // a count during a synchronisation is incomplete: activate() tells the result
+    note_decision(out);
+    if (ring_ != RingId{}) {
         published_ = quorate_;
         out.decided();
     }
+}
+
+void Votes::note_decision(Effects& out) const {
+    const std::uint32_t total = total_votes();
+    const char* why = !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
+    out.note_quorum(quorate_, std::to_string(total) + " of " + std::to_string(us().expected_votes) + " votes present, " + std::to_string(quorum_) + " needed" + why);
 }
 
 // Half of the votes remain quorate if they hold the chosen node. "Remain": only members that come together, directly, from

@@ -167,6 +167,7 @@ private:
     bool breaks_tie(std::uint32_t total) const;
     bool wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const;
     bool device_master_wins() const;
+    void note_decision(Effects& out) const;
     void set_wait(bool on);
     void lose_reduced_quorum();
     void adopt_settings(const Settings& settings);

@@ -93,6 +93,7 @@ void Votes::activate(Effects& out) {
     recalculate(agree_on_expected(), false, out);
     in_sync_ = false;
     settled_ = companions_ = members_;
+    if (published_ != quorate_) note_decision(out);
     published_ = quorate_;
     out.decided();
 }
@@ -295,6 +296,9 @@ void Votes::reconfigure(const Settings& settings, Effects& out) {
     wanted.expected_votes_tracking = settings_.expected_votes_tracking;
     wanted.stored_expected_votes = tracked_;
     const bool waited = settings_.wait_for_all;
+    // Votes of a device that this file never named were learned from other nodes; they stay while one of those has the device.
+    const bool registered = std::any_of(voters_.begin(), voters_.end(), [](const Voter& v) { return (v.flags & wire_vq::kQdeviceRegistered) != 0; });
+    if (!wanted.device.configured && (settings_.device.configured || !registered)) device_votes_ = 0;
     adopt_settings(wanted);
     if (!waited && settings_.wait_for_all) set_wait(!quorate_);
     if (waited && !settings_.wait_for_all) set_wait(false);

@@ -104,6 +104,9 @@ void QuorumEngine::values(metrics::ValueWriter& out) const {
     if (votes.settings().wait_for_all) out.u8("runtime.votequorum.wait_for_all_status", votes.waiting_for_all() ? 1 : 0);
     out.u32("runtime.votequorum.ev_barrier", votes.expected_floor());
     if (votes.settings().expected_votes_tracking) out.u32("runtime.votequorum.ev_tracking_barrier", votes.expected_tracked());
+    // Corosync's numbers: none, lowest, highest, list.
+    out.u32("runtime.votequorum.atb_type", votes.settings().breaks_ties() ? 1 + static_cast<std::uint32_t>(votes.settings().tie_breaker) : 0);
+    out.u8("runtime.votequorum.qdevice_can_operate", votes.settings().device.configured ? 1 : 0);
     out.u32("runtime.votequorum.lowest_node_id", votes.lowest());
     out.u32("runtime.votequorum.highest_node_id", votes.highest());
 }

@@ -90,7 +90,7 @@ Settings settings_from(const config::Snapshot& in, NodeId self, std::vector<std:
     if (out.auto_tie_breaker && !out.breaks_ties())
         remarks.push_back("quorum.auto_tie_breaker has nothing to do as long as the expected votes are odd and wait_for_all is off");
     read_tie_breaker(in, out);
-    if (out.breaks_ties() && out.two_node) {
+    if (out.two_node && (out.breaks_ties() || (out.auto_tie_breaker && out.listed != 2))) {
         out.two_node = false;
         remarks.push_back("quorum.two_node is not used: auto_tie_breaker is on");
     }

@@ -30,6 +30,19 @@ config::Snapshot file(std::uint32_t nodes, const Options& options) {
     return c;
 }
 
+TEST(QuorumLog, NamesTheDecisionAndNoCountOnTheWayToIt) {
+    Cluster c(3);
+    c.ring({1, 2, 3});
+    EXPECT_EQ(c.node(1).notes.notes, Lines{"quorate: 3 of 3 votes present, 2 needed"});
+}
+
+TEST(QuorumSettings, TwoNodeBesideATieBreakerNeverCountsForThreeNodes) {
+    config::Snapshot three = file(3, {.tie_breaker = true});
+    three.set("quorum.two_node", "1");
+    std::vector<std::string> remarks;
+    EXPECT_FALSE(settings_from(three, 1, remarks).two_node);
+}
+
 // Nodes that start, stop, split, merge and read their file again, each with a worker that may be replaced.
 class Members {
 public:

@@ -36,6 +36,19 @@ protected:
     RingId ring;
 };
 
+TEST_F(Device, TakesItsVotesAlongWhenAReloadRemovesIt) {
+    ASSERT_EQ(registered(1), kOk);
+    for (const NodeId id : {1u, 2u}) {
+        Settings without = c.settings(id);
+        without.device = {};
+        without.expected_votes = 2;
+        c.node(id).core.on_settings(without, c.node(id).notes);
+        c.deliver({1, 2});
+    }
+    c.ring({1, 2});
+    for (const NodeId id : {1u, 2u}) EXPECT_EQ(c.node(id).core.votes().expected_votes(), 2u) << id;
+}
+
 TEST_F(Device, IsAnsweredWhenItsRegistrationCameRound) {
     c.node(1).ask(kDevice, Request::device_register, record(device_name("Qdevice")));
     EXPECT_FALSE(c.node(1).notes.replies.contains({kDevice, c.node(1).request}));
