@@ -17,8 +17,9 @@ totem:
   # nodes only), udpu (UDP unicast), udp (UDP multicast), or rdma (InfiniBand and RoCE, encrypted; also called
   # iba). [knet|udpu|udp|rdma|iba|udps]
   transport: knet
-  # Encryption of the traffic; needs knet and a crypto_hash. By default aes256 in motet.yaml, none in
-  # corosync.conf. udps always encrypts, whatever this says. [none|aes256|aes192|aes128]
+  # Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for
+  # AES-256-GCM. By default aes256 in motet.yaml, none in corosync.conf. udps always encrypts, whatever this
+  # says. [none|aes256|aes192|aes128]
   crypto_cipher: aes256
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
   # [none|md5|sha1|sha256|sha384|sha512]
@@ -36,7 +37,8 @@ totem:
   # File with the cluster's key, 128 to 4096 bytes, made with corosync-keygen; by default authkey beside
   # motet.yaml, with corosync.conf /etc/corosync/authkey.
   #keyfile:
-  # The key itself, 128 to 4096 bytes; readable by every client, so prefer keyfile.
+  # The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so
+  # prefer keyfile.
   #key:
   # Use of several links: best one, all at once, in turn. [passive|active|rr]
   #link_mode: passive
@@ -100,11 +102,12 @@ totem:
   #miss_count_const: 5
   # Time between two measurements of the path's largest packet. [s]
   #knet_pmtud_interval: 30
-  # Fixed packet size, at least 576 with IPv4 and 1280 with IPv6; 0 measures it. [0 to 65535 bytes]
+  # Fixed packet size; less than 576 with IPv4 or 1280 with IPv6 counts as that, and 0 measures it. [0 to
+  # 65536 bytes]
   #knet_mtu: 0
   # Compression of the traffic. [none|zlib|lz4|lz4hc|lzo2|lzma|bzip2|zstd]
   #knet_compression_model: none
-  # Packets below this size are not compressed; 0 stands for 100. [0 to 65536 bytes]
+  # Packets below this size are not compressed; 0 stands for 100. [bytes]
   #knet_compression_threshold: 0
   # Effort of the compression, as its model counts it.
   #knet_compression_level: 0
@@ -120,8 +123,8 @@ totem:
     #  mcastaddr:
       # udp: send to 255.255.255.255 instead of a multicast address. [yes|no]
     #  broadcast: no
-      # UDP port, the same on all nodes; by default 5405 plus the link number. udp sends from the port below
-      # it. [1 to 65535]
+      # UDP port, the same on all nodes; a link that a reload adds gets it at once; by default 5405 plus the
+      # link number. udp sends from the port below it. [1 to 65535]
     #  mcastport:
       # udp: how many networks a multicast may reach; 0 keeps it on the machine, 1 in its own network. [0 to
       # 255 hops]
@@ -278,8 +281,13 @@ quorum:
   # Its priority: max, min or a number from 1 to 99; with sched_rr no a nice value from -20 to 19, max being
   # the best.
   #priority: 50
+  # Moves the processes to the root control group when real-time scheduling needs it. [yes|no|auto]
+  #move_to_root_cgroup: auto
   # Accepts small socket buffers when the privilege for large ones is missing. [yes|no]
   #allow_knet_handle_fallback: no
+  # Directory of the ring id and other state; by default /var/lib/motet, which is also used, with a warning,
+  # where this one cannot be written. The option --state-dir wins.
+  #state_dir:
 
 # Users and groups that may connect beside root. Files in uidgid.d/ beside the configuration may add more.
 #uidgid:
@@ -349,6 +357,9 @@ quorum:
   #connections_max: 4096
   # Client connections of one user other than root, in one service. [1 to 4096]
   #connections_per_user_max: 256
+  # Events kept for a slow client beyond its ring; above it the client is cut off. All clients of a service
+  # together get 256 MiB. [bytes, 65536 or more]
+  #client_backlog_bytes: 201326592
 
 # Metrics for Prometheus over HTTP; Motet's own.
 #metrics:

@@ -625,7 +625,7 @@ void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
     transport_->on_time(now_);
     if (const std::size_t most = transport_->frame_max(); most != 0) node_->limit_frames(most);
-    status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, now_), now_.ns);
+    status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_), now_.ns);
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);
     late_.write(*values_);

@@ -83,6 +83,7 @@ private:
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
     void change_keys();
+    void ask_for_buffers();
     void answer_config(std::uint64_t number, const Status& done);
     void tell(const control::Header& header);
     void tell_owed();
@@ -121,6 +122,8 @@ private:
     unsigned rounds_ = 0;
     std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};
+    std::string not_in_force_;          // why the last configuration could not be taken
+    bool key_lost_ = false;             // a new key came with it, and does not come again
     YieldPolicy yield_policy_;
 };
 

@@ -9,6 +9,7 @@
 
 #include "libs/base/log.h"
 #include "membership/process.h"
+#include "membership/transport/knet/guard.h"
 
 namespace motet {
 // In order, as far as the supervisor's socket takes them; the rest stays with its link.
@@ -35,9 +36,22 @@ void Process::take_config(control::Message& message) {
     }
     const Result<config::Snapshot> snapshot = read_snapshot(message.fds[0]);
     ::close(message.fds[0]);
-    const Status done = snapshot ? reconfigure(*snapshot) : Status(snapshot.error());
+    const bool with_key = key_ >= 0;
+    Status done = snapshot ? reconfigure(*snapshot) : Status(snapshot.error());
+    if (done && key_lost_ && !with_key) done = error("the key of an earlier reload is not in use; restart motet on this node");
+    if (with_key) key_lost_ = !done;
+    not_in_force_ = done ? "" : done.error().text;
+    status_due_ = now_;
     if (!done) MOTET_LOG(error, "the new configuration is not in force here: %s", done.error().text.c_str());
+    ask_for_buffers();
     answer_config(message.header.a, done);
+}
+
+// A socket that is opened now has the small buffers of a process without privileges; the supervisor can enlarge them.
+void Process::ask_for_buffers() {
+    std::vector<int> sockets = transport::udp_sockets();
+    sockets.resize(std::min(sockets.size(), control::kFdsMax));
+    if (!sockets.empty()) control::send(control::kChildFd, control::header_of(control::Type::buffers), {}, sockets);
 }
 
 // All or nothing: what can fail comes first.

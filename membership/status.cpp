@@ -68,7 +68,7 @@ const char* MemberLog::state(NodeId node) const {
 }
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
-                        const MemberLog& members, const std::vector<std::string>& unenforced, Instant now) {
+                        const MemberLog& members, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now) {
     const totem::Totem& totem = node.totem();
     const totem::Counters& c = totem.counters();
     const transport::Counters& t = transport.counters();
@@ -83,7 +83,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     out.close().key("transport").value(transport.describe(), kTextMax).field("encrypted", settings.encrypted);
     out.key("sync").value(node.sync().describe(), kTextMax).key("quorate").literal("null").open("unenforced", '[');
     for (const std::string& what : unenforced) out.value(what, kTextMax);
-    out.close().open("counters", '{');
+    out.close().key("not_in_force").value(not_in_force, kNodeTextMax * 2).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);
     out.field("mcast_received", c.mcast_received);
     out.field("mcast_retransmitted", c.mcast_retransmitted);

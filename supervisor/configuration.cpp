@@ -81,6 +81,7 @@ ConfigurationRun::State ConfigurationRun::look() {
         else lines_.push_back(finished.error().text);
     } else if (late_) {
         lines_.push_back(file_ + ": not read within 10 s. Is it on a file system that does not answer?");
+        return State::early;   // or the machine is busy with its boot: nothing is known to be wrong with the file
     } else if (lines_.empty() || ended.signalled) {
         lines_.push_back(file_ + ": motet-config failed: " + ended.text);
     } else if (ended.code == kTooEarly) {

@@ -23,6 +23,7 @@
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/oom.h"
+#include "supervisor/state_dir.h"
 #include "supervisor/supervisor.h"
 
 namespace motet::supervisor {
@@ -94,7 +95,7 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
 }
 
 // From here on in the background, unless asked to stay.
-int serve(const Options& options, char* const* arguments, const std::string& file, const std::string& libexec, Daemon& daemon, Notify& notify) {
+int serve(Options options, char* const* arguments, const std::string& file, const std::string& libexec, Daemon& daemon, Notify& notify) {
     const auto fail = [&notify](int code, const Error& why) {
         notify.status(why.text);   // `systemctl status` shows it
         return supervisor::fail(code, why);
@@ -116,6 +117,8 @@ int serve(const Options& options, char* const* arguments, const std::string& fil
 
     Result<RuntimeDir> runtime = RuntimeDir::open(options.runtime_dir);
     if (!runtime) return fail(RuntimeDir::is_in_use(options.runtime_dir) ? kExitRunsAlready : int{kExitStart}, runtime.error());
+    if (const auto named = configuration->snapshot.get("system.state_dir"); named && !options.state_dir_given)
+        options.state_dir = settle_state_dir(std::string(*named), options.state_dir);
     if (const Status made = make_directory(options.state_dir, 0755); !made) return fail(kExitStart, made.error());
     if (const Status written = runtime->write_pid(); !written) return fail(kExitStart, written.error());
     if (!options.pid_link.empty()) runtime->link_pid(options.pid_link);

@@ -1,4 +1,6 @@
 // What children say on their control lines.
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -18,12 +20,29 @@ namespace {
 
 constexpr int kMessagesPerRound = 64;  // of one child
 
+// For links that a reload has added or moved: membership has given up the right to go beyond the kernel's limits.
+void enlarge_buffers(const std::vector<int>& sockets) {
+    for (const int fd : sockets)
+        for (const auto& [forced, plain] : {std::pair{SO_RCVBUFFORCE, SO_RCVBUF}, std::pair{SO_SNDBUFFORCE, SO_SNDBUF}}) {
+            int doubled = 0;  // the kernel counts its own overhead too
+            socklen_t size = sizeof doubled;
+            if (getsockopt(fd, SOL_SOCKET, plain, &doubled, &size) != 0 || doubled / 2 >= control::kSocketBuffer) continue;
+            if (setsockopt(fd, SOL_SOCKET, forced, &control::kSocketBuffer, sizeof(int)) == 0) continue;
+            MOTET_LOG(
+                warning,
+                "a link has a socket buffer of only %d KiB and may lose datagrams under load; start as root, or raise "
+                "net.core.rmem_max and net.core.wmem_max to 8 MiB",
+                doubled / 2 / 1024);
+            return;
+        }
+}
+
 }  // namespace
 
 void Supervisor::on_control(std::size_t index) {
     Child& child = children_[index];
     for (int i = 0; i < kMessagesPerRound && child.control; ++i) {
-        switch (control::receive(child.control.get(), false, message_)) {
+        switch (control::receive(child.control.get(), index == kMembership, message_)) {
             case control::Received::nothing: return;
             case control::Received::closed: return poller_->remove(child.control.get());  // its exit follows
             case control::Received::malformed: {
@@ -32,7 +51,10 @@ void Supervisor::on_control(std::size_t index) {
                 state_.on_broken(index, now_, actions);
                 return act(std::move(actions));
             }
-            case control::Received::message: on_message(index, message_); break;
+            case control::Received::message:
+                on_message(index, message_);
+                for (const int fd : std::exchange(message_.fds, {})) UniqueFd(fd).reset();
+                break;
         }
     }
 }
@@ -84,6 +106,7 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
             return on_operation(message);
         case control::Type::config_taken:
             return on_config_taken(message.header.a, message.header.b != 0, as_text(message.body));
+        case control::Type::buffers: return enlarge_buffers(message.fds);
         case control::Type::log:
         case control::Type::event: return on_line(index, message);
         case control::Type::fatal: {

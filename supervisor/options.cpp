@@ -81,7 +81,7 @@ Result<Options> parse_options(int argc, char** argv) {
             case 'c':
             case kConfig: ok = path_into(o.config, "config"); break;
             case kRuntime: ok = path_into(o.runtime_dir, "runtime-dir"); break;
-            case kState: ok = path_into(o.state_dir, "state-dir"); break;
+            case kState: o.state_dir_given = true, ok = path_into(o.state_dir, "state-dir"); break;
             case 'l': ok = path_into(o.pid_link, "l"); break;
             case kNode: o.node = optarg; break;
             case kCanTakeOver: o.can_take_over = optarg; break;

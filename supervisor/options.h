@@ -17,6 +17,7 @@ struct Options {
     std::string config;                    // empty: config::default_file()
     std::string runtime_dir = MOTET_RUNDIR;
     std::string state_dir = MOTET_STATEDIR;
+    bool state_dir_given = false;   // then system.state_dir does not count
     std::string node;                      // name or id of the local node; empty: found by name or address
     std::string pid_link;                  // a second name of the pid file; empty: none
     std::string can_take_over;             // a format of take_over.h: exit 0 if this program reads it

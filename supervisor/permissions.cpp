@@ -31,6 +31,7 @@ constexpr Row kRows[] = {
     {Type::link_broken, Who::membership},
     {Type::operation, Who::membership},
     {Type::config_taken, Who::membership},
+    {Type::buffers, Who::membership},
     // What clients have set through cmap.
     {Type::change, Who::administrator},
     {Type::access, Who::administrator},

@@ -94,7 +94,8 @@ Result<Process> spawn(const SpawnRequest& request) {
     // Not reaped yet, so the number is still its own.
     process.pidfd = UniqueFd(static_cast<int>(syscall(SYS_pidfd_open, process.pid, 0)));
     if (!process.pidfd) {
-        const Error why = error("%s: pidfd_open: %s. Linux 5.10 or later is needed.", request.program.c_str(), std::strerror(errno));
+        const Error why = error("%s: pidfd_open: %s. %s", request.program.c_str(), std::strerror(errno),
+                                errno == EMFILE || errno == ENFILE ? "Raise the limit of open files, or end some clients." : "Linux 5.10 or later is needed.");
         kill(process.pid, SIGKILL);
         waitpid(process.pid, nullptr, 0);
         return why;

@@ -190,14 +190,16 @@ int nodes() {
 
 int reload() {
     const Limit limit(kTool, Limit::kPatience_ms, kDecision_ms);
-    Cfg cfg;
-    if (const int failed = cfg.need(true); failed != kOk) return failed;
     std::printf("Reloading corosync.conf...\n");
     std::fflush(stdout);
+    Cfg cfg;
+    if (const int failed = cfg.need(true); failed != kOk) return failed;
     if (const std::string ignored = motet::tools::ignored_config(); !ignored.empty()) std::fprintf(stderr, "Warning: %s\n", ignored.c_str());
     const cs_error_t result = corosync_cfg_reload_config(*cfg);
     if (result != CS_OK) {
         std::fprintf(stderr, "Could not reload configuration. Error %s\n", cs_strerror(result));
+        if (Cmap map; (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) && map.need() == kOk)
+            std::fprintf(stderr, "%s\n", map.text("config.reload_error_message", "the log has the reason").c_str());
         return static_cast<int>(result);
     }
     std::printf("Done\n");

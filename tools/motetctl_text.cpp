@@ -63,6 +63,7 @@ std::vector<std::string> troubles(const Answer& answer, const Json& supervisor, 
     if (quorum.is_object() && !flag_of(quorum, "quorate", true)) out.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) out.push_back(ignored);
     if (membership.is_null()) return out;
+    if (const std::string why = text_of(membership, "not_in_force"); !why.empty()) out.push_back("the last reload is not in force on this node: " + why);
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational") out.push_back("the ring is being formed (" + state + ")");
     std::vector<std::int64_t> away;
     for (const Json& member : list_of(membership, "members")) {
@@ -151,7 +152,7 @@ Printed print_links(const Answer& answer, bool json) {
                         {"encrypted", membership.value("encrypted", Json())}, {"links", links}, {"rejected", membership.value("rejected", Json::object())},
                         {"knet", membership.value("knet", Json::object())}, {"age_ms", membership["age_ms"]}, {"responding", membership["responding"]}});
     std::string out = silence("membership", membership);
-    if (links.empty()) return {out + "transport " + text_of(membership, "transport", "unknown") + " does not watch links; knet does\n", true};
+    if (links.empty()) return {out + "transport " + text_of(membership, "transport", "unknown") + " does not watch links; udps, knet and rdma do\n", true};
     for (const Json& link : links) {
         const bool up = flag_of(link, "connected", false);
         out += "node " + padded(text_of(link, "node", "?"), 5) + "link " + text_of(link, "link", "?") + "  " + padded(text_of(link, "address", "-"), 16) +

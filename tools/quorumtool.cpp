@@ -361,6 +361,8 @@ private:
         const cs_error_t e = votequorum_setexpected(votequorum_, options_.expected);
         if (e == CS_OK) return kOk;
         std::fprintf(stderr, "Unable to set expected votes: %s\n", cs_strerror(e));
+        if (e == CS_ERR_INVALID_PARAM)
+            std::fprintf(stderr, "Give at least the votes that are present, and in a quorate ring less than twice as many; -s shows them\n");
         return kFailure;
     }
 

@@ -33,6 +33,18 @@ std::map<NodeId, std::vector<std::string>> addresses(const Snapshot& snapshot) {
     return out;
 }
 
+std::string on_link(const std::vector<std::string>& addresses, std::size_t link) { return link < addresses.size() ? addresses[link] : ""; }
+
+// A setting of a link that is not there: it has no socket that would have to change.
+bool of_absent_link(const Snapshot& snapshot, std::string_view key) {
+    constexpr std::string_view kInterface = "totem.interface.";
+    if (!key.starts_with(kInterface)) return false;
+    std::size_t link = 0;
+    std::from_chars(key.data() + kInterface.size(), key.data() + key.size(), link);
+    const auto all = addresses(snapshot);
+    return std::all_of(all.begin(), all.end(), [link](const auto& node) { return on_link(node.second, link).empty(); });
+}
+
 constexpr std::string_view kNode = "nodelist.node.";
 
 // Files that list the same nodes in another order mean the same: each node counts by the place that its id has among all.
@@ -97,6 +109,7 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
     bool held_back = false;
     for (const Change& change : changes(running, fresh)) {
         if (change.when != Reload::never && change.when != Reload::restart) continue;
+        if (of_absent_link(running, change.key) || of_absent_link(fresh, change.key)) continue;
         held_back = true;
         out.snapshot.set(std::string(kRestartPrefix) + change.key, change.after.value_or(""));
         if (change.before) out.snapshot.set(change.key, *change.before);
@@ -165,6 +178,17 @@ bool moved(const Snapshot& before, const Snapshot& after) {
             if (!node.second[link].empty() && !now->second[link].empty() && node.second[link] != now->second[link]) return true;
         return false;
     });
+}
+
+std::uint8_t same_links(const Snapshot& before, const Snapshot& after) {
+    const auto is = addresses(after);
+    unsigned same = 0xff;
+    for (const auto& [id, was] : addresses(before)) {
+        const auto now = is.find(id);
+        for (std::size_t link = 0; now != is.end() && link < kLinksMax; ++link)
+            if (on_link(was, link) != on_link(now->second, link)) same &= ~(1u << link);
+    }
+    return static_cast<std::uint8_t>(same);
 }
 
 bool encryption_changed(const Snapshot& before, const Snapshot& after) {

@@ -42,6 +42,8 @@ std::vector<std::string> waiting_for_restart(const Snapshot& snapshot);
 std::string shared_settings(const Snapshot& snapshot);
 // A node of both lists has another address on a link that it keeps.
 bool moved(const Snapshot& before, const Snapshot& after);
+// Bit n: no node of both lists has gained, lost or changed its address on link n.
+std::uint8_t same_links(const Snapshot& before, const Snapshot& after);
 // Encryption is done in another way; whether the key in the file has changed is not known here.
 bool encryption_changed(const Snapshot& before, const Snapshot& after);
 

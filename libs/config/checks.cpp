@@ -19,6 +19,7 @@ namespace {
 constexpr std::uint32_t kUdpPayloadMax = 65507;   // bytes of one IPv4 UDP datagram
 constexpr std::uint32_t kSendWindowMax = 16384;   // messages; half of what Totem's sequence comparison allows per rotation
 
+// A new check may only warn about a file with which a release has started: tests/vectors/released keeps such files.
 class Checks {
 public:
     explicit Checks(const Snapshot& snapshot) : in_(snapshot), settings_(derive(snapshot)) {}
@@ -391,10 +392,9 @@ void Checks::timers() {
 }
 
 void Checks::windows() {
-    const bool ipv6 = std::find(std::begin(family_), std::end(family_), 6) != std::end(family_);
-    const std::uint32_t least = ipv6 ? 1280 : 576;
-    if ((knet() || udps()) && settings_.knet.mtu != 0 && settings_.knet.mtu < least)
-        fail("totem.knet_mtu", "%u bytes are less than every IPv%d network carries (%u); raise it, or write 0 to have it measured", settings_.knet.mtu, ipv6 ? 6 : 4, least);
+    if (const std::uint64_t written = in_.number_or("totem.knet_mtu", 0); (knet() || udps()) && written < settings_.knet.mtu)
+        warn("totem.knet_mtu", "%u bytes are less than every such network carries, so %u are used; raise it, or write 0 to have it measured",
+             static_cast<unsigned>(written), settings_.knet.mtu);
     if (settings_.window_size + settings_.max_messages >= kSendWindowMax)
         fail("totem.window_size", "window_size %u and max_messages %u together reach %u; keep their sum below it",
              settings_.window_size, settings_.max_messages, kSendWindowMax);
@@ -446,7 +446,7 @@ void Checks::multicast() {
 
 void Checks::quorum() {
     const bool two_node = in_.flag("quorum.two_node", false);
-    if (two_node && !settings_.nodes.empty() && settings_.nodes.size() != 2)
+    if (two_node && !in_.flag("quorum.auto_tie_breaker", false) && !settings_.nodes.empty() && settings_.nodes.size() != 2)
         fail("quorum.two_node", "is for exactly two nodes and the nodelist has %zu; remove it", settings_.nodes.size());
     if (has("quorum.votes") && !settings_.nodes.empty()) warn("quorum.votes", "has no effect beside a nodelist; use quorum_votes of the nodes");
     if (!settings_.votequorum) {
@@ -538,7 +538,7 @@ void Checks::logging() {
         constexpr std::string_view kSubsystems = "logging.logger_subsys.", kTo = ".to_logfile";
         if (key.starts_with(kSubsystems) && key.ends_with(kTo) && value == "yes" && in_.get_or("logging.logfile", "").empty() &&
             in_.get_or(key.substr(0, key.size() - kTo.size()) + ".logfile", "").empty())
-            fail(key, "needs the path of the file; add logfile or remove to_logfile");
+            warn(key, "has no effect without the path of the file; add logfile or remove to_logfile");
         if (key.starts_with("logging.") && key.ends_with("logfile") && !key.ends_with("to_logfile") && !value.starts_with('/'))
             fail(key, "\"%.80s\" is not a full path; begin it with /", value.c_str());
     }

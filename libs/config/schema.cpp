@@ -58,12 +58,12 @@ constexpr Key kKeys[] = {
     {kTotem, "config_version", u64, "", 0, kU64, "0", R, 0, "Version of the configuration; a node that comes with a lower one than the ring has does not join."},
     {kTotem, "nodeid", u32, "", 1, kU32, "", N, kInert, "Id of the local node in old files without a nodelist."},
     {kTotem, "clear_node_high_bit", word, kYesNo, 0, 0, "no", S, kLenient, "Clears the top bit of node ids derived from addresses."},
-    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic; needs knet and a crypto_hash. By default aes256 in motet.yaml, none in corosync.conf. udps always encrypts, whatever this says."},
+    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for AES-256-GCM. By default aes256 in motet.yaml, none in corosync.conf. udps always encrypts, whatever this says."},
     {kTotem, "crypto_hash", word, "none md5 sha1 sha256 sha384 sha512", 0, 0, "", R, kKnetOnly, "Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf."},
     {kTotem, "crypto_model", word, "nss openssl", 0, 0, "nss", R, kKnetOnly, "Library that does the cryptography."},
     {kTotem, "secauth", word, kOnOff, 0, 0, "off", R, kLenient | kKnetOnly, "on is short for crypto_cipher aes256 and crypto_hash sha256."},
     {kTotem, "keyfile", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "File with the cluster's key, 128 to 4096 bytes, made with corosync-keygen; by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey."},
-    {kTotem, "key", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "The key itself, 128 to 4096 bytes; readable by every client, so prefer keyfile."},
+    {kTotem, "key", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so prefer keyfile."},
     {kTotem, "link_mode", word, "passive active rr", 0, 0, "passive", S, kKnetOnly | kUdpsToo, "Use of several links: best one, all at once, in turn."},
     {kTotem, "ip_version", word, "ipv4 ipv6 ipv4-6 ipv6-4", 0, 0, "", N, 0, "Family of addresses when names are looked up; by default ipv4 with udp, else ipv6-4: IPv6 before IPv4."},
     {kTotem, "rdma_multicast", word, "auto yes no", 0, 0, "auto", S, kRdmaOnly, "Multicast by the fabric: auto uses it while every node hears it and sends to each node otherwise, yes sends nothing to all without it, no never uses it."},
@@ -91,10 +91,10 @@ constexpr Key kKeys[] = {
     {kTotem, "window_size", u32, "messages", 1, 16382, "50", L, kZeroUnset, "Messages all nodes together may send in one rotation of the token. Unset, with max_messages unset: up to eight times as many in a ring of Motet nodes only."},
     {kTotem, "max_messages", u32, "messages", 1, 16382, "17", L, kZeroUnset, "Messages one node may send at one visit of the token."},
     {kTotem, "miss_count_const", u32, "visits", 1, kU32, "5", L, kZeroUnset, "Visits of the token before a missing message is asked for."},
-    {kTotem, "knet_pmtud_interval", u32, "s", 0, kU32, "30", L, kZeroUnset | kKnetOnly, "Time between two measurements of the path's largest packet."},
-    {kTotem, "knet_mtu", u32, "bytes", 0, 65535, "0", L, kKnetOnly | kUdpsToo, "Fixed packet size, at least 576 with IPv4 and 1280 with IPv6; 0 measures it."},
+    {kTotem, "knet_pmtud_interval", u32, "s", 0, kU32, "30", L, kZeroUnset | kKnetOnly | kUdpsToo, "Time between two measurements of the path's largest packet."},
+    {kTotem, "knet_mtu", u32, "bytes", 0, 65536, "0", L, kKnetOnly | kUdpsToo, "Fixed packet size; less than 576 with IPv4 or 1280 with IPv6 counts as that, and 0 measures it."},
     {kTotem, "knet_compression_model", word, "none zlib lz4 lz4hc lzo2 lzma bzip2 zstd", 0, 0, "none", S, kKnetOnly, "Compression of the traffic."},
-    {kTotem, "knet_compression_threshold", u32, "bytes", 0, 65536, "0", S, kKnetOnly, "Packets below this size are not compressed; 0 stands for 100."},
+    {kTotem, "knet_compression_threshold", u32, "bytes", 0, kU32, "0", S, kKnetOnly, "Packets below this size are not compressed; 0 stands for 100."},
     {kTotem, "knet_compression_level", i32, "", 0, kI32, "0", S, kKnetOnly, "Effort of the compression, as its model counts it."},
     {kTotem, "block_unlisted_ips", word, kYesNo, 0, 0, "yes", L, kLenient, "Whether packets from addresses outside the nodelist are dropped."},
     {kTotem, "cancel_token_hold_on_retransmit", word, kYesNo, 0, 0, "no", L, kLenient, "Whether a request for a lost message ends the holding of the token."},
@@ -106,7 +106,7 @@ constexpr Key kKeys[] = {
     {kLink, "bindnetaddr", text, "", 0, 0, "", N, kInert, "Network to bind to in old udp files; the nodelist decides."},
     {kLink, "mcastaddr", text, "", 0, 0, "", N, 0, "Multicast address of udp; by default 239.192.x.y derived from cluster_name."},
     {kLink, "broadcast", word, kYesNo, 0, 0, "no", N, kLenient, "udp: send to 255.255.255.255 instead of a multicast address."},
-    {kLink, "mcastport", u16, "", 1, kU16, "", N, 0, "UDP port, the same on all nodes; by default 5405 plus the link number. udp sends from the port below it."},
+    {kLink, "mcastport", u16, "", 1, kU16, "", N, 0, "UDP port, the same on all nodes; a link that a reload adds gets it at once; by default 5405 plus the link number. udp sends from the port below it."},
     {kLink, "ttl", u8, "hops", 0, kU8, "1", N, 0, "udp: how many networks a multicast may reach; 0 keeps it on the machine, 1 in its own network."},
     {kLink, "knet_link_priority", u8, "", 0, kU8, "1", R, kKnetOnly | kUdpsToo, "Priority of the link in link_mode passive; the highest one that is up carries the traffic. 0 is the same as 1."},
     {kLink, "knet_ping_interval", u32, "ms", 0, kDayMs, "", R, kZeroUnset | kKnetOnly | kUdpsToo, "Time between two pings; by default token / (2 * knet_pong_count)."},
@@ -184,9 +184,9 @@ constexpr Key kKeys[] = {
     {kSystem, "qb_ipc_type", word, "native shm socket", 0, 0, "native", N, kInert, "Kind of Corosync's client connections; Motet has one kind only."},
     {kSystem, "sched_rr", word, "auto yes no", 0, 0, "auto", N, 0, "Real-time scheduling of motet-membership: auto while the machine makes it wait for a processor and for a minute or more after that, yes always, no never."},
     {kSystem, "priority", text, "", 0, 0, "50", N, 0, "Its priority: max, min or a number from 1 to 99; with sched_rr no a nice value from -20 to 19, max being the best."},
-    {kSystem, "move_to_root_cgroup", word, "yes no auto", 0, 0, "auto", N, kLater, "Moves the processes to the root control group when real-time scheduling needs it."},
+    {kSystem, "move_to_root_cgroup", word, "yes no auto", 0, 0, "auto", N, 0, "Moves the processes to the root control group when real-time scheduling needs it."},
     {kSystem, "allow_knet_handle_fallback", word, kYesNo, 0, 0, "no", N, kKnetOnly, "Accepts small socket buffers when the privilege for large ones is missing."},
-    {kSystem, "state_dir", text, "", 0, 0, "", N, kLater, "Directory of the ring id and other state; by default /var/lib/motet. The option --state-dir wins."},
+    {kSystem, "state_dir", text, "", 0, 0, "", N, 0, "Directory of the ring id and other state; by default /var/lib/motet, which is also used, with a warning, where this one cannot be written. The option --state-dir wins."},
 
     {"uidgid", "uid", text, "", 0, 0, "", R, 0, "User, by name or number."},
     {"uidgid", "gid", text, "", 0, 0, "", R, 0, "Group, by name or number."},
@@ -222,7 +222,7 @@ constexpr Key kKeys[] = {
 
     {"ipc", "connections_max", u32, "", 16, 4096, "4096", R, 0, "Client connections of one service; further ones are refused."},
     {"ipc", "connections_per_user_max", u32, "", 1, 4096, "256", R, 0, "Client connections of one user other than root, in one service."},
-    {"ipc", "client_backlog_bytes", u64, "bytes", 65536, 1073741824, "16777216", S, kLater, "Events kept for a slow client beyond its ring; above it the client is cut off."},
+    {"ipc", "client_backlog_bytes", u64, "bytes", 65536, 1073741824, "201326592", S, 0, "Events kept for a slow client beyond its ring; above it the client is cut off. All clients of a service together get 256 MiB."},
 
     {"metrics", "listen", text, "", 0, 0, "", S, 0, "Where /metrics is served as OpenMetrics text: the path of a Unix socket or a loopback address and port, such as 127.0.0.1:19664; everybody on this node may read it. By default nowhere."},
 };
@@ -376,6 +376,11 @@ const Key* find_key(std::string_view cmap_name) {
         if (rest.find('.') == rest.npos && matches(key.name, rest)) return &key;
     }
     return nullptr;
+}
+
+Type cmap_type(const Key& key) {
+    const bool for_others = key.section == kNet || key.section == kHeuristics || key.name == "datacenterid";
+    return for_others || key.type == word ? text : key.type;
 }
 
 Result<std::string> normalise(const Key& key, std::string_view value, bool from_yaml) {

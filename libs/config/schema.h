@@ -71,6 +71,9 @@ const Key* find_key(std::string_view section, std::string_view name);
 // By a complete cmap name: "nodelist.node.0.ring0_addr", "totem.interface.0.ttl".
 const Key* find_key(std::string_view cmap_name);
 
+// Of the key in cmap, as with Corosync: what only other programs read is kept there as it was written.
+Type cmap_type(const Key& key);
+
 // The value as cmap shows it, or why not: what is expected and what was given. `from_yaml` takes any truth value for a switch.
 Result<std::string> normalise(const Key& key, std::string_view value, bool from_yaml);
 

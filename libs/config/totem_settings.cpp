@@ -82,7 +82,7 @@ void derive_knet(const Snapshot& in, TotemSettings& out) {
     knet.pmtud_interval_s = set_or32(in, "totem.knet_pmtud_interval", 30);
     knet.mtu = set_or32(in, "totem.knet_mtu", 0);
     knet.compression_model = in.get_or("totem.knet_compression_model", "none");
-    knet.compression_threshold = set_or32(in, "totem.knet_compression_threshold", 0);
+    knet.compression_threshold = set_or32(in, "totem.knet_compression_threshold", 0, 65536);   // no packet is longer
     const std::string level(in.get_or("totem.knet_compression_level", "0"));
     knet.compression_level = static_cast<std::int32_t>(std::strtol(level.c_str(), nullptr, 10));
     for (std::size_t i = 0; i < kLinksMax; ++i) {
@@ -142,6 +142,13 @@ void derive_nodes(const Snapshot& in, TotemSettings& out) {
         node.votes = static_cast<std::uint32_t>(std::min<std::uint64_t>(in.number_or(prefix + "quorum_votes", 1), UINT32_MAX));
         out.nodes.push_back(std::move(node));
     }
+}
+
+bool any_ipv6(const TotemSettings& settings) {
+    for (const NodeSettings& node : settings.nodes)
+        for (const std::string& text : node.addresses)
+            if (const auto numeric = parse_address(text); numeric && numeric->ipv6) return true;
+    return false;
 }
 
 bool link0_is_ipv6(const TotemSettings& settings) {
@@ -270,6 +277,7 @@ TotemSettings derive(const Snapshot& in) {
                                         [](const NodeSettings& n) { return !n.addresses.empty() && !n.addresses[0].empty(); });
     derive_timers(in, static_cast<std::size_t>(on_link0), out);
     derive_knet(in, out);
+    if (out.knet.mtu != 0) out.knet.mtu = std::clamp(out.knet.mtu, any_ipv6(out) ? 1280u : 576u, 65535u);   // what every network carries
     derive_rdma(in, link0_is_ipv6(out), out);
     out.encrypted = out.transport == Transport::udps || (out.knet.crypto.cipher != "none" && (out.knet.crypto.hash != "none" || out.transport == Transport::rdma));
     out.ip_dscp = static_cast<std::uint8_t>(std::min<std::uint64_t>(in.number_or("totem.ip_dscp", 0), 63));

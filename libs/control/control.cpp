@@ -53,7 +53,9 @@ Received receive(int socket, bool accept_fds, Message& out) {
         return errno == EAGAIN || errno == EWOULDBLOCK ? Received::nothing : Received::closed;
     }
     if (accept_fds) collect_fds(message, out.fds);
-    const bool cut = (message.msg_flags & MSG_TRUNC) != 0 || (accept_fds && (message.msg_flags & MSG_CTRUNC) != 0);
+    // A receiver that is short of descriptors can do without those of `buffers`.
+    const bool needs_fds = accept_fds && out.type() != Type::buffers;
+    const bool cut = (message.msg_flags & MSG_TRUNC) != 0 || (needs_fds && (message.msg_flags & MSG_CTRUNC) != 0);
     if (size == 0 || static_cast<std::size_t>(size) < sizeof out.header || cut) {
         out.body.clear();
         close_all(out.fds);

@@ -1,5 +1,5 @@
-// The supervisor's private line to each child: one SOCK_SEQPACKET pair, descriptor 3 of the child. Descriptors flow
-// only from the supervisor. A message is a 64-byte header, optionally followed by bytes (config, connection entries, text).
+// The supervisor's private line to each child: one SOCK_SEQPACKET pair, descriptor 3 of the child. But for `buffers`,
+// descriptors flow only from the supervisor. A message is a 64-byte header, optionally followed by bytes (config, connection entries, text).
 #pragma once
 #include <cstdint>
 #include <span>
@@ -14,6 +14,7 @@ namespace motet::control {
 inline constexpr int kChildFd = 3;                // where a child finds its control socket
 inline constexpr std::size_t kBodyMax = 32 * 1024;
 inline constexpr std::size_t kLineMax = 448;      // bytes of text in `log`, `event` and `fatal`
+inline constexpr int kSocketBuffer = 8 << 20;     // bytes, in each direction
 inline constexpr std::size_t kFdsMax = 240;       // descriptors of one message
 
 enum class Type : std::uint32_t {
@@ -37,6 +38,7 @@ enum class Type : std::uint32_t {
     applied = 32,     // -> worker of cfg: a = number, b = 1 done; body: why not
     config = 33,      // -> child : a = number, b = log::packed(), c = 1 because of `change`; fds: the configuration now in force
     config_taken = 34,  // membership -> : a = number, b = 1 done; body: why not
+    buffers = 35,     // membership -> : fds: its UDP sockets, which are to get kSocketBuffer
     change = 37,      // confdb -> : keys that a client has changed while the node runs (libs/config/live.h)
     reload = 36,      // -> worker of cfg: ask the ring to reload (SIGHUP)
     event = 60,       // membership -> : as `log`, but for motetctl events alone: a change of the ring and why
@@ -89,7 +91,7 @@ struct Message {
 
 enum class Received { message, nothing, closed, malformed };
 
-// Non-blocking. `fds` only ever accepted by children (a supervisor passes false and stray descriptors are closed).
+// Non-blocking. Without `accept_fds` descriptors that come along are closed.
 Received receive(int socket, bool accept_fds, Message& out);
 // Non-blocking; false if the socket is full or closed (errno says which).
 bool send(int socket, const Header& header, ByteView body = {}, std::span<const int> fds = {});

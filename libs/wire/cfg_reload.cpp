@@ -1,5 +1,5 @@
-// Layout behind the request header: asker u32, key check u32, number u64, good u8, rekeyed u8, 2 zero bytes, length u32,
-// text.
+// Layout behind the request header: asker u32, key check u32, number u64, good u8, rekeyed u8, same links u8, a zero byte,
+// length u32, text.
 #include "libs/wire/cfg_reload.h"
 
 namespace motet::wire::cfg {
@@ -20,7 +20,8 @@ Decoded<ReloadMessage> decode_reload_message(ByteView message, bool swap) {
     out->number = in.u64();
     out->good = in.u8() != 0;
     out->rekeyed = in.u8() != 0;
-    in.skip(2);
+    out->same_links = in.u8();
+    in.skip(1);
     const std::uint32_t length = in.u32();
     if (length > kReloadTextMax || length != in.remaining()) return {{}, Malformed::length};
     out->text = as_text(in.bytes(length));
@@ -37,7 +38,8 @@ void encode_reload_message(const ReloadMessage& message, Bytes& out) {
     w.u64(message.number);
     w.u8(message.good ? 1 : 0);
     w.u8(message.rekeyed ? 1 : 0);
-    w.zeros(2);
+    w.u8(message.same_links);
+    w.zeros(1);
     w.u32(static_cast<std::uint32_t>(text.size()));
     w.bytes(as_bytes(text));
 }

@@ -26,6 +26,7 @@ struct ReloadMessage {
     bool good = false;           // vote, applied: whether it went well here; switched: 0 from who has nothing to change, to be told so
     bool rekeyed = false;        // vote: the key or what encrypts has changed
     std::uint32_t key_check = 0; // vote, switched: the same on nodes with the same new key; 0: not known. cancel: the stage
+    std::uint8_t same_links = 0; // vote: bit n: no node of before gets another address on link n; older releases send 0
     std::string_view text;       // vote: the settings that must be equal everywhere, or why not; applied: why not
 };
 

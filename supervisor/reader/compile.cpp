@@ -255,6 +255,7 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
     }
     // A name with an invisible character looks right, and what it was meant to set would be lost.
     if (const auto odd = find_odd(s.name)) {
+        if (s.name.starts_with("x-")) return problems_.warn(s.at, prefix + visible(s.name), "ignored: the name has " + odd->what + "; remove it");
         problems_.fail(s.at, prefix + visible(s.name), "the name has " + odd->what + "; remove it");
         problems_.mark_broken(prefix + plain_letters(s.name));
         return;
@@ -264,7 +265,7 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
         if (full.size() <= config::kKeyMax && !cmap_name(full)) {
             std::string joined = s.name;
             std::replace(joined.begin(), joined.end(), ' ', '_');
-            problems_.fail(s.at, full, "no key can have this name: letters, digits and . _ - / : only" +
+            problems_.warn(s.at, full, "ignored: no key can have this name: letters, digits and . _ - / : only" +
                            (config::find_key(section, joined) != nullptr ? "; write " + joined : std::string("; correct it or remove the line")));
             return;
         }

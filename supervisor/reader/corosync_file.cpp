@@ -51,14 +51,25 @@ private:
         return "write \"key: value\", \"section {\" or \"}\"";
     }
 
+    // A name with an invisible character looks right. To ignore it could switch quorum off, and to refuse it would keep a node down.
+    std::string meant(std::string_view name, int number, int column) {
+        const auto odd = find_odd(name);
+        if (!odd) return std::string(name);
+        std::string plain(name);
+        std::erase_if(plain, [](unsigned char c) { return c < ' ' || c > '~'; });
+        plain = std::string(trimmed(plain));
+        if (plain.empty()) plain = "_";
+        problems_.warn({file_, number, column + static_cast<int>(odd->at)}, "", "the name has " + odd->what + "; it is read as \"" + plain + "\". Remove that character");
+        return plain;
+    }
+
     bool open(std::string_view text, std::size_t brace, int number, int column) {
         const std::string_view behind = trimmed(text.substr(brace + 1));
         if (behind.starts_with('#')) return fail(number, column + static_cast<int>(brace) + 1, "a comment needs a line of its own; put it there");
         if (!behind.empty())
             return fail(number, column + static_cast<int>(brace) + 1, "Extra characters after opening bracket '{'; put them on a line of their own");
-        const std::string name(trimmed(text.substr(0, brace)));
+        const std::string name = meant(trimmed(text.substr(0, brace)), number, column);
         if (name.empty()) return fail(number, column, "a section without a name; write it before {");
-        if (const auto odd = find_odd(name)) return fail(number, column + static_cast<int>(odd->at), "the section's name has " + odd->what + "; write \"" + visible(name) + "\" without it");
         if (open_.size() >= kDepthMax) return fail(number, column, "nested deeper than " + std::to_string(kDepthMax) + " levels; close sections before");
         if (out_.parts.size() >= kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " sections; remove what is not needed");
         const std::string& outer = out_.parts[open_.back()].path;
@@ -77,7 +88,7 @@ private:
     }
 
     bool setting(std::string_view text, std::size_t colon, int number, int column) {
-        const std::string name(trimmed(text.substr(0, colon)));
+        const std::string name = meant(trimmed(text.substr(0, colon)), number, column);
         if (name.empty()) return fail(number, column, "a value without a key; write the key before the colon");
         if (++settings_ > kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " keys; remove what is not needed");
         auto& settings = out_.parts[open_.back()].settings;

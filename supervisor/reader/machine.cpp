@@ -85,8 +85,9 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
     }
     for (std::size_t link = 0; link < self.addresses.size(); ++link) {
         if (self.addresses[link].empty() || is_here(self.addresses[link], host)) continue;
-        // knet binds to an address before it is there, the other transports cannot.
-        const bool can_wait = settings.transport == config::Transport::knet;
+        // knet binds to an address before it is there, and so does udps if another link has its own.
+        const bool can_wait =
+            settings.transport == config::Transport::knet || (settings.transport == config::Transport::udps && addressed);
         out.push_back({.warning = can_wait,
                        .key = "nodelist.node." + std::to_string(local) + ".ring" + std::to_string(link) + "_addr",
                        .text = self.addresses[link] + " is not an address of this machine now; " +

@@ -42,7 +42,7 @@ constexpr unsigned kTotalTimeout_s = 20;              // then the kernel ends us
 constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running]]\n"
     "       motet-config --convert [--config FILE]\n"
-    "       motet-config --print-man | --print-default\n"
+    "       motet-config --print-man | --print-default | --refresh-page\n"
     "  --config FILE      in YAML or in Corosync's syntax, whichever its text shows\n"
     "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
     "  --node NAME-or-ID  the local node, where host name and address do not decide\n"
@@ -50,13 +50,14 @@ constexpr const char* kUsage =
     "  --snapshot-fd N    write the validated configuration to this descriptor\n"
     "  --running          the descriptor holds the configuration of a running node that is to take this one over\n"
     "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
+    "  --refresh-page     copy a manual page from standard input, with its parts from the schema printed anew\n"
     "exit: 0 valid, 1 not valid (reasons on stderr), 2 usage, 3 could not do the work,\n"
     "4 with --snapshot-fd: valid but for names of hosts that do not resolve now\n";
 
 struct Options {
     std::string file, node;
     std::string absolute;         // path of the file
-    bool check = false, running = false, convert = false, print_man = false, print_default = false, help = false, version = false;
+    bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
     int snapshot_fd = -1;
 };
 
@@ -64,7 +65,7 @@ bool parse_options(int argc, char** argv, Options& out) {
     static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
                                    {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
-                                   {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
+                                   {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
     for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
         switch (c) {
         case 'c': out.file = optarg; break;
@@ -82,6 +83,7 @@ bool parse_options(int argc, char** argv, Options& out) {
             break;
         }
         case 'm': out.print_man = true; break;
+        case 'p': out.refresh_page = true; break;
         case 'd': out.print_default = true; break;
         case 'h': out.help = true; break;
         case 'v': out.version = true; break;
@@ -96,7 +98,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         std::fprintf(stderr, "motet-config: --running needs --snapshot-fd\n");
         return false;
     }
-    if (!out.check && !out.convert && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.help && !out.version) {
+    if (!out.check && !out.convert && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
         std::fprintf(stderr, "motet-config: nothing to do; give --check or --snapshot-fd\n");
         return false;
     }
@@ -189,10 +191,24 @@ Result<config::Snapshot> take_running(int fd) {
     return config::Snapshot::decode(bytes);
 }
 
+std::string standard_input() {
+    std::string text;
+    for (int c; (c = std::getchar()) != EOF;) text += static_cast<char>(c);
+    return text;
+}
+
+// Nothing but comments and empty lines.
+bool is_blank(std::string_view text) {
+    for (std::size_t at; (at = text.find_first_not_of(" \t\r\n")) != text.npos; text.remove_prefix(std::min(text.find('\n', at), text.size())))
+        if (text[at] != '#') return false;
+    return true;
+}
+
 // `path`: the absolute one of the file.
 int convert(const Input& input, const std::string& path) {
     Problems problems;
     const Document document = parse(input.main.name, input.main.text, syntax_by_name(input.main.name), problems);
+    if (problems.ok() && is_blank(input.main.text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
     std::string lines;
     for (const std::string& line : problems.lines()) lines += line + "\n";
     Converted converted;
@@ -249,12 +265,19 @@ void on_child_ended(int) {
 }
 
 // Whoever started us may have blocked or ignored what we rely on.
+void on_alarm(int) {
+    constexpr std::string_view kLate = "motet-config: the configuration was not read within 20 s; try again when the machine is less busy, and "
+                                       "check that its file system and the name server answer\n";
+    (void)!write(STDERR_FILENO, kLate.data(), kLate.size());
+    _exit(kCannot);
+}
+
 void prepare_signals() {
     struct sigaction action{};
     action.sa_handler = on_child_ended;
     action.sa_flags = SA_NOCLDSTOP | SA_RESTART;
     sigaction(SIGCHLD, &action, nullptr);
-    action.sa_handler = SIG_DFL;
+    action.sa_handler = on_alarm;
     sigaction(SIGALRM, &action, nullptr);
     sigset_t ours;
     sigemptyset(&ours);
@@ -306,7 +329,8 @@ int run(Options options) {
     }
     if (pid == 0) {
         close(pair[0]);
-        alarm(kTotalTimeout_s);                            // not inherited
+        signal(SIGALRM, SIG_DFL);                          // the parent's rings first, and says so
+        alarm(kTotalTimeout_s + 1);                        // not inherited
         std::fflush(nullptr);
         _exit(child(input, pair[1], options));
     }
@@ -369,8 +393,8 @@ int main(int argc, char** argv) {
     }
     if (options.help) return std::fputs(kUsage, stdout) < 0 ? kCannot : kOk;
     if (options.version) return std::printf("motet-config %s\n", motet::version()) < 0 ? kCannot : kOk;
-    if (options.print_man || options.print_default) {
-        const std::string text = options.print_man ? manual_page() : default_file();
+    if (options.print_man || options.print_default || options.refresh_page) {
+        const std::string text = options.refresh_page ? refreshed_page(standard_input()) : options.print_man ? manual_page() : default_file();
         return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
     }
     return options.check && options.snapshot_fd < 0 ? check(options) : run(options);

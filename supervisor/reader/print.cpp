@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libs/config/explain.h"
+#include "libs/config/live.h"
 #include "libs/config/schema.h"
 
 namespace motet::reader {
@@ -172,6 +173,35 @@ std::string manual_key(const Key& key) {
     return out + roff(facts) + "\n";
 }
 
+// Of the sections that begin with `below`, named as motet.yaml or as corosync.conf has them.
+std::string manual_keys(std::string_view below, bool yaml) {
+    std::string out;
+    for (const Section& section : config::sections()) {
+        if (!section.path.starts_with(below)) continue;
+        std::string title = section.path.empty() ? "Top of the file" : std::string(yaml ? section.in_file : section.path);
+        if (section.list) title += yaml ? " (list)" : " (may be repeated)";
+        out += ".SS " + roff(title) + "\n" + roff(section.about) + "\n";
+        for (const Key& key : config::keys())
+            if (key.section == section.path) out += manual_key(key);
+    }
+    return out;
+}
+
+std::string cmap_table() {
+    constexpr const char* kTypes[] = {"str", "str", "u8", "u16", "u32", "u64", "i32"};   // in the order of config::Type
+    std::string out = ".PP\nA key with * takes effect when it is written.\n.PP\n.nf\n";
+    for (const Key& key : config::keys()) {
+        if (key.section == "uidgid" || (key.section == "totem" && key.name == "key")) continue;   // the page's own text has these
+        std::string name(key.section);
+        if (config::find_section(key.section)->list) name += key.section == "logging.logger_subsys" ? ".<name>" : ".<n>";
+        name += (name.empty() ? "" : ".") + std::string(key.name);
+        std::string type = kTypes[static_cast<std::size_t>(config::cmap_type(key))];
+        type.resize(4, ' ');
+        out += type + (config::is_live(name) ? "* " : "  ") + roff(name) + "\n";
+    }
+    return out + ".fi\n";
+}
+
 constexpr std::string_view kManualHead = R"(.\" Printed from the schema by "motet-config --print-man"; do not edit.
 .TH MOTET.YAML 5 "" "Motet" "File formats"
 .SH NAME
@@ -257,6 +287,9 @@ further uidgid sections, one file per package, in either syntax
 .I /etc/corosync/corosync.conf
 read when there is no motet.yaml, with uidgid.d beside it
 .SH SEE ALSO
+.BR corosync.conf (5),
+.BR votequorum (5),
+.BR cmap_keys (7),
 .BR motet (8),
 .BR motetctl (8)
 )";
@@ -269,17 +302,16 @@ constexpr std::string_view kDefaultHead = R"(# Configuration of the Motet cluste
 
 }  // namespace
 
-std::string manual_page() {
-    std::string out(kManualHead);
-    for (const Section& section : config::sections()) {
-        std::string title = section.path.empty() ? "Top of the file" : std::string(section.in_file);
-        if (section.list) title += " (list)";
-        out += ".SS " + roff(title) + "\n" + roff(section.about) + "\n";
-        for (const Key& key : config::keys()) {
-            if (key.section == section.path) out += manual_key(key);
-        }
-    }
-    return out + std::string(kManualTail);
+std::string manual_page() { return std::string(kManualHead) + manual_keys("", true) + std::string(kManualTail); }
+
+std::string refreshed_page(std::string_view page) {
+    constexpr std::string_view kBegin = ".\\\" BEGIN schema: ", kEnd = "\n.\\\" END schema";
+    const std::size_t begin = page.find(kBegin), end = page.find(kEnd, begin);
+    if (end == page.npos) return std::string(page);
+    const std::size_t line_end = page.find('\n', begin);
+    const std::string_view what = page.substr(begin + kBegin.size(), line_end - begin - kBegin.size());
+    const std::string part = what == "cmap" ? cmap_table() : manual_keys(what.starts_with("keys ") ? what.substr(5) : "", false);
+    return std::string(page.substr(0, line_end + 1)) + part + std::string(page.substr(end + 1));
 }
 
 std::string default_file() {

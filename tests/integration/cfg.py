@@ -126,7 +126,7 @@ def reloading(checks, ring):
     ring.rewrite([1, 2, 3], token=3000)
     ring.write("node3.yaml", ring.text([1, 2, 3], token=3000).replace("token: 3000", "token: soon"))
     p = tool(nodes[0], "corosync-cfgtool", "-R")
-    checks.that("one bad file refuses the reload for all", (p.returncode, p.stderr) == (7, "Could not reload configuration. Error CS_ERR_INVALID_PARAM\n") and
+    checks.that("one bad file refuses the reload for all", p.returncode == 7 and p.stderr.startswith("Could not reload configuration. Error CS_ERR_INVALID_PARAM\nnode 3: ") and
                 tokens(nodes) == ["2150"] * 3, (p, tokens(nodes)))
     for n, at in zip(nodes, since):
         checks.that(f"node {n.number} says which node refused, where and why", n.wait_log("node 3: ", 5, at) and n.wait_log("node3.yaml:5:3: totem.token", 5, at), n.log()[at:])

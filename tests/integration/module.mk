@@ -7,6 +7,7 @@ integration_tests = \
 	tests/integration/children.py \
 	tests/integration/cmap_conformance.py \
 	tests/integration/cmap_guarantees.py \
+	tests/integration/cmap_types.py \
 	tests/integration/config_files.py \
 	tests/integration/confinement.py \
 	tests/integration/corosync_program.py \
@@ -43,6 +44,8 @@ integration_tests = \
 	tests/integration/quorum_tracking.py \
 	tests/integration/reachability.py \
 	tests/integration/rejoin.py \
+	tests/integration/reload_keys.py \
+	tests/integration/reload_outcome.py \
 	tests/integration/replace_supervisor.py \
 	tests/integration/resources.py \
 	tests/integration/sam_alone.py \
@@ -50,6 +53,7 @@ integration_tests = \
 	tests/integration/sam_node.py \
 	tests/integration/scheduling.py \
 	tests/integration/service_manager.py \
+	tests/integration/short_clients.py \
 	tests/integration/single_node.py \
 	tests/integration/slow_reader.py \
 	tests/integration/small_path.py \
@@ -93,6 +97,7 @@ EXTRA_DIST += \
 	tests/integration/harness/rdma.py \
 	tests/integration/harness/sam.py \
 	tests/integration/harness/sbd.py \
+	tests/integration/harness/schema.py \
 	tests/integration/harness/traffic.py \
 	tests/integration/harness/verdict.py \
 	tests/integration/harness/witness.py

@@ -52,6 +52,8 @@ public:
     // Everything but settings and connections' existence outside, for a successor; restore() on a fresh core.
     void save(Writer& out) const;
     bool restore(Reader& in);
+    void save_rest(Writer& out) const { reload_.save_rest(out); }
+    bool restore_rest(Reader& in) { return reload_.restore_rest(in); }
 
     std::string status_json() const;
     std::uint64_t dropped() const { return dropped_; }   // messages from peers that made no sense

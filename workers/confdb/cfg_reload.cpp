@@ -2,6 +2,7 @@
 #include "workers/confdb/cfg_reload.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace motet::cfg {
 
@@ -21,38 +22,10 @@ constexpr std::string_view kNoReport = "motet has not reported whether the new c
 
 std::string number(std::uint64_t n) { return std::to_string(n); }
 
-std::string_view take_line(std::string_view& text) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    return line;
-}
-
 }  // namespace
 
-std::string difference(NodeId a, std::string_view text_a, NodeId b, std::string_view text_b) {
-    // Sorted "key=value" lines on both sides.
-    while (!text_a.empty() || !text_b.empty()) {
-        std::string_view rest_a = text_a, rest_b = text_b;
-        const std::string_view line_a = take_line(rest_a), line_b = take_line(rest_b);
-        if (line_a == line_b) {
-            text_a = rest_a, text_b = rest_b;
-            continue;
-        }
-        const std::string_view key_a = line_a.substr(0, line_a.find('=')), key_b = line_b.substr(0, line_b.find('='));
-        const auto value = [](std::string_view line) { return std::string(line.substr(std::min(line.find('=') + 1, line.size()))); };
-        const auto only = [](std::string_view key, NodeId has, NodeId lacks) {
-            return std::string(key) + " is set on node " + number(has) + " and not on node " + number(lacks);
-        };
-        if (text_b.empty() || (!text_a.empty() && key_a < key_b)) return only(key_a, a, b);
-        if (text_a.empty() || key_b < key_a) return only(key_b, b, a);
-        return std::string(key_a) + " is " + value(line_a) + " on node " + number(a) + " and " + value(line_b) + " on node " + number(b);
-    }
-    return {};
-}
-
 const char* Reload::stage() const {
-    if (!question_) return asked_ || wanted_ ? "asked" : "none";
+    if (!question_) return asked_ || wants_question() ? "asked" : "none";
     switch (question_->stage) {
     case Stage::preparing: return "preparing";
     case Stage::applying: return "applying";
@@ -62,11 +35,24 @@ const char* Reload::stage() const {
 }
 
 void Reload::ask(ConnId conn, std::uint64_t request, Output& out) {
-    if (conn != 0 && (question_ || asked_ || wanted_)) return reply(conn, request, Code::busy, out);
-    if (conn != 0) waiters_.push_back({conn, request});
+    const bool waits = std::any_of(waiters_.begin(), waiters_.end(), [conn](const Waiter& w) { return w.conn == conn; });
+    if (waits && conn != 0) return reply(conn, request, Code::busy, out);
+    if (waiters_.empty()) repeats_ = 0;   // else new callers could keep the first one waiting for ever
+    if (!waits) waiters_.push_back({conn, request});
+    wanted_ |= waits;   // another signal
     tries_ = 0;
-    wanted_ = true;
+    disagreement_.clear();
     if (complete_ && !question_ && !asked_) begin(out);
+}
+
+bool Reload::wants_question() const {
+    return wanted_ || std::any_of(waiters_.begin(), waiters_.end(), [](const Waiter& w) { return !w.served; });
+}
+
+// Every node reads its file after all requests so far.
+void Reload::serve_waiters() {
+    wanted_ = false;
+    for (Waiter& w : waiters_) w.served = true;
 }
 
 void Reload::on_disconnect(ConnId conn) {
@@ -75,6 +61,8 @@ void Reload::on_disconnect(ConnId conn) {
 
 void Reload::begin(Output& out) {
     wanted_ = false;
+    // Corosync's message would make every node load its file, whatever the others have.
+    if (!all_motet_ && waiters_.empty() && repeats_ > 0) return void(repeats_ = 0);
     asked_ = true;
     ++tries_;
     ++number_;
@@ -101,10 +89,11 @@ void Reload::on_ring(std::span<const NodeId> members, std::span<const NodeId> co
     if (question_->stage == Stage::preparing && question_->agreed) {
         out.say(Say::notice, "reload: the ring has changed before all nodes had answered; nothing is changed by it");
         if (question_->rekeyed) return keep_key(out);
-        const bool ours = question_->asker == self_;
+        const bool ours = question_->asker == self_ || concerned();
         out.operate(Operation::discard, question_->ticket, {});
         close(out);
         if (ours && tries_ < kTriesMax) wanted_ = true;
+        else if (ours && repeats_ > 0) start_clock();
         else if (ours) answer_all(Code::try_again, out);
         return;
     }
@@ -145,7 +134,7 @@ void Reload::on_complete(bool all_motet, Output& out) {
     if (asked_) return;
     // One of those who have decided on the key asks for all of them.
     const bool again = all_motet_ && key_waits_for_newcomers() && !question_->votes.empty() && question_->votes.begin()->first == self_;
-    if (again || (wanted_ && !question_)) begin(out);
+    if (again || (wants_question() && !question_)) begin(out);
 }
 
 void Reload::open(NodeId asker, std::uint64_t asked_number, bool agreed, Output& out) {
@@ -153,6 +142,7 @@ void Reload::open(NodeId asker, std::uint64_t asked_number, bool agreed, Output&
     q.asker = asker;
     q.number = asked_number;
     q.agreed = agreed;
+    if (agreed) serve_waiters();
     if (agreed) q.members = members_;
     else q.members = {self_};
     cancelled_ = false;
@@ -173,6 +163,7 @@ void Reload::open_again(NodeId asker, std::uint64_t asked_number, Output& out) {
     q.number = asked_number;
     q.stage = Stage::preparing;
     q.votes.clear();
+    q.same_links = 0xff;
     cancelled_ = false;
     start_clock();
     out.say(Say::notice, "reload: node " + number(asker) + " asks those who have joined in the middle of a change of the key");
@@ -206,7 +197,6 @@ void Reload::on_step(NodeId from, const ReloadMessage& message, Output& out) {
         if (key_waits_for_newcomers()) return open_again(from, message.number, out);
         // Asked in the middle of a change of the key, for nodes that had joined. They use the new one already.
         if (ours && question_->rekeyed) return vote({.good = false, .text = {}, .nodes = {}}, from, message.number, out);
-        if (ours && message.number == number_) answer_all(Code::busy, out);
         // Nodes that have ended the last one earlier open this one, and would wait for our vote.
         return vote({.good = false, .text = kBusyThere, .nodes = {}}, from, message.number, out);
     }
@@ -218,11 +208,12 @@ void Reload::on_step(NodeId from, const ReloadMessage& message, Output& out) {
     case ReloadStep::vote:
         if (q.stage != Stage::preparing || q.votes.contains(from)) return;
         q.votes[from] = {message.good, message.rekeyed, message.key_check, std::string(message.text)};
+        q.same_links &= message.same_links;
         if (q.votes.size() == q.members.size()) decide(out);
         return;
     case ReloadStep::applied:
         if (q.stage != Stage::applying) return;
-        if (!message.good) out.say(Say::error, "reload: node " + number(from) + " could not carry it out: " + std::string(message.text));
+        if (!message.good) not_carried_out("node " + number(from) + " could not carry it out: " + std::string(message.text), out);
         q.done.insert(from);
         return stage_done(out);
     case ReloadStep::switched: return;
@@ -274,7 +265,7 @@ std::string Reload::late() const {
 void Reload::on_late(Output& out) {
     Question& q = *question_;
     if (q.stage == Stage::preparing) return refuse("no answer in time from node " + late() + "; look for its motet-config or motet there", out);
-    out.say(Say::error, "reload: node " + late() + " has not reported that it has the new key. It is used without waiting any longer; restart motet there if that node leaves the ring");
+    not_carried_out("node " + late() + " has not reported that it has the new key. It is used without waiting any longer; restart motet there if that node leaves the ring", out);
     if (!q.applied_here) out.reload_ends(Code::failed_operation, kNoReport);
     if (!q.applied_here && q.stage == Stage::switching) out.operate(Operation::switch_key, q.ticket, {});
     q.applied_here = true;
@@ -287,6 +278,7 @@ void Reload::on_corosync_reload(NodeId from, Output& out) {
         again_ = true;
         return;
     }
+    serve_waiters();
     open(from, 0, false, out);
 }
 
@@ -305,6 +297,11 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
         q.own.rekeyed = true;
         q.own.key_check = decided;
     }
+    if (const std::string why = why_not_to_repeat(); !why.empty()) {
+        out.say(Say::warning, "reload: it is not repeated any more, because " + why + "; reload again when the files agree");
+        repeats_ = 0;
+        q.own = {};   // a vote without a text withdraws the question
+    }
     if (q.agreed) return vote(q.own, q.asker, q.number, out);
     if (!prepared.good) return refuse(prepared.text, out);
     // Corosync refuses this at run time, so the other nodes of a mixed ring do.
@@ -316,7 +313,9 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
 void Reload::vote(const Prepared& own, NodeId asker, std::uint64_t asked_number, Output& out) {
     Bytes message;
     wire::cfg::encode_reload_message({.step = ReloadStep::vote, .asker = asker, .number = asked_number, .good = own.good,
-                                      .rekeyed = own.rekeyed, .key_check = own.key_check, .text = own.text}, message);
+                                      .rekeyed = own.rekeyed, .key_check = own.key_check,
+                                      // A successor of an older worker does not know the links of the votes so far.
+                                      .same_links = static_cast<std::uint8_t>(own.same_links & question_->same_links), .text = own.text}, message);
     // Safe: whoever counts the last vote knows that every member has it.
     out.submit(message, Guarantee::safe);
 }
@@ -338,28 +337,78 @@ std::string Reload::keys_differ() const {
     return out + " another; put the same file on every node";
 }
 
-// Why the ring cannot switch; "" if it can. The same on every member.
+// Why the votes are no agreement; "" if they are. The same on every member.
 std::string Reload::objection() const {
     const Question& q = *question_;
     for (const auto& [node, vote] : q.votes)
         if (!vote.good) return "node " + number(node) + ": " + vote.text;
     const auto& [first, reference] = *q.votes.begin();
+    // Members reach each other, so their addresses are right in each file until the reload changes them.
+    const auto compared = [&q](const Vote& vote) { return without_addresses(vote.text, q.members, q.same_links); };
+    const std::string expected = compared(reference);
     for (const auto& [node, vote] : q.votes) {
-        if (const std::string found = difference(first, reference.text, node, vote.text); !found.empty())
+        if (const std::string found = difference(first, expected, node, compared(vote)); !found.empty())
             return found + "; make the files agree";
         if (vote.rekeyed != reference.rekeyed) return "only some nodes have a new key or new encryption; put the same key on every node first";
     }
-    if (const std::string why = keys_differ(); !why.empty()) return why;
-    for (const NodeId node : q.members)
-        if (std::find(q.own.nodes.begin(), q.own.nodes.end(), node) == q.own.nodes.end())
-            return "node " + number(node) + " is a member of the ring and not in the new nodelist; stop it first";
-    return {};
+    return keys_differ();
+}
+
+// Whether the objection can pass by itself: each file is good, or its node was only busy.
+bool Reload::files_disagree() const {
+    return std::all_of(question_->votes.begin(), question_->votes.end(), [](const auto& vote) { return vote.second.good || vote.second.text == kBusyThere; });
+}
+
+bool Reload::has_newest_file() const {
+    const std::uint64_t own = config_version(question_->own.text);
+    bool newer = false;
+    for (const auto& [node, vote] : question_->votes) {
+        if (config_version(vote.text) > own) return false;
+        newer |= config_version(vote.text) < own;
+    }
+    return newer;
+}
+
+// Where nobody waits any more, a repetition may put into force only what was asked for, and only on all for whom it was: a part of
+// them could be quorate by the new file beside the rest with the old one.
+std::string Reload::why_not_to_repeat() const {
+    const Question& q = *question_;
+    if (repeats_ == 0 || !waiters_.empty() || q.asker != self_ || !q.agreed || q.rekeyed) return {};
+    if (q.own.text + number(q.own.key_check) != repeated_) return "the file of this node has changed";
+    return first_members_are_here(q.members) ? "" : "a node has left the ring";
+}
+
+bool Reload::first_members_are_here(const std::set<NodeId>& ring) const {
+    return std::includes(ring.begin(), ring.end(), repeated_members_.begin(), repeated_members_.end());
+}
+
+void Reload::repeat_later(const std::string& why, Output& out) {
+    if (std::exchange(disagreement_, why) != why) tell_refusal(why, out);
+    const bool again = concerned() && repeats_ < (repeats_ > kRepeatsAwaited || has_newest_file() ? kRepeatsMax : kRepeatsAwaited);
+    if (!waiters_.empty()) {
+        repeated_ = question_->own.text + number(question_->own.key_check);
+        repeated_members_ = question_->members;
+    }
+    out.operate(Operation::discard, question_->ticket, {});
+    close(out);
+    if (repeats_ == kRepeatsAwaited && again)
+        out.say(Say::notice, "reload: it is repeated for an hour, and takes effect when every node has this config_version");
+    if (repeats_ == kRepeatsMax) out.say(Say::error, "reload: given up after an hour: " + why);
+    if (repeats_ >= kRepeatsAwaited) answer_all(Code::invalid_param, out);
+    repeats_ = again ? repeats_ + 1 : 0;
+    tries_ = 0;
+    if (again) start_clock();
+    go_on(out);
 }
 
 void Reload::decide(Output& out) {
     if (const auto asker = question_->votes.find(question_->asker); asker != question_->votes.end() && !asker->second.good && asker->second.text.empty())
         return withdraw(out);
-    if (const std::string why = objection(); !why.empty()) return refuse(why, out);
+    if (const std::string why = objection(); !why.empty())
+        return files_disagree() && !question_->rekeyed ? repeat_later(why, out) : refuse(why, out);
+    for (const NodeId node : question_->members)
+        if (std::find(question_->own.nodes.begin(), question_->own.nodes.end(), node) == question_->own.nodes.end())
+            return refuse("node " + number(node) + " is a member of the ring and not in the new nodelist; stop it first", out);
     for (const auto& [node, vote] : question_->votes) question_->rekeyed |= vote.rekeyed;
     commit(out);
 }
@@ -368,16 +417,26 @@ void Reload::commit(Output& out) {
     question_->stage = Stage::applying;
     question_->done.clear();
     question_->applied_here = false;
+    repeats_ = 0;
+    disagreement_.clear();
     cancelled_ = false;
     start_clock();
     out.reload_begins();
     out.operate(Operation::commit, question_->ticket, {});
 }
 
-void Reload::refuse(const std::string& why, Output& out) {
+void Reload::tell_refusal(const std::string& why, Output& out) {
     out.say(Say::error, "reload refused, nothing has changed: " + why);
     out.reload_begins();
     out.reload_ends(Code::invalid_param, why);
+}
+
+void Reload::refuse(const std::string& why, Output& out) {
+    // The late file may be half written at this moment.
+    if (repeats_ > kRepeatsAwaited && question_->agreed && !question_->rekeyed) return repeat_later(why, out);
+    tell_refusal(why, out);
+    repeats_ = 0;
+    disagreement_.clear();
     if (question_->rekeyed) {
         out.say(Say::notice, "reload: the new key that was agreed on before comes into use when every node has it, at the latest in " +
                                  number(static_cast<std::uint64_t>(kStepMax.ms() / 1000)) + " s");
@@ -392,16 +451,16 @@ void Reload::refuse(const std::string& why, Output& out) {
 // The asker has nothing to ask any more.
 void Reload::withdraw(Output& out) {
     if (question_->rekeyed) return keep_key(out);
+    wanted_ |= concerned();
     out.operate(Operation::discard, question_->ticket, {});
     close(out);
-    answer_all(Code::ok, out);
     go_on(out);
 }
 
 // With what was asked for meanwhile.
 void Reload::go_on(Output& out) {
     if (again_) again_ = false, open(self_, 0, false, out);
-    else if (wanted_ && complete_) begin(out);
+    else if (wants_question() && complete_ && !asked_) begin(out);
 }
 
 void Reload::on_applied(std::uint64_t ticket, bool good, std::string_view why, Output& out) {
@@ -457,16 +516,31 @@ void Reload::use_new_key(Output& out) {
 }
 
 void Reload::switch_here(Output& out) {
-    answer_all(Code::ok, out);
+    answer_decided(question_->failure, out);
     out.operate(Operation::switch_key, question_->ticket, {});
     send(ReloadStep::switched, true, {}, out);
 }
 
 void Reload::finish(Output& out) {
-    if (late().empty()) out.say(Say::notice, "reload: in force on all nodes of the ring");
+    const std::string failure = question_->failure;
+    if (failure.empty()) out.say(Say::notice, "reload: in force on all nodes of the ring");
     close(out);
-    answer_all(Code::ok, out);
-    if (wanted_ && complete_) begin(out);
+    answer_decided(failure, out);
+    go_on(out);
+}
+
+void Reload::not_carried_out(const std::string& why, Output& out) {
+    out.say(Say::error, "reload: " + why);
+    if (question_->failure.empty()) question_->failure = why;
+}
+
+// A caller finds the reason in the map, also where another node has failed.
+void Reload::answer_decided(const std::string& failure, Output& out) {
+    if (!failure.empty() && !waiters_.empty()) {
+        out.reload_begins();
+        out.reload_ends(Code::failed_operation, failure);
+    }
+    answer_all(failure.empty() ? Code::ok : Code::failed_operation, out);
 }
 
 void Reload::close(Output&) {
@@ -476,10 +550,9 @@ void Reload::close(Output&) {
 }
 
 void Reload::answer_all(Code code, Output& out) {
-    // Waiters are those of this node's own questions; a question of another node leaves them waiting for theirs.
-    if (asked_ || wanted_) return;
-    for (const Waiter& w : waiters_) reply(w.conn, w.request, code, out);
-    waiters_.clear();
+    for (const Waiter& w : waiters_)
+        if (w.served && w.conn != 0) reply(w.conn, w.request, code, out);
+    std::erase_if(waiters_, [](const Waiter& w) { return w.served; });
 }
 
 void Reload::send(ReloadStep step, bool good, std::string_view text, Output& out) {
@@ -503,11 +576,16 @@ void Reload::on_crypto(NodeId from, std::uint32_t phase, Output& out) {
 
 void Reload::on_time(Instant now, Output& out) {
     if (started_) {
-        due_ = now + kStepMax;
+        due_ = now + (question_ ? kStepMax : std::min(kPauseFirst * (1 << std::min(repeats_, 8u)) / 2, kPauseMax));
         started_ = false;
     }
-    if (now < due_ || !question_) return;
+    if (now < due_) return;
     due_ = kNever;
+    if (!question_) {
+        if (repeats_ > 0 && repeats_ < kRepeatsMax && waiters_.empty() && !first_members_are_here(members_)) return ++repeats_, start_clock();
+        wanted_ |= repeats_ > 0;
+        return go_on(out);
+    }
     Question& q = *question_;
     if (q.stage == Stage::preparing && !q.agreed) return refuse("motet did not read its configuration in time", out);
     // All go on at the same place in the order of messages.
@@ -516,12 +594,14 @@ void Reload::on_time(Instant now, Output& out) {
         cancelled_ = true;
         return;
     }
-    out.say(Say::error, "reload: decided, but node " + late() + " has not reported that it carried it out");
+    not_carried_out("decided, but node " + late() + " has not reported that it carried it out", out);
     if (!q.applied_here) out.reload_ends(Code::failed_operation, kNoReport);
     const bool rekeyed = q.rekeyed;
+    const std::string failure = q.failure;
     close(out);
-    answer_all(Code::ok, out);
+    answer_decided(failure, out);
     if (rekeyed) switch_alone(out);
+    go_on(out);
 }
 
 // --- for a successor
@@ -600,7 +680,7 @@ bool Reload::restore(Reader& in) {
     const std::uint32_t waiters = in.u32();
     for (std::uint32_t i = 0; i < waiters && in.ok(); ++i) {
         const ConnId conn = in.u64();
-        waiters_.push_back({conn, in.u64()});
+        waiters_.push_back({conn, in.u64(), !asked_ && !wanted_});
     }
     if (in.u8() == 0) return in.ok();
     Question& q = question_.emplace();
@@ -625,6 +705,30 @@ bool Reload::restore(Reader& in) {
         vote.key_check = in.u32();
         vote.text = take_text(in);
     }
+    q.same_links = 0;   // unless restore_rest() knows better
+    return in.ok();
+}
+
+void Reload::save_rest(Writer& out) const {
+    out.u32(repeats_);
+    put_text(out, repeated_);
+    put_nodes(out, repeated_members_);
+    for (const Waiter& w : waiters_) put_flags(out, {w.served});
+    put_text(out, disagreement_);
+    if (!question_) return;
+    out.u8(question_->same_links);
+    put_text(out, question_->failure);
+}
+
+bool Reload::restore_rest(Reader& in) {
+    repeats_ = in.u32();
+    repeated_ = take_text(in);
+    for (const NodeId node : take_nodes(in)) repeated_members_.insert(node);
+    for (Waiter& w : waiters_) w.served = in.u8() != 0;
+    disagreement_ = take_text(in);
+    if (!question_) return in.ok();
+    question_->same_links = in.u8();
+    question_->failure = take_text(in);
     return in.ok();
 }
 

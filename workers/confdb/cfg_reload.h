@@ -1,6 +1,9 @@
 // A new configuration for the whole ring. In a ring of Motet nodes (libs/wire/cfg_reload.h): everybody reads its file and
 // says what it found; all switch at the delivery of the last vote, or nobody does. With Corosync nodes in the ring: every
 // node reloads for itself at the delivery of Corosync's own message.
+//
+// A request is served by the first question that is delivered after it, whoever has asked that one. Files that disagree may
+// still be on their way to some nodes, so such a question is repeated.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -12,6 +15,7 @@
 #include "libs/base/time.h"
 #include "libs/wire/cfg_reload.h"
 #include "workers/confdb/cfg_output.h"
+#include "workers/confdb/cfg_settings.h"
 
 namespace motet::cfg {
 
@@ -21,6 +25,7 @@ struct Prepared {
     bool rekeyed = false;            // key or encryption has changed
     bool moved = false;              // a node of before has another address
     std::uint32_t key_check = 0;     // the same on nodes with the same new key; 0: not known
+    std::uint8_t same_links = 0;     // as in a vote
     std::string text;                // good: the settings that must be equal everywhere, else why not
     std::vector<NodeId> nodes;       // of the new node list
 };
@@ -29,6 +34,10 @@ class Reload {
 public:
     static constexpr Duration kStepMax = seconds(15);   // for every node to read its file, and again to carry it out
     static constexpr unsigned kTriesMax = 3;            // when the ring changes meanwhile
+    // Files that disagree: the pause before a repetition doubles from the first to the longest. Callers are answered after
+    // kRepeatsAwaited, some 4 s. The node with the highest config_version goes on alone up to kRepeatsMax, an hour.
+    static constexpr Duration kPauseFirst = milliseconds(250), kPauseMax = seconds(8);
+    static constexpr unsigned kRepeatsAwaited = 4, kRepeatsMax = 454;
 
     Reload(NodeId self, std::uint64_t incarnation) : self_(self), number_(incarnation << 32) {}
 
@@ -54,6 +63,9 @@ public:
     void on_time(Instant now, Output& out);
     void save(Writer& out) const;
     bool restore(Reader& in);
+    // What the snapshots of older releases lack; behind the others.
+    void save_rest(Writer& out) const;
+    bool restore_rest(Reader& in);
     const char* stage() const;        // one word for the status page
 
 private:
@@ -75,10 +87,13 @@ private:
         std::uint64_t ticket = 0;         // number of our own operation
         Prepared own;
         bool rekeyed = false, applied_here = false;
+        std::uint8_t same_links = 0xff;   // in all votes so far
+        std::string failure;              // of the first node that has not carried it out
     };
     struct Waiter {
-        ConnId conn;
+        ConnId conn;                      // 0: a signal
         std::uint64_t request;
+        bool served = false;              // a question has been opened since it came
     };
 
     void begin(Output& out);
@@ -92,7 +107,12 @@ private:
     void decide(Output& out);
     std::string objection() const;
     std::string keys_differ() const;
+    bool files_disagree() const;
+    bool has_newest_file() const;
+    std::string why_not_to_repeat() const;
+    void repeat_later(const std::string& why, Output& out);
     void commit(Output& out);
+    void tell_refusal(const std::string& why, Output& out);
     void refuse(const std::string& why, Output& out);
     void withdraw(Output& out);
     void go_on(Output& out);
@@ -107,6 +127,12 @@ private:
     void finish(Output& out);
     void close(Output& out);
     void answer_all(Code code, Output& out);
+    void answer_decided(const std::string& failure, Output& out);
+    void not_carried_out(const std::string& why, Output& out);
+    bool concerned() const { return !waiters_.empty() || repeats_ > 0; }
+    bool wants_question() const;
+    void serve_waiters();
+    bool first_members_are_here(const std::set<NodeId>& ring) const;
     void send(wire::cfg::ReloadStep step, bool good, std::string_view text, Output& out);
     void start_clock() { started_ = true; }
 
@@ -120,12 +146,13 @@ private:
     bool cancelled_ = false;              // we have asked for the end of the present stage
     unsigned tries_ = 0;
     std::optional<Question> question_;
-    std::vector<Waiter> waiters_;
+    std::vector<Waiter> waiters_;         // one for each connection at most
+    unsigned repeats_ = 0;                // of a question of which this node wants the outcome
+    std::string repeated_;                // this node's settings and key when a caller last waited for that
+    std::set<NodeId> repeated_members_;   // and the ring then
+    std::string disagreement_;            // that was told last; a repetition does not tell it again
     bool started_ = false;
     Instant due_ = kNever;
 };
-
-// The first setting in which two texts of votes differ: "totem.token is 3000 on node 1 and 5000 on node 2"; "" if none.
-std::string difference(NodeId a, std::string_view text_a, NodeId b, std::string_view text_b);
 
 }  // namespace motet::cfg

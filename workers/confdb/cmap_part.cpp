@@ -8,6 +8,7 @@
 #include "libs/base/log.h"
 #include "libs/config/totem_settings.h"
 #include "libs/wire/cmap.h"
+#include "workers/confdb/fill.h"
 
 namespace motet::confdb {
 namespace {
@@ -42,15 +43,11 @@ std::string CmapPart::member(NodeId node, const char* what) const { return "runt
 
 void CmapPart::joined(NodeId node) {
     Store& store = shared_.store;
-    // "r(0) ip(A) r(1) ip(B) ", as Corosync writes it.
-    std::string addresses;
     const config::TotemSettings totem = config::derive(shared_.settings.config);
     const auto known = std::ranges::find(totem.nodes, node, &config::NodeSettings::id);
-    for (std::size_t link = 0; known != totem.nodes.end() && link < known->addresses.size(); ++link)
-        if (!known->addresses[link].empty()) addresses += "r(" + std::to_string(link) + ") ip(" + known->addresses[link] + ") ";
     const Key* before = store.find(member(node, "join_count"));
     const auto count = before != nullptr ? static_cast<std::uint32_t>(before->value.integer()) : 0;
-    store.set(member(node, "ip"), Value::text(addresses));
+    store.set(member(node, "ip"), known != totem.nodes.end() ? member_addresses(*known) : Value::text(""));
     store.set(member(node, "join_count"), Value::u32(count + 1));
     store.set(member(node, "status"), Value::text("joined"));
 }

@@ -45,6 +45,8 @@ void replace_configuration(Store& store, const config::Snapshot& before, const c
         if (stored != Stored::ok && stored != Stored::unchanged && ++missing == 1)
             MOTET_LOG(error, "%s of the new configuration cannot be shown in cmap: there is no room left for the node's own keys", key.c_str());
     }
+    for (const config::NodeSettings& node : config::derive(after).nodes)
+        if (const std::string key = "runtime.members." + std::to_string(node.id) + ".ip"; store.find(key) != nullptr) store.set(key, member_addresses(node));
     if (missing > 1) MOTET_LOG(error, "%zu keys of the new configuration cannot be shown in cmap", missing);
 }
 
@@ -160,6 +162,7 @@ void ControlPart::on_prepared(const control::Header& header, std::string_view te
         prepared.text = "the configuration that motet has read does not decode";
     } else if (prepared.good) {
         prepared.text = config::shared_settings(*configuration);
+        prepared.same_links = config::same_links(settings_.config, *configuration);
         for (const config::NodeSettings& node : config::derive(*configuration).nodes) prepared.nodes.push_back(node.id);
     }
     core_->on_prepared(header.a, prepared, *this);

@@ -34,6 +34,9 @@ public:
     // The configuration in force and one on its way, which older snapshots have not.
     void save_configuration(Writer& out) const;
     bool restore_configuration(Reader& in);
+    // What snapshots have from version 4 on.
+    void save_rest(Writer& out) const { core_->save_rest(out); }
+    bool restore_rest(Reader& in) { return core_->restore_rest(in); }
 
     // Messages of the supervisor, with the configuration that came along.
     void on_reload() { core_->on_reload_wanted(*this); }

@@ -17,7 +17,7 @@
 namespace motet::confdb {
 namespace {
 
-constexpr std::uint32_t kSnapshotVersion = 3, kWithoutConfiguration = 2;
+constexpr std::uint32_t kSnapshotVersion = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
 constexpr std::size_t kClientsMax = 4096;
 constexpr std::uint8_t kInForce = 0xFF;   // begins what a successor was started with: u8 Compare, configuration. Pages have lower numbers
 
@@ -231,13 +231,14 @@ bool Engine::snapshot(Bytes& out) const {
     for (const auto& part : parts_) part->save(to);
     live_.save(to);
     control().save_configuration(to);
+    control().save_rest(to);
     return true;
 }
 
 Status Engine::restore(ByteView state) {
     Reader in(state);
     const std::uint32_t version = in.u32();
-    if (version != kSnapshotVersion && version != kWithoutConfiguration) return error("confdb: a snapshot of another version");
+    if (version < kWithoutConfiguration || version > kSnapshotVersion) return error("confdb: a snapshot of another version");
     synchronised_ = in.u8() != 0;
     if (!store_.restore(in.bytes(in.u32())) || !in.ok()) return error("confdb: the snapshot's store does not decode");
     const std::uint32_t clients = in.u32();
@@ -252,9 +253,10 @@ Status Engine::restore(ByteView state) {
     for (const auto& part : parts_)
         if (!part->restore(in)) return error("confdb: a part of the snapshot does not decode");
     if (!live_.restore(in)) return error("confdb: the keys that clients have changed do not decode");
-    if (version == kSnapshotVersion && !control().restore_configuration(in)) return error("confdb: the configuration of the snapshot does not decode");
+    if (version > kWithoutConfiguration && !control().restore_configuration(in)) return error("confdb: the configuration of the snapshot does not decode");
+    if (version == kSnapshotVersion && !control().restore_rest(in)) return error("confdb: the reload of the snapshot does not decode");
     if (!in.ok() || in.remaining() != 0) return error("confdb: the snapshot does not end where it should");
-    compare_ = version == kSnapshotVersion ? Compare::known : Compare::unknown;
+    compare_ = version > kWithoutConfiguration ? Compare::known : Compare::unknown;
     return Done{};
 }
 

@@ -39,7 +39,7 @@ Value typed(std::string_view key, std::string_view text) {
     if (key == config::kLocalPosition) return number_or_text<std::uint32_t>(Type::u32, text);
     const config::Key* known = config::find_key(key);
     if (known == nullptr) return Value::text(text);
-    switch (known->type) {
+    switch (config::cmap_type(*known)) {
         case config::Type::u8: return number_or_text<std::uint8_t>(Type::u8, text);
         case config::Type::u16: return number_or_text<std::uint16_t>(Type::u16, text);
         case config::Type::u32: return number_or_text<std::uint32_t>(Type::u32, text);
@@ -93,6 +93,7 @@ ValueMap derived_keys(const config::Snapshot& snapshot) {
     };
     for (std::size_t i = 0; i < totem.nodes.size(); ++i)
         if (totem.nodes[i].id != 0) complete("nodelist.node." + std::to_string(i) + ".nodeid", Value::u32(totem.nodes[i].id));
+    complete("resources.watchdog_timeout", Value::u32(6));
     if (totem.transport == config::Transport::udp) {
         complete("totem.interface.0.mcastaddr", Value::text(totem.link0.group));
         complete("totem.interface.0.mcastport", Value::u16(totem.link0.port));
@@ -112,6 +113,13 @@ ValueMap derived_keys(const config::Snapshot& snapshot) {
         effective("interface." + std::to_string(link) + ".knet_ping_timeout", ms(knet.ping_timeout));
     }
     return keys;
+}
+
+Value member_addresses(const config::NodeSettings& node) {
+    std::string text;
+    for (std::size_t link = 0; link < node.addresses.size(); ++link)
+        if (!node.addresses[link].empty()) text += "r(" + std::to_string(link) + ") ip(" + node.addresses[link] + ") ";
+    return Value::text(text);
 }
 
 void fill(Store& store, const config::Snapshot& snapshot, NodeId self) {
@@ -135,7 +143,6 @@ void fill(Store& store, const config::Snapshot& snapshot, NodeId self) {
         store.set(base + "poll_period", Value::u64(period));
         store.set(base + "state", Value::text("stopped"));
     }
-    if (store.find("resources.watchdog_timeout") == nullptr) store.set("resources.watchdog_timeout", Value::u32(6));
     // motet-quorum publishes it too, but a moment after the first clients have come, and corosync-quorumtool gives up without it.
     if (snapshot.get_or("quorum.provider", "") == "corosync_votequorum") store.set("runtime.votequorum.this_node_id", Value::u32(self));
 }

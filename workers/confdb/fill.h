@@ -5,6 +5,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/config/snapshot.h"
+#include "libs/config/totem_settings.h"
 #include "workers/confdb/core/cmap.h"
 #include "workers/confdb/core/store.h"
 
@@ -19,5 +20,8 @@ Value typed(std::string_view key, std::string_view text);
 ValueMap derived_keys(const config::Snapshot& snapshot);
 // Both, and the keys that are there from the start and change later.
 void fill(Store& store, const config::Snapshot& snapshot, NodeId self);
+
+// runtime.members.N.ip: "r(0) ip(A) r(1) ip(B) ", as Corosync writes it.
+Value member_addresses(const config::NodeSettings& node);
 
 }  // namespace motet::confdb

@@ -77,7 +77,12 @@ public:
         give(kPass);
         if (code_.size() > BPF_MAXINSNS) return false;
         const sock_fprog program{static_cast<unsigned short>(code_.size()), code_.data()};
-        return setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+        const auto attached = [&] { return setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0; };
+        if (attached()) return true;
+        // While a filter is replaced, the old one counts against net.core.optmem_max too.
+        const int none = 0;
+        setsockopt(socket, SOL_SOCKET, SO_DETACH_FILTER, &none, sizeof none);
+        return attached();
     }
 
 private:
@@ -128,6 +133,12 @@ std::vector<int> open_descriptors() {
     return open;
 }
 
+std::vector<int> udp_sockets() {
+    std::vector<int> sockets = open_descriptors();
+    std::erase_if(sockets, [](int fd) { return bound_to(fd).length == 0; });
+    return sockets;
+}
+
 Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules) {
     Guard guard{.sockets = {}, .smallest_buffer = rules.buffer_bytes, .complete = true};
     std::vector<bool> found(links.size());
@@ -148,7 +159,12 @@ Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules)
         Program program;
         if (rules.only_listed) program.only_from(peers);
         if (rules.check_clear) program.sane_data(rules.zstd);
-        if (!program.attach(fd)) guard.complete = false;
+        if (program.attach(fd)) continue;
+        // Too many addresses for the kernel. An earlier list must not stay: it would drop the nodes that are new.
+        guard.complete = false;
+        Program without_list;
+        if (rules.check_clear) without_list.sane_data(rules.zstd);
+        (void)without_list.attach(fd);
     }
     guard.complete = guard.complete && std::find(found.begin(), found.end(), false) == found.end();
     return guard;

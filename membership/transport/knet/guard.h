@@ -34,6 +34,10 @@ Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules)
 
 // This process's, but for the standard ones. libknet and its sockets are found among them.
 std::vector<int> open_descriptors();
+std::vector<int> udp_sockets();
+
+// For the log, when a reload has left a Guard incomplete.
+inline constexpr const char* kNoFilter = "the kernel takes no filter for so many addresses, so packets of unlisted senders are dropped by this process; raise net.core.optmem_max";
 
 // Packets the kernel dropped on these sockets: by the filter, or because the buffer was full.
 std::uint64_t dropped_in_kernel(std::span<const int> sockets);

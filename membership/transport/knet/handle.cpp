@@ -95,14 +95,28 @@ Status set_compression(knet_handle* handle, const char* model, std::uint32_t thr
     return Done{};
 }
 
+knet_handle_crypto_cfg crypto_config(const std::string& model, const std::string& cipher, const std::string& hash) {
+    knet_handle_crypto_cfg c{};
+    copy_name(c.crypto_model, sizeof c.crypto_model, model);
+    copy_name(c.crypto_cipher_type, sizeof c.crypto_cipher_type, cipher);
+    copy_name(c.crypto_hash_type, sizeof c.crypto_hash_type, hash);
+    return c;
+}
+
+// With its last slash; "" if it is not known.
+std::string plugin_folder() {
+    Dl_info library{};
+    char real[PATH_MAX];
+    if (dladdr(reinterpret_cast<const void*>(&knet_handle_new_ex), &library) == 0 || realpath(library.dli_fname, real) == nullptr) return "";
+    const std::string path(real);
+    return path.substr(0, path.rfind('/')) + "/kronosnet/";
+}
+
 // A peer may compress with any of them, and libknet loads a plug-in when the first such packet comes; files may be out of reach
 // then. Mapped here, they are found without a file. libknet itself must not be told: it would take them for initialised.
 void map_plugins() {
-    Dl_info library{};
-    char real[PATH_MAX];
-    if (dladdr(reinterpret_cast<const void*>(&knet_handle_new_ex), &library) == 0 || realpath(library.dli_fname, real) == nullptr) return;
-    const std::string path(real);
-    const std::string folder = path.substr(0, path.rfind('/')) + "/kronosnet/";
+    const std::string folder = plugin_folder();
+    if (folder.empty()) return;
     for (const char* name : {"compress_zlib.so", "compress_lz4.so", "compress_lz4hc.so", "compress_lzo2.so", "compress_lzma.so", "compress_bzip2.so",
                              "compress_zstd.so"})
         (void)dlopen((folder + name).c_str(), RTLD_NOW | RTLD_LOCAL);     // not installed: a peer that uses it cannot be heard
@@ -169,6 +183,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
         if (knet_handle_crypto_rx_clear_traffic(handle_, KNET_CRYPTO_RX_DISALLOW_CLEAR_TRAFFIC) != 0) return failed("refusing clear traffic");
     }
     map_plugins();
+    load_crypto_models(config.crypto);
     if (config.compression_model != "none")
         if (const Status set = set_compression(handle_, config.compression_model.c_str(), config.compression_threshold, config.compression_level); !set)
             return error("totem.knet_compression_model: %s at level %d is refused by libknet: is its plug-in installed?", config.compression_model.c_str(),
@@ -177,11 +192,22 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
     return Done{};
 }
 
+// A reload may switch encryption on or name the other library, and files are out of reach then. A key that is set and never used
+// makes libknet load and initialise each library now.
+void Handle::load_crypto_models(const Crypto& in_use) {
+    constexpr std::uint8_t kSpareSlot = 2;
+    for (const char* model : {"nss", "openssl"}) {
+        if ((in_use.on() && in_use.model == model) || access((plugin_folder() + "crypto_" + model + ".so").c_str(), R_OK) != 0) continue;
+        knet_handle_crypto_cfg unused = crypto_config(model, "aes256", "sha256");
+        unused.private_key_len = KNET_MIN_KEY_LEN;
+        if (knet_handle_crypto_set_config(handle_, &unused, kSpareSlot) != 0) continue;   // the reload that needs it says so
+        unused = crypto_config("none", "none", "none");
+        (void)knet_handle_crypto_set_config(handle_, &unused, kSpareSlot);
+    }
+}
+
 Status Handle::set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot) {
-    knet_handle_crypto_cfg c{};
-    copy_name(c.crypto_model, sizeof c.crypto_model, crypto.model);
-    copy_name(c.crypto_cipher_type, sizeof c.crypto_cipher_type, crypto.cipher);
-    copy_name(c.crypto_hash_type, sizeof c.crypto_hash_type, crypto.hash);
+    knet_handle_crypto_cfg c = crypto_config(crypto.model, crypto.cipher, crypto.hash);
     std::memcpy(c.private_key, key.bytes().data(), key.bytes().size());
     c.private_key_len = static_cast<unsigned>(key.bytes().size());
     const WipingAllocator wiping;
@@ -216,10 +242,7 @@ Status Handle::use_installed() {
 
 Status Handle::forget_old() {
     if (installed_ != 0) {
-        knet_handle_crypto_cfg none{};
-        copy_name(none.crypto_model, sizeof none.crypto_model, "none");
-        copy_name(none.crypto_cipher_type, sizeof none.crypto_cipher_type, "none");
-        copy_name(none.crypto_hash_type, sizeof none.crypto_hash_type, "none");
+        knet_handle_crypto_cfg none = crypto_config("none", "none", "none");
         const WipingAllocator wiping;
         if (knet_handle_crypto_set_config(handle_, &none, installed_) != 0) return failed("forgetting the old key");
     }

@@ -53,6 +53,7 @@ private:
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);
+    void load_crypto_models(const Crypto& in_use);
     Status set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot);
 
     knet_handle* handle_ = nullptr;

@@ -219,7 +219,9 @@ Status Knet::reconfigure(const KnetConfig& wanted, int key) {
     }
     config_ = wanted;
     watch_links();
-    return put_guard();
+    Status guarded = put_guard();
+    if (!guard_.complete) MOTET_LOG(warning, "%s", kNoFilter);
+    return guarded;
 }
 
 void Knet::flush() {

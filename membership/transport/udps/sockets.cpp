@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/base/log.h"
 #include "libs/base/unique_fd.h"
 #include "membership/transport/knet/guard.h"
 
@@ -32,7 +33,8 @@ bool same_port(const Address& a, const Address& b) {
            reinterpret_cast<const sockaddr_in&>(b.storage).sin_port;
 }
 
-Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp) {
+// `absent` is set if no interface has the address now; the link begins to carry when one has.
+Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp, bool& absent) {
     UniqueFd s(::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!s) return error("cannot open a UDP socket for link %u: %s", link, std::strerror(errno));
     if (own.family() == AF_INET6) {
@@ -49,12 +51,16 @@ Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp) {
     }
     set(s.get(), SOL_SOCKET, SO_PRIORITY, kPriority);  // behind the mark, which sets it too
     set(s.get(), SOL_UDP, UDP_GRO, 1);                 // absent in old kernels: single datagrams then
-    if (::bind(s.get(), own.get(), own.length) != 0) {
+    int bound = ::bind(s.get(), own.get(), own.length);
+    absent = bound != 0 && errno == EADDRNOTAVAIL;
+    if (absent) {
+        set(s.get(), IPPROTO_IP, IP_FREEBIND, 1);  // holds for IPv6 too
+        bound = ::bind(s.get(), own.get(), own.length);
+    }
+    if (bound != 0) {
         const int why = errno;
         const char* remedy = why == EADDRINUSE ? "another program, perhaps another node on this machine, has it"
-                             : why == EADDRNOTAVAIL
-                                 ? "no interface of this machine has that address: check the node's addresses"
-                                 : "check the address, the port and the permissions";
+                                               : "check the address, the port and the permissions";
         return error("cannot open link %u at %s port %u: %s; %s", link, own.text().c_str(),
                      ntohs(reinterpret_cast<const sockaddr_in&>(own.storage).sin_port), std::strerror(why), remedy);
     }
@@ -78,6 +84,8 @@ Status Sockets::open(const SocketsConfig& config, std::vector<std::string>* miss
         return Status(std::move(why));
     };
     std::vector<GuardedLink> guarded;
+    std::string absent_links;
+    bool any_present = false;
     for (std::size_t n = 0; n < kLinksMax; ++n) {
         Link& link = links[n];
         if (config.self.addresses[n].empty()) continue;
@@ -95,23 +103,33 @@ Status Sockets::open(const SocketsConfig& config, std::vector<std::string>* miss
             link.peers.back() = *address;
         }
         const Link& before = links_[n];
+        bool absent = false;
         if (before.fd >= 0 && same_host(before.own, link.own) && same_port(before.own, link.own)) {
             link.fd = before.fd;
         } else {
-            Result<int> opened = open_socket(link.own, static_cast<unsigned>(n), config.dscp);
+            Result<int> opened = open_socket(link.own, static_cast<unsigned>(n), config.dscp, absent);
             if (!opened) return give_up(opened.error());
             link.fd = *opened;
         }
+        if (absent)
+            absent_links += (absent_links.empty() ? "link " : ", link ") + std::to_string(n) + " at " + link.own.text();
+        any_present |= !absent;
         GuardedLink guard{.own = link.own, .peers = {}};
         for (const Address& peer : link.peers)
             if (peer.length != 0) guard.peers.push_back(peer);
         if (!guard.peers.empty()) guarded.push_back(std::move(guard));
     }
+    if (!any_present)
+        return give_up(error("cannot open %s: no interface of this machine has that address: check the node's addresses",
+                             absent_links.c_str()));
+    if (!absent_links.empty())
+        MOTET_LOG(warning, "%s: down until an interface of this machine has that address", absent_links.c_str());
     for (std::size_t n = 0; n < kLinksMax; ++n)
         if (links_[n].fd >= 0 && links_[n].fd != links[n].fd) ::close(links_[n].fd);
     links_ = std::move(links);
     const Guard guard = guard_sockets(guarded, {.only_listed = config.only_listed, .buffer_bytes = kBuffer});
     guarded_ = guard.sockets;
+    if (missing == nullptr && !guard.complete) MOTET_LOG(warning, "%s", kNoFilter);
     if (missing == nullptr) return Done{};
     if (!guard.complete) missing->emplace_back("packet filter on the links' sockets");
     if (guard.smallest_buffer < kBuffer)

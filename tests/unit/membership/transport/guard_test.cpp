@@ -56,6 +56,17 @@ void only_listed(const char* own, const char* peer, const char* stranger) {
 
 TEST(Guard, PacketsOfUnlistedAddressesAreDroppedInTheKernel) { only_listed("127.0.0.1", "127.0.0.2", "127.0.0.3"); }
 
+TEST(Guard, AListThatTheKernelRefusesDoesNotLeaveTheOldOne) {
+    Socket us("127.0.0.1"), added("127.0.0.2");
+    GuardedLink link{us.own, {*parse_address("192.0.2.1", 1)}};
+    ASSERT_TRUE(guard_sockets({{link}}, {.buffer_bytes = 4096}).complete);
+    for (unsigned i = 0; i < 5000; ++i) link.peers.push_back(*parse_address("10.0." + std::to_string(i / 256) + "." + std::to_string(i % 256), 1));
+    link.peers.push_back(added.own);
+    EXPECT_FALSE(guard_sockets({{link}}, {.buffer_bytes = 4096}).complete);
+    ASSERT_TRUE(added.gives(us, packet(0, 1, 0)));
+    EXPECT_TRUE(us.receives());
+}
+
 TEST(Guard, PacketsAreMarkedWhereThatIsWanted) {
     Socket v4("127.0.0.1"), v6("::1");
     const auto marked = [](const Socket& s, int level, int option) {

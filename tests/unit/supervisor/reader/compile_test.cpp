@@ -312,9 +312,20 @@ TEST(Compile, UdpsCannotBeWithoutEncryption) {
     EXPECT_EQ(conf.get("allow_unencrypted"), "(absent)");
 }
 
+TEST(Compile, NamesThatNoKeyCanHaveAreNamedAndKeepNoNodeDown) {
+    const std::string rest = "totem {\n version: 2\n}\nnodelist {\n node {\n  nodeid: 1\n  name: alpha\n  ring0_addr: 192.0.2.1\n }\n}\n";
+    for (const auto& [text, told] : {std::pair{"quorum {\n\xc2\xa0 provider: corosync_votequorum\n}\n", "is read as \"provider\""},
+                                     std::pair{"quorum\xc2\xa0{\n provider: corosync_votequorum\n}\n", "is read as \"quorum\""},
+                                     std::pair{"quorum {\n two node: 1\n}\n", "write two_node"}}) {
+        const Outcome got = read_conf(text + rest);
+        EXPECT_TRUE(got.ok) << got.text();
+        EXPECT_NE(got.text().find(told), std::string::npos) << got.text();
+    }
+}
+
 TEST(Compile, ASubsystemsLogFileNeedsAPath) {
     const std::string item = "logging:\n  logger_subsys:\n    - subsys: CPG\n      to_logfile: yes\n";
-    EXPECT_EQ(read_yaml(top(item)).lines[0], "motet.yaml:4:7: logging.logger_subsys.CPG.to_logfile: needs the path of the file; add logfile or remove to_logfile");
+    EXPECT_EQ(read_yaml(top(item)).lines[0], "motet.yaml:4:7: warning: logging.logger_subsys.CPG.to_logfile: has no effect without the path of the file; add logfile or remove to_logfile");
     EXPECT_TRUE(read_yaml(top(item + "      logfile: /var/log/cpg.log\n")).ok);
     EXPECT_TRUE(read_yaml(top("logging:\n  logfile: /var/log/all.log\n" + item.substr(9))).ok);
 }

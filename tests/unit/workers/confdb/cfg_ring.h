@@ -74,6 +74,7 @@ public:
     std::vector<Said> sayings;
     std::vector<std::string> flags;      // of a reload, as clients would see the keys change
     cfg::Prepared found{.good = true, .rekeyed = false, .moved = false, .key_check = 0, .text = "totem.token=3000\n", .nodes = {1, 2, 3}};
+    std::string cannot;                  // why the daemon does not carry out what was decided
     bool daemon_answers = true, daemon_commits = true;
     std::uint64_t timeout_ms = 5000, requests = 0;
     std::map<std::pair<NodeId, unsigned>, cfg::LinkView> links;
@@ -162,6 +163,9 @@ public:
         }
         ADD_FAILURE() << "the ring does not come to rest";
     }
+    void pass(std::int64_t ms) {
+        for (run(); ms > 0; ms -= 250) tick(0), tick(250), run();
+    }
     void tick(std::int64_t ms) {
         now_ = now_ + milliseconds(ms);
         for (auto& node : nodes) node->core.on_time(now_, node->out());
@@ -180,7 +184,7 @@ private:
                 node->pending.pop_front();
                 any = true;
                 if (o.what == Operation::prepare) node->core.on_prepared(o.number, node->found, node->out());
-                if (o.what == Operation::commit) node->core.on_applied(o.number, true, {}, node->out());
+                if (o.what == Operation::commit) node->core.on_applied(o.number, node->cannot.empty(), node->cannot, node->out());
             }
         }
         return any;
