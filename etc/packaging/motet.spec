@@ -90,6 +90,7 @@ fi
 %{_datadir}/motet
 %{_datadir}/bash-completion/completions/*
 %{_mandir}/man5/*
+%{_mandir}/man7/cmap_keys.7*
 %{_mandir}/man8/*
 %{documents}
 %exclude %{documents}/examples
@@ -102,5 +103,5 @@ fi
 %{_libdir}/*.so
 %{_libdir}/pkgconfig/*
 %{_mandir}/man3/*
-%{_mandir}/man7/*
+%{_mandir}/man7/motet-service.7*
 %{documents}/examples
