@@ -361,8 +361,6 @@ private:
         const cs_error_t e = votequorum_setexpected(votequorum_, options_.expected);
         if (e == CS_OK) return kOk;
         std::fprintf(stderr, "Unable to set expected votes: %s\n", cs_strerror(e));
-        if (e == CS_ERR_INVALID_PARAM)
-            std::fprintf(stderr, "Give at least the votes that are present, and in a quorate ring less than twice as many; -s shows them\n");
         return kFailure;
     }
 
@@ -446,7 +444,7 @@ int main(int argc, char** argv) {
             case 'H': options.hexadecimal = true; break;
             case 'p': options.qdevice_column = true; break;
             case 'e':
-                if (!number(optarg, options.expected)) {
+                if (!number(optarg, options.expected) || options.expected == 0) {
                     std::fprintf(stderr, "New expected votes value was not valid, try a positive number\n");
                     return kFailure;
                 }

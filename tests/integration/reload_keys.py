@@ -7,6 +7,7 @@ the same links and the same encryption before; then one reload takes the group a
 # Runs first: it restarts a node for each group of keys
 
 import os
+import time
 
 from harness import Checks, Cluster, Late, has_knet, schema, wait_for
 
@@ -83,13 +84,19 @@ def state(node):
 
 
 def settled(node):
-    """Its links to node 1 are up, and nothing has changed between two looks."""
-    seen = [None]
+    """Its processes have published their status anew, its links to node 1 are up, and nothing changes any more."""
+    begun, seen = time.monotonic(), [None]
 
     def quiet():
+        time.sleep(0.2)  # so often cmap looks at what the others have published
         before, seen[0] = seen[0], state(node)
         return before == seen[0] and all(value[1] for name, value in before.items() if name.startswith("link (1,"))
 
+    def published():
+        waited = time.monotonic() - begun
+        return all(section.get("age_ms", 1e9) / 1000 < waited for section in (node.report("quorum"), node.status().get("membership", {})))
+
+    wait_for(f"node {node.number} to publish", published, 30)
     wait_for(f"node {node.number} to settle", quiet, 30)
     return seen[0]
 
