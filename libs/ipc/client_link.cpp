@@ -125,6 +125,8 @@ bool is(const ring::Segment& segment, ring::Role role, const Hello& hello, std::
 }  // namespace
 
 Outcome ClientLink::connect(const char* service, std::uint32_t request_max, std::unique_ptr<ClientLink>& out, int timeout_ms) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, [] { pthread_atfork(nullptr, count_fork, count_fork); });
     const std::int64_t deadline_ms = now_ms() + timeout_ms;
     UniqueFd socket;
     if (const Outcome opened = open_socket(service, timeout_ms, socket); opened != Outcome::ok) return opened;
@@ -164,7 +166,17 @@ ClientLink::~ClientLink() { UniqueFd(fd_).reset(); }
 
 void ClientLink::fail(Outcome why) {
     std::uint32_t alive = 0;
-    if (dead_.compare_exchange_strong(alive, static_cast<std::uint32_t>(why))) shutdown(fd_, SHUT_RDWR);
+    dead_.compare_exchange_strong(alive, static_cast<std::uint32_t>(why));
+    shutdown(fd_, SHUT_RDWR);
+}
+
+// Once after each fork. Of two processes that send at the same moment only one changes the word.
+bool ClientLink::claim_requests() {
+    const std::uint64_t forks = forks_.load(std::memory_order_relaxed);
+    if (std::uint64_t expected = claims_; !own_.page()->epoch.compare_exchange_strong(expected, claims_ + 1)) return false;
+    ++claims_;
+    forks_seen_ = forks;
+    return true;
 }
 
 Outcome ClientLink::cut_reason() const {
@@ -213,6 +225,7 @@ Outcome ClientLink::push_when_room(std::uint16_t type, std::span<const ByteView>
     for (long pause_ms = kRoomPauseMs;; pause_ms = std::min(2 * pause_ms, kRoomPauseMaxMs)) {
         {
             const std::lock_guard lock(send_mutex_);
+            if (!owns_requests()) return Outcome::library;
             const ring::Push pushed = requests_.push(type, request_number_ + 1, pieces);
             if (pushed == ring::Push::ok) {
                 number = ++request_number_;
@@ -226,13 +239,14 @@ Outcome ClientLink::push_when_room(std::uint16_t type, std::span<const ByteView>
     }
 }
 
-Outcome ClientLink::wait_for_reply(std::uint64_t number) {
+Outcome ClientLink::wait_for_reply(std::uint64_t number, std::int64_t deadline_ms) {
     const ring::SegmentPage* page = worker_.page();
     const auto low = static_cast<std::uint32_t>(number);
     const auto answered = [&] { return page->reply_seq.load(std::memory_order_acquire) == number; };
-    const timespec period = milliseconds_spec(kReplyPeriodMs);
     // The waiting word is not left behind when this thread is cancelled; at worst the worker wakes nobody.
     while (!answered()) {
+        const long left_ms = deadline_ms == INT64_MAX ? kReplyPeriodMs : std::clamp<long>(deadline_ms - now_ms(), 0, kReplyPeriodMs);
+        const timespec period = milliseconds_spec(left_ms);
         own_.page()->reply_wait.store(low, std::memory_order_release);
         const std::uint32_t seen = page->reply_futex.load(std::memory_order_acquire);
         std::atomic_thread_fence(std::memory_order_seq_cst);  // the worker must see us waiting, or we its answer
@@ -240,10 +254,10 @@ Outcome ClientLink::wait_for_reply(std::uint64_t number) {
         // The mapping is read-only; that is all a futex wait needs.
         syscall(SYS_futex, &page->reply_futex, FUTEX_WAIT, seen, &period, nullptr, 0);
         if (answered()) break;
-        if (const Outcome state = health_now(); state != Outcome::ok) {
+        if (const Outcome state = health_now(); state != Outcome::ok || left_ms == 0) {
             if (answered()) break;  // the answer to finalize is followed by the hang-up
             own_.page()->reply_wait.store(0, std::memory_order_relaxed);
-            return state;
+            return state != Outcome::ok ? state : Outcome::try_again;
         }
     }
     own_.page()->reply_wait.store(0, std::memory_order_relaxed);
@@ -260,7 +274,15 @@ Outcome ClientLink::call(std::uint16_t type, std::span<const ByteView> pieces, s
     std::uint64_t number = 0;
     if (const Outcome sent = push_when_room(type, pieces, number); sent != Outcome::ok) return sent;
     if (const Outcome waited = wait_for_reply(number); waited != Outcome::ok) return waited;
+    return copy_reply(reply, got);
+}
 
+Outcome ClientLink::collect(int timeout_ms, std::span<std::uint8_t> reply, std::size_t& got) {
+    if (const Outcome waited = wait_for_reply(request_number_, now_ms() + timeout_ms); waited != Outcome::ok) return waited;
+    return copy_reply(reply, got);
+}
+
+Outcome ClientLink::copy_reply(std::span<std::uint8_t> reply, std::size_t& got) {
     const std::uint32_t filled = worker_.page()->reply_len.load(std::memory_order_acquire);
     if (filled > worker_.mailbox_capacity()) {
         fail(Outcome::library);
@@ -272,6 +294,12 @@ Outcome ClientLink::call(std::uint16_t type, std::span<const ByteView> pieces, s
 }
 
 ring::Pull ClientLink::peek(ring::Record& out) {
+    if (own_.page()->tail.load(std::memory_order_relaxed) != events_.released()) {
+        // Another process takes the events. The socket is its as well, so it is not hung up.
+        std::uint32_t alive = 0;
+        dead_.compare_exchange_strong(alive, static_cast<std::uint32_t>(Outcome::library));
+        return ring::Pull::violation;
+    }
     if (!peeked_) {
         const ring::Pull pulled = events_.next(peeked_record_);
         if (pulled == ring::Pull::violation) fail(Outcome::library);

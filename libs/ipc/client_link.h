@@ -1,6 +1,9 @@
 // The client's side of one link: connecting, requests and their replies, events, and the socket whose readability tells
 // an application that events are queued. Knows no service. The worker is hostile: what it does wrong ends the link, never
 // the process we live in. Never blocks signals, never installs handlers, survives fork() without exec.
+//
+// After fork() both processes have a copy of the positions in the rings, and only one copy can stay true. The process that sends
+// first keeps the requests, the one that takes an event first keeps the events; the other one gets `library` from then on.
 #pragma once
 #include <atomic>
 #include <cstddef>
@@ -44,6 +47,7 @@ public:
     template <class Fill>
     Outcome post(std::uint16_t type, std::uint32_t length, Fill fill) {
         const std::lock_guard lock(send_mutex_);
+        if (!owns_requests()) return Outcome::library;
         ring::Push why;
         std::uint8_t* to = requests_.begin(length, why);
         if (to == nullptr) return refused(why);
@@ -55,6 +59,10 @@ public:
     // A request and its reply: waits for room and for the reply, without time limit, until the link dies. Copies at most
     // reply.size() bytes of the reply; `got` is how many.
     Outcome call(std::uint16_t type, std::span<const ByteView> pieces, std::span<std::uint8_t> reply, std::size_t& got);
+
+    // For a caller that may not wait without limit: the reply to the last post(). try_again: it has not come within
+    // `timeout_ms`, and may be collected later. Not together with call() or other threads.
+    Outcome collect(int timeout_ms, std::span<std::uint8_t> reply, std::size_t& got);
 
     // Events. All of these under event_mutex(); the queue's readable socket is theirs too.
     std::mutex& event_mutex() { return event_mutex_; }
@@ -82,11 +90,19 @@ public:
 private:
     ClientLink(int fd, const Hello& hello, ring::Segment worker, ring::Segment own);
 
+    // Under send_mutex_. The head also shows a fork that went past the C library's handlers.
+    bool owns_requests() {
+        if (own_.page()->head.load(std::memory_order_relaxed) != requests_.published()) return false;
+        return forks_seen_ == forks_.load(std::memory_order_relaxed) || claim_requests();
+    }
+    bool claim_requests();
+    static void count_fork() { forks_.fetch_add(1, std::memory_order_relaxed); }
     Outcome refused(ring::Push why);
     Outcome announce();
     void token(char kind);
     Outcome push_when_room(std::uint16_t type, std::span<const ByteView> pieces, std::uint64_t& number);
-    Outcome wait_for_reply(std::uint64_t number);
+    Outcome wait_for_reply(std::uint64_t number, std::int64_t deadline_ms = INT64_MAX);
+    Outcome copy_reply(std::span<std::uint8_t> reply, std::size_t& got);
     Outcome cut_reason() const;
 
     static constexpr std::uint32_t kAskKernelEvery = 64;   // requests between two looks at the socket while no token is due
@@ -101,6 +117,9 @@ private:
     ring::Producer requests_;
     std::uint64_t request_number_ = 0;
     std::uint32_t unannounced_ = 0;
+    static inline constinit std::atomic<std::uint64_t> forks_{0};   // by this process and its ancestors
+    std::uint64_t forks_seen_ = forks_.load(std::memory_order_relaxed);
+    std::uint64_t claims_ = 0;             // our page's `epoch`, as long as no other process has claimed the requests
 
     std::mutex event_mutex_;
     ring::Consumer events_;

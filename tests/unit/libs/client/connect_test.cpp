@@ -260,5 +260,53 @@ TEST_F(Connect, ChildMayGoOnWithTheHandle) {
     handle = 0;   // the child's now
 }
 
+template <class Body>
+bool in_a_child(Body body) {
+    const pid_t child = fork();
+    if (child == 0) _exit(body() ? 0 : 1);
+    int status = -1;
+    return waitpid(child, &status, 0) == child && status == 0;
+}
+
+cs_error_t send_a_byte(cpg_handle_t handle) {
+    char byte = 'x';
+    const iovec piece{&byte, 1};
+    return cpg_mcast_joined(handle, CPG_TYPE_AGREED, &piece, 1);
+}
+
+TEST_F(Connect, AfterAChildHasUsedTheHandleTheParentsCallsFail) {
+    const cpg_name g = group_named("g");
+    ASSERT_EQ(cpg_join(handle, &g), CS_OK);
+    ASSERT_TRUE(in_a_child([&] { return send_a_byte(handle) == CS_OK; }));
+    EXPECT_EQ(send_a_byte(handle), CS_ERR_LIBRARY);
+    EXPECT_EQ(cpg_leave(handle, &g), CS_ERR_LIBRARY);
+}
+
+TEST_F(Connect, ChildrenThatLeaveTheHandleAloneCostTheParentNothing) {
+    const cpg_name g = group_named("g");
+    ASSERT_EQ(cpg_join(handle, &g), CS_OK);
+    for (int i = 0; i < 3; ++i) {
+        ASSERT_TRUE(in_a_child([] { return true; }));
+        EXPECT_EQ(send_a_byte(handle), CS_OK);
+    }
+}
+
+TEST_F(Connect, AChildThatComesSecondFailsAndLeavesTheConnectionWhole) {
+    const cpg_name g = group_named("g");
+    ASSERT_EQ(cpg_join(handle, &g), CS_OK);
+    int go[2];
+    ASSERT_EQ(pipe(go), 0);
+    char byte = 0;
+    const pid_t child = fork();
+    if (child == 0) _exit(read(go[0], &byte, 1) == 1 && send_a_byte(handle) == CS_ERR_LIBRARY ? 0 : 1);
+    EXPECT_EQ(send_a_byte(handle), CS_OK);
+    EXPECT_EQ(write(go[1], &byte, 1), 1);
+    int status = -1;
+    EXPECT_EQ(waitpid(child, &status, 0), child);
+    EXPECT_EQ(status, 0);
+    EXPECT_EQ(cpg_leave(handle, &g), CS_OK);
+    for (const int fd : go) close(fd);
+}
+
 }  // namespace
 }  // namespace motet::test
