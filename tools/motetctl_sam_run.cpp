@@ -16,6 +16,7 @@
 #include <cstring>
 #include <ctime>
 #include <new>
+#include <utility>
 
 #include "libs/client/sam/family.h"
 
@@ -23,6 +24,7 @@ namespace motet::ctl {
 namespace {
 
 constexpr int kCannotRun = 126, kNotFound = 127;
+constexpr std::int64_t kLateMs = 50, kCountedMs = 10;   // as libsam's parent has it
 
 // Where the parent, or its standby, finds the runner, to pass signals on.
 std::atomic<pid_t>* runner = nullptr;
@@ -92,6 +94,9 @@ private:
         if (signal == SIGCHLD) reap();
         else if (signal == warning_signal()) kill(program_, options_.warn_signal);
         else if (signal > 0) on_signal(signal);
+        // A health check is not to blame for time in which we were stopped or frozen, and it probably with us.
+        const std::int64_t now = now_ms(), took = now - std::exchange(stepped_at_, now);
+        if (check_ != 0 && took > beat + kLateMs) check_until_ = std::min(check_until_ + took - kCountedMs, now + options_.interval_ms);
         if (options_.interval_ms > 0) check();
         if (options_.interval_ms > 0 && healthy_) sam_hc_send();
     }
@@ -145,7 +150,7 @@ private:
     unsigned instance_;
     sigset_t signals_{};
     pid_t program_ = 0, check_ = 0;
-    std::int64_t next_check_ = 0, check_until_ = 0;
+    std::int64_t next_check_ = 0, check_until_ = 0, stepped_at_ = 0;
     int exit_status_ = 0;
     bool healthy_ = true, stopping_ = false;
 };

@@ -3,6 +3,8 @@
 #pragma once
 #include <cstdint>
 
+#include "libs/wire/sam_budget.h"
+
 namespace motet::wire::sam_client {
 
 inline constexpr std::uint32_t kKeySize = 16;
@@ -90,7 +92,7 @@ enum class Event : std::uint16_t {
     recover = 1,     // Recover
     restart = 2,     // empty: an administrator wants a new instance
     fail = 3,        // empty: an administrator marks it failed
-    take_over = 4,   // empty, to a standby: the parent does not move
+    take_over = 4,   // empty, to a standby: the parent does not move. Only older libraries act on it
     enrolled = 5,    // Enrolled
 };
 struct Recover {
@@ -102,6 +104,7 @@ struct Recover {
 struct Enrolled {
     std::uint64_t id = 0;
     std::uint32_t want_data = 0, reserved = 0;
+    Budget budget;                        // older workers end before it, older libraries do not read it
 };
 
 }  // namespace motet::wire::sam_client

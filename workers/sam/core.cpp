@@ -129,22 +129,15 @@ void Core::end(AppId id, Supervision how) {
     apps_.erase(it);
 }
 
-// A bucket that leaks `burst` a window. What is in it beyond `burst` costs time, twice as much each.
 void Core::answer_failed(App& app, Instant now, Output& out) {
-    const double leaked = static_cast<double>((now - app.level_at).ns) / static_cast<double>(std::max<std::int64_t>(1, budget_.window.ns)) * budget_.burst;
-    app.level = (app.level_at == Instant{} ? app.level : std::max(0.0, app.level - leaked)) + 1;
+    app.level = (app.level_at == Instant{} ? app.level : budget_.leaked(app.level, now - app.level_at)) + 1;
     app.level_at = now;
     wire::Recover answer;
     answer.number = app.asked;
     app.asked = 0;
-    const double beyond = app.level - budget_.burst;
-    if (beyond > 0) {
-        const int doublings = static_cast<int>(std::min(beyond, 40.0) + 0.999) - 1;
-        const std::int64_t delay = std::min(budget_.delay_first.ms() << std::clamp(doublings, 0, 30), budget_.delay_max.ms());
-        answer.delay_ms = static_cast<std::uint32_t>(delay);
-        ++counters_.delayed;
-    }
-    if (budget_.most != 0 && app.level > budget_.most) {
+    answer.delay_ms = static_cast<std::uint32_t>(budget_.delay(app.level).ms());
+    if (app.level > budget_.burst) ++counters_.delayed;
+    if (budget_.spent(app.level)) {
         answer.give_up = 1;
         ++counters_.given_up;
         out.note(app.name + ": " + std::to_string(static_cast<int>(app.level)) + " restarts in " + std::to_string(budget_.window.ms() / 1000) +

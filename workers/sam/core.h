@@ -41,14 +41,7 @@ inline constexpr std::size_t kAppsMax = 4096;            // more are turned away
 inline constexpr std::size_t kDataTotalMax = 32u << 20;  // of all; beyond only sizes are kept
 inline constexpr std::size_t kEndedMax = 64;             // applications that ended in failure or were lost, newest last
 
-// How many restarts are free, and what further ones cost.
-struct Budget {
-    std::uint32_t burst = 10;                 // restarts without delay within the window
-    Duration window = seconds(60);            // in which as many are forgotten
-    Duration delay_first = milliseconds(100); // of the first one beyond; doubles
-    Duration delay_max = seconds(30);
-    std::uint32_t most = 0;                   // beyond this many an application is given up; 0: never
-};
+using wire::Budget;
 
 // Of a pid that may be only claimed, and is negative then.
 constexpr std::int32_t pid_of(std::int32_t known) { return known < 0 ? -known : known; }

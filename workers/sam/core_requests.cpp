@@ -161,6 +161,7 @@ void Core::on_enrol(ConnId conn, Client& client, ByteView payload, Output& out) 
     touch(*app);
     wire::Enrolled answer;
     answer.id = app->id;
+    answer.budget = budget_;
     const ByteView pieces[] = {bytes_of(answer)};
     out.event(conn, wire::Event::enrolled, pieces);
 }
@@ -184,6 +185,7 @@ void Core::on_attach(ConnId conn, Client& client, ByteView payload, Output& out)
     client.standby = true;
     wire::Enrolled answer;
     answer.id = app->id;
+    answer.budget = budget_;
     const ByteView pieces[] = {bytes_of(answer)};
     out.event(conn, wire::Event::enrolled, pieces);
 }

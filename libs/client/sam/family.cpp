@@ -97,6 +97,11 @@ std::vector<Process> own_children() {
 
 }  // namespace
 
+bool wants_to_run(pid_t pid) {
+    Process process;
+    return read_process(pid, process) && (process.state == 'R' || process.state == 'D');
+}
+
 void Family::begin() {
     if (!own_children().empty()) return;
     ours_ = prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0;

@@ -10,6 +10,9 @@
 
 namespace motet::client::sam {
 
+// The process is runnable, or waits for a disk.
+bool wants_to_run(pid_t pid);
+
 class Family {
 public:
     // In the parent before the first child is made. Orphans come to us from here on; not if there are children already, whose

@@ -7,6 +7,8 @@
 #include <new>
 #include <vector>
 
+#include "libs/client/sam/clock.h"
+
 namespace motet::client::sam {
 namespace {
 
@@ -62,7 +64,7 @@ wire::Enrol Node::enrolment() const {
     enrol.policy = about_.policy;
     enrol.warn_signal = (*block_)->warn_signal;
     enrol.takeovers = (*block_)->takeovers;
-    enrol.budget_used = (*block_)->budget_used;
+    enrol.budget_used = static_cast<std::uint32_t>((*block_)->level_now(now()));
     enrol.beat_ms = static_cast<std::uint32_t>(beat_period().ms());
     enrol.registered_ns = about_.registered_ns;
     enrol.data_size = block_->data_size();
@@ -109,9 +111,12 @@ Node::Heard Node::listen(Instant now) {
             switch (static_cast<wire::Event>(record.type)) {
             case wire::Event::restart: heard.restart = true; break;
             case wire::Event::fail: heard.fail = true; break;
-            case wire::Event::take_over: heard.take_over = role_ == Role::standby; break;
+            case wire::Event::take_over: break;   // may be old by now: a standby goes by what it sees itself
             case wire::Event::recover: heard.recover = read(record, heard.how); break;
-            case wire::Event::enrolled: pause_ = kPauseMin; break;
+            case wire::Event::enrolled:
+                pause_ = kPauseMin;
+                if (wire::Enrolled enrolled; role_ == Role::parent && read(record, enrolled)) (*block_)->budget = enrolled.budget;
+                break;
             }
             link_->pop();
         }

@@ -26,7 +26,7 @@ public:
         char name[wire::kNameSize] = {};
     };
     struct Heard {
-        bool restart = false, fail = false, take_over = false;
+        bool restart = false, fail = false;
         bool recover = false;   // and what was said:
         wire::Recover how;
     };

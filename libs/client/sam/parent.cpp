@@ -55,6 +55,7 @@ cs_error_t Parent::run(Instance& instance) {
             continue;
         }
         supervise();
+        if (child_ == 0) continue;   // a successor that found no instance
         if (!recover()) finish();
     }
 }
@@ -75,6 +76,7 @@ cs_error_t Parent::prepare() {
         return CS_ERR_LIBRARY;
     }
     block_->warn_signal = settings_.warn_signal;
+    block_->parent = getpid();
     family_.begin();
     return CS_OK;
 }
@@ -91,10 +93,11 @@ Parent::Spawned Parent::spawn(Instance& instance) {
     channel_ = Channel(ends[0]);
     child_end_ = ends[1];
     hung_up_ = false;
-    block_->watch.begin();
-    block_->start_waiting = 0;
     block_->child = 0;
     ++block_->instance;
+    block_->watch.begin();
+    block_->start_waiting = 0;
+    block_->restart_at = kNever;
     block_->child_since_ns = realtime_ns();
     block_->command_at_ns = now().ns;
     // First, so that no instance is without one. It returns here as the parent if this process dies now.
@@ -157,15 +160,18 @@ void Parent::supervise() {
     keys_.state(published_);
     for (;;) {
         take_quorum(now());
+        show_life(now());
+        keys_.on_time(now());
         take_commands();
         const Instant at = now();
         take_from_node(at);
         block_->watch.on_time(at);
         act(at);
         publish_changes();
+        show_life(now());
+        keep_standby(at);   // also for a successor whose instance is dead: a long pause may follow
+        if (child_ == 0) return;
         if (child_dead()) break;
-        show_life(at);
-        keep_standby(at);
         if (at >= reap_due_) {
             family_.reap(child_, standby_);
             reap_due_ = at + kReapPeriod;
@@ -200,10 +206,10 @@ bool Parent::take_commands() {
 
 // The answer comes once supervision runs; with quorum that may be later.
 void Parent::start(std::uint32_t number, bool runs) {
-    const cs_error_t said = keys_.state(block_->watch.state());
-    if (said != CS_OK) block_->watch.on_stop();
-    block_->start_waiting = runs || said != CS_OK ? 0 : number;
-    if (block_->start_waiting == 0) channel_.answer(number, said);
+    keys_.state(block_->watch.state());
+    block_->watch.on_command(now());   // the instance has waited for us
+    block_->start_waiting = runs ? 0 : number;
+    if (runs) channel_.answer(number, CS_OK);
 }
 
 void Parent::apply(const Packet& packet, const std::uint8_t* bytes, std::size_t size) {
@@ -216,7 +222,8 @@ void Parent::apply(const Packet& packet, const std::uint8_t* bytes, std::size_t 
     case Command::start: start(packet.number, watch.on_start(at)); break;
     case Command::stop:
         watch.on_stop();
-        channel_.answer(packet.number, keys_.state(watch.state()));
+        keys_.state(watch.state());
+        channel_.answer(packet.number, CS_OK);
         break;
     case Command::heartbeat: break;
     case Command::warn_signal: block_->warn_signal = static_cast<std::int32_t>(packet.a); break;
@@ -240,6 +247,7 @@ void Parent::take_quorum(Instant at) {
 void Parent::take_from_node(Instant at) {
     const Node::Heard heard = node_.listen(at);
     if (heard.restart) block_->watch.on_order_restart(at);
+    hurry_ = hurry_ || heard.restart;
     if (heard.fail) block_->watch.on_order_fail();
     if (heard.recover) {
         recover_ = heard.how;
@@ -275,7 +283,7 @@ void Parent::publish_changes() {
 }
 
 Instant Parent::deadline(Instant at) const {
-    Instant due = std::min({block_->watch.deadline(), node_.deadline(), quorum_.deadline(), at + kReapPeriod});
+    Instant due = std::min({keys_.deadline(), node_.deadline(), quorum_.deadline(), at + kReapPeriod});
     if (child_fd_ < 0) due = std::min(due, at + kNoPidfdPeriod);
     if (!child_ours_) due = std::min(due, look_due_);
     if (known_) due = std::min(due, standby_ == 0 ? standby_due_ : at + node_.beat_period());
@@ -284,14 +292,15 @@ Instant Parent::deadline(Instant at) const {
 
 void Parent::sleep(Instant at) {
     pollfd on[] = {{hung_up_ ? -1 : channel_.fd(), POLLIN, 0}, {child_fd_, POLLIN, 0}, {node_.fd(), POLLIN | POLLRDHUP, 0}, {standby_fd_, POLLIN, 0},
-                   {quorum_.fd(), POLLIN | POLLRDHUP, 0}};
-    const Instant due = deadline(at);
-    const std::int64_t left = due == kNever ? -1 : std::max<std::int64_t>(0, (due - at).ns);
+                   {quorum_.fd(), POLLIN | POLLRDHUP, 0}, {keys_.fd(), POLLIN | POLLRDHUP, 0}};
+    const Instant due = block_->watch.on_sleep(at, deadline(at));
+    const std::int64_t left = due == kNever ? -1 : std::max<std::int64_t>(0, (due - now()).ns);
     const timespec limit{left / 1'000'000'000, left % 1'000'000'000};
     ppoll(on, std::size(on), left < 0 ? nullptr : &limit, nullptr);
 }
 
 bool Parent::child_dead() {
+    if (block_->watch.dead()) return true;
     if (child_fd_ >= 0) {
         pollfd on{child_fd_, POLLIN, 0};
         return poll(&on, 1, 0) > 0;
@@ -302,13 +311,14 @@ bool Parent::child_dead() {
 }
 
 void Parent::reap_child() {
-    exit_status_ = 0;
+    exit_status_ = block_->watch.dead() ? block_->exit_status : 0;
     if (child_ours_) {
         int status = 0;
         pid_t reaped = 0;
         while ((reaped = waitpid(child_, &status, 0)) < 0 && errno == EINTR) continue;
         if (reaped == child_) exit_status_ = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     }
+    block_->exit_status = exit_status_;
     if (child_fd_ >= 0) close(std::exchange(child_fd_, -1));
 }
 
@@ -318,37 +328,51 @@ bool Parent::recover() {
     if (watch.state() != Watch::State::failed) return false;
     keys_.state(Watch::State::failed);
     family_.sweep(standby_, [this] { show_life(now()); });
-    bool restart = watch.end() == Watch::End::restart;
-    recover_heard_ = false;
-    const std::uint32_t number = ++failures_;
-    if (!node_.failed(restart, number, exit_status_) || !restart) return restart;
+    hurry_ = false;
+    // A successor goes on with the pause that was begun.
+    if (block_->restart_at == kNever && !plan_restart()) return false;
+    while (watch.end() == Watch::End::restart && !hurry_ && now() < block_->restart_at) listen_until(block_->restart_at);
+    if (watch.end() != Watch::End::restart) return false;
+    ++block_->restarts;
+    return true;
+}
 
-    // The node counts restarts and says how long to wait. Without an answer, at once, as without a node.
-    Instant until = now() + kRecoverAnswer;
-    for (Instant at = now(); node_.up() && at < until; at = now()) {
-        if (recover_heard_ && recover_.number == number) {
-            block_->budget_used = recover_.budget_used;
-            if (recover_.give_up != 0) restart = false;
-            until = at + milliseconds(recover_.delay_ms);
-            recover_heard_ = false;
-            recover_.number = 0;
-            if (recover_.delay_ms == 0 || !restart) break;
-        }
-        const std::int64_t left = std::min((until - at).ns, milliseconds(200).ns);
-        const timespec limit{left / 1'000'000'000, left % 1'000'000'000};
-        pollfd on{node_.fd(), POLLIN | POLLRDHUP, 0};
-        ppoll(&on, 1, &limit, nullptr);
-        take_from_node(now());
-        show_life(now());
-    }
-    if (restart) ++block_->restarts;
-    return restart;
+// The node counts restarts and says how long to wait. While it does not answer, its budget is applied here. Where there never was
+// a node there is none, as in Corosync. False: no next instance.
+bool Parent::plan_restart() {
+    const bool wanted = block_->watch.end() == Watch::End::restart;
+    const std::uint32_t number = ++failures_;
+    recover_heard_ = false;
+    const bool asked = node_.failed(wanted, number, exit_status_);
+    if (!wanted) return false;
+    const auto answered = [&] { return recover_heard_ && recover_.number == number; };
+    const Instant failed_at = now();
+    while (asked && node_.up() && !answered() && now() < failed_at + kRecoverAnswer) listen_until(failed_at + kRecoverAnswer);
+
+    Shared& shared = *block_;
+    if (answered()) shared.level = recover_.budget_used;
+    else if (known_) shared.level = shared.level_now(failed_at) + 1;
+    shared.level_at = failed_at;
+    if (answered() ? recover_.give_up != 0 : shared.budget.spent(shared.level)) return false;
+    shared.restart_at = now() + (answered() ? milliseconds(recover_.delay_ms) : shared.budget.delay(shared.level));
+    return true;
+}
+
+// One round between two instances.
+void Parent::listen_until(Instant until) {
+    const std::int64_t left = std::clamp<std::int64_t>((until - now()).ns, 0, milliseconds(200).ns);
+    const timespec limit{0, left};
+    pollfd on{node_.fd(), POLLIN | POLLRDHUP, 0};
+    ppoll(&on, 1, &limit, nullptr);
+    take_from_node(now());
+    show_life(now());
+    keys_.on_time(now());
 }
 
 void Parent::finish() {
     node_.leave(exit_status_);
+    end_standby();   // first: it would take the wait for confdb for a hang
     keys_.end(block_->watch.state() == Watch::State::failed);
-    end_standby();
     sigaction(SIGCHLD, &sigchld_, nullptr);
     std::exit(exit_status_);
 }

@@ -2,7 +2,7 @@
 // its place. It makes instances by fork, watches them, and ends with them.
 //
 // The standby is a second fork of the parent, made only where the node's sam worker knows the application. It sleeps until the
-// parent is gone, or until the worker says that the parent hangs (then it ends it); so there is never more than one parent.
+// parent is gone, or until it sees that the parent hangs (then it ends it); so there is never more than one parent.
 // Whatever is done to the application is done with the rights of the process that registered it.
 #pragma once
 #include <corosync/sam.h>
@@ -71,6 +71,8 @@ private:
     bool child_dead();
     void reap_child();
     bool recover();
+    bool plan_restart();
+    void listen_until(Instant until);
     [[noreturn]] void finish();
 
     // For whoever has to know that we do not hang: the standby, and the node.
@@ -78,7 +80,7 @@ private:
     void keep_standby(Instant now);
     // True in the standby, once it has become the parent.
     bool make_standby();
-    void stand_by();
+    void stand_by(pid_t parent);
     void become_parent(pid_t former);
     void end_standby();
     void signal_child(int signal) const;
@@ -104,7 +106,7 @@ private:
     int parent_fd_ = -1;         // in a standby: what it stands by for
     Instant standby_due_{}, look_due_{}, reap_due_{};
     wire::Recover recover_;
-    bool recover_heard_ = false;
+    bool recover_heard_ = false, hurry_ = false;
     std::uint32_t failures_ = 0;
     Watch::State published_ = Watch::State::stopped;
     pid_t published_child_ = 0;

@@ -1,23 +1,19 @@
 #include "libs/client/sam/published.h"
 
+#include <corosync/cmap.h>
 #include <unistd.h>
 
-#include <cstdio>
-#include <initializer_list>
+#include <algorithm>
+#include <cstring>
+#include <string>
 
+#include "libs/client/ask.h"
 #include "libs/client/sam/clock.h"
+#include "libs/wire/client_confdb.h"
 
 namespace motet::client::sam {
-namespace {
 
-constexpr const char* kNames[] = {"recovery", "poll_period", "last_updated", "state"};
-
-struct Key {
-    Key(pid_t pid, const char* name) { std::snprintf(text, sizeof text, "resources.process.%d.%s", static_cast<int>(pid), name); }
-    char text[128];
-};
-
-}  // namespace
+namespace protocol = motet::wire::cmap_client;
 
 const char* name_of(Watch::State state) {
     switch (state) {
@@ -29,80 +25,106 @@ const char* name_of(Watch::State state) {
     return "stopped";
 }
 
-cs_error_t Published::open() {
-    if (open_) return CS_OK;
-    const cs_error_t made = cmap_initialize(&handle_);
-    open_ = made == CS_OK;
-    return made;
+void Published::want(const Write& write) {
+    if (due_.size() < kWritesMax && std::ranges::find(due_, write) == due_.end()) due_.push_back(write);
 }
 
-cs_error_t Published::set(const char* name, const char* value) { return cmap_set_string(handle_, Key(getpid(), name).text, value); }
-cs_error_t Published::set(const char* name, std::uint64_t value) { return cmap_set_uint64(handle_, Key(getpid(), name).text, value); }
+void Published::want_all(pid_t pid, bool erase) {
+    std::erase_if(due_, [pid](const Write& write) { return write.pid == pid; });
+    for (const Name name : {Name::recovery, Name::poll_period, Name::last_updated, Name::state}) want({pid, name, erase});
+}
 
-cs_error_t Published::write_all(Watch::State state) {
-    for (const cs_error_t result : {set("recovery", restarts_ ? "restart" : "quit"), set("poll_period", interval_ms_),
-                                    set("last_updated", static_cast<std::uint64_t>(now().ns)), set("state", name_of(state))})
-        if (result != CS_OK) return result;
-    return CS_OK;
+void Published::request(const Write& write) {
+    constexpr const char* kNames[] = {"recovery", "poll_period", "last_updated", "state"};
+    const std::string key = "resources.process." + std::to_string(write.pid) + "." + kNames[static_cast<int>(write.name)];
+    const auto set = [&](cmap_value_types_t type, ByteView value) {
+        const protocol::SetRequest head{static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(type)};
+        line_.ask(type_of(protocol::Request::set), {bytes_of(head), as_bytes(key), value});
+    };
+    if (write.erase) return line_.ask(type_of(protocol::Request::erase), {as_bytes(key)});
+    switch (write.name) {
+    case Name::recovery: return set(CMAP_VALUETYPE_STRING, as_bytes(restarts_ ? "restart" : "quit"));
+    case Name::poll_period: return set(CMAP_VALUETYPE_UINT64, bytes_of(interval_ms_));
+    case Name::last_updated: return set(CMAP_VALUETYPE_UINT64, bytes_of(updated_at_.ns));
+    case Name::state: return set(CMAP_VALUETYPE_STRING, as_bytes(name_of(state_)));
+    }
+}
+
+// The first error. A write that the service refuses is not repeated.
+cs_error_t Published::flush(Instant until) {
+    if (!line_.up()) {
+        if (const cs_error_t made = line_.connect("confdb", until); made != CS_OK) return made;
+        line_.ask(type_of(protocol::Request::open), {bytes_of(protocol::kIcmap)});
+        want_all(getpid(), ended_);
+    }
+    cs_error_t first = CS_OK;
+    for (;;) {
+        if (line_.busy() || !line_.up()) {
+            const cs_error_t told = line_.answer(until);
+            if (line_.busy() || !line_.up()) return told;
+            if (first == CS_OK) first = told;
+        }
+        if (due_.empty()) return first;
+        request(due_.front());
+        due_.erase(due_.begin());
+    }
 }
 
 cs_error_t Published::begin(bool restarts, std::uint64_t interval_ms) {
-    wanted_ = true;
     restarts_ = restarts;
     interval_ms_ = interval_ms;
-    cs_error_t result = open();
-    if (result == CS_OK) result = write_all(Watch::State::stopped);
-    if (result == CS_OK) return CS_OK;
-    if (open_) cmap_finalize(handle_);
-    open_ = wanted_ = false;
+    updated_at_ = now();
+    const cs_error_t result = flush(now() + kLongWait);
+    wanted_ = result == CS_OK;
+    if (!wanted_) line_.close();
     return result;
 }
 
-cs_error_t Published::take_over(pid_t former) {
-    if (!wanted_) return CS_OK;
-    const cs_error_t result = open();
-    if (result != CS_OK) return result;
-    remove(former);
-    return write_all(state_);
+void Published::take_over(pid_t former, Watch::State state) {
+    if (!wanted_) return;
+    want_all(former, true);
+    state_ = state;
+    retry_at_ = {};
 }
 
-cs_error_t Published::state(Watch::State state) {
-    if (!wanted_ || (open_ && state == state_)) return CS_OK;
+// A service that is behind is left to on_time(): it would cost every command of the instance a wait.
+void Published::write_soon() {
+    if (!line_.up() || line_.busy()) return;
+    flush(now() + kShortWait);
+    retry_at_ = now() + kRetry;
+}
+
+void Published::state(Watch::State state) {
+    if (!wanted_ || state == state_) return;
     state_ = state;
-    for (int attempt = 0; attempt < 2; ++attempt) {
-        if (const cs_error_t opened = open(); opened != CS_OK) return opened;
-        const cs_error_t result = write_all(state);
-        if (result != CS_ERR_LIBRARY) return result;
-        cmap_finalize(handle_);   // its service was restarted and knows nothing of us
-        open_ = false;
-    }
-    return CS_ERR_LIBRARY;
+    updated_at_ = now();
+    want({getpid(), Name::last_updated});
+    want({getpid(), Name::state});
+    write_soon();
 }
 
 void Published::alive(Instant at) {
-    if (!open_ || at < alive_due_) return;
-    alive_due_ = at + kLastUpdatedEvery;
-    if (set("last_updated", static_cast<std::uint64_t>(at.ns)) != CS_ERR_LIBRARY) return;
-    cmap_finalize(handle_);
-    open_ = false;
-    state(state_);
+    if (!wanted_ || at < updated_at_ + kLastUpdatedEvery) return;
+    updated_at_ = at;
+    want({getpid(), Name::last_updated});
+    write_soon();
 }
 
-void Published::remove(pid_t pid) {
-    for (const char* name : kNames) cmap_delete(handle_, Key(pid, name).text);
+void Published::on_time(Instant at) {
+    line_.listen([](const ring::Record&) {});
+    if (at < deadline()) return;
+    if (line_.busy()) line_.answer(at);
+    if (!line_.busy()) flush(at + kShortWait);
+    retry_at_ = now() + kRetry;
 }
 
 void Published::end(bool failed) {
-    if (!open_) return;
-    if (!failed) remove(getpid());
-    cmap_finalize(handle_);
-    open_ = false;
-}
-
-void Published::forget() {
-    int fd = -1;
-    if (open_ && cmap_fd_get(handle_, &fd) == CS_OK) close(fd);
-    open_ = false;
+    if (!wanted_) return;
+    ended_ = !failed;
+    if (ended_) want_all(getpid(), true);
+    if (behind()) flush(now() + kLongWait);
+    line_.close();
+    wanted_ = false;
 }
 
 }  // namespace motet::client::sam

@@ -1,67 +1,74 @@
 #include "libs/client/sam/quorum.h"
 
-#include <corosync/quorum.h>
-#include <unistd.h>
+#include <cstring>
+
+#include "libs/client/ask.h"
+#include "libs/client/sam/clock.h"
+#include "libs/wire/client_quorum.h"
 
 namespace motet::client::sam {
-namespace {
 
-// There is one application per process, and the callback says nothing about whose it is.
-constinit bool is_quorate = false;
-
-void on_notice(quorum_handle_t, std::uint32_t quorate, std::uint64_t, std::uint32_t, std::uint32_t*) { is_quorate = quorate != 0; }
-
-}  // namespace
-
-bool Quorum::quorate() const { return is_quorate; }
+namespace protocol = motet::wire::quorum_client;
 
 cs_error_t Quorum::open() {
-    wanted_ = true;
-    quorum_callbacks_t callbacks{};
-    callbacks.quorum_notify_fn = on_notice;
-    std::uint32_t type = 0;
-    quorum_handle_t handle = 0;
-    if (const cs_error_t made = quorum_initialize(&handle, &callbacks, &type); made != CS_OK) return made;
-    cs_error_t result = quorum_trackstart(handle, CS_TRACK_CHANGES);
-    int now_quorate = 0;
-    if (result == CS_OK) result = quorum_getquorate(handle, &now_quorate);
-    if (result == CS_OK) is_quorate = now_quorate != 0;
-    if (result == CS_OK) result = quorum_dispatch(handle, CS_DISPATCH_ALL);
-    if (result == CS_OK) result = quorum_fd_get(handle, &fd_);
-    if (result != CS_OK) {
-        quorum_finalize(handle);
-        fd_ = -1;
-        return result;
+    const cs_error_t result = advance(now() + kLongWait);
+    wanted_ = result == CS_OK;
+    if (!wanted_) forget();
+    return result;
+}
+
+void Quorum::request() {
+    const auto type = [](protocol::Request request) { return static_cast<std::uint16_t>(request); };
+    if (step_ == Step::open) line_.ask(type(protocol::Request::open), {bytes_of(protocol::OpenRequest{})});
+    else if (step_ == Step::track) line_.ask(type(protocol::Request::track_start), {bytes_of(protocol::TrackRequest{.flags = CS_TRACK_CHANGES})});
+    else line_.ask(type(protocol::Request::get_quorate), {});
+}
+
+// Goes on from the step at which time ran out before.
+cs_error_t Quorum::advance(Instant until) {
+    if (step_ == Step::connect) {
+        if (const cs_error_t made = line_.connect("quorum", until); made != CS_OK) return made;
+        step_ = Step::open;
     }
-    handle_ = handle;
-    open_ = true;
+    for (; step_ != Step::following; step_ = static_cast<Step>(static_cast<int>(step_) + 1)) {
+        if (!line_.busy()) request();
+        std::uint32_t value = 0;
+        if (const cs_error_t told = line_.answer(until, &value); told != CS_OK) {
+            if (!line_.busy()) forget();
+            return told;
+        }
+        if (step_ == Step::ask) quorate_ = value != 0;
+    }
     return CS_OK;
 }
 
-void Quorum::look(Instant now) {
+void Quorum::look(Instant at) {
     if (!wanted_) return;
-    if (open_) {
-        if (quorum_dispatch(handle_, CS_DISPATCH_ALL) == CS_OK) return;
-        quorum_finalize(handle_);
-        open_ = false;
-        fd_ = -1;
-        lost_at_ = retry_at_ = now;
+    if (step_ != Step::following) {
+        if (at < retry_at_) return;
+        const cs_error_t result = advance(at + kShortWait);
+        retry_at_ = now() + kRetry;
+        if (result != CS_OK && at - lost_at_ >= (result == CS_ERR_TRY_AGAIN ? kPatienceIfSlow : kPatienceIfGone)) quorate_ = false;
+        if (result != CS_OK) return;
     }
-    if (now < retry_at_) return;
-    retry_at_ = now + kRetry;
-    if (open() != CS_OK && now - lost_at_ >= kPatience) is_quorate = false;
-}
-
-void Quorum::close() {
-    if (open_) quorum_finalize(handle_);
-    open_ = wanted_ = false;
-    fd_ = -1;
+    const bool up = line_.listen([this](const ring::Record& record) {
+        protocol::RingEvent event;
+        if (record.type != static_cast<std::uint16_t>(protocol::Event::quorum) || record.payload.size() < sizeof event) return;
+        std::memcpy(&event, record.payload.data(), sizeof event);
+        quorate_ = event.quorate != 0;
+    });
+    if (!up) take_over(quorate_, at);
 }
 
 void Quorum::forget() {
-    if (open_) ::close(fd_);
-    open_ = false;
-    fd_ = -1;
+    line_.close();
+    step_ = Step::connect;
+}
+
+void Quorum::take_over(bool quorate, Instant at) {
+    forget();
+    quorate_ = quorate;
+    lost_at_ = retry_at_ = at;
 }
 
 }  // namespace motet::client::sam

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "libs/base/time.h"
+#include "libs/client/sam/line.h"
 
 namespace motet::client::sam {
 
@@ -13,22 +14,28 @@ class Quorum {
 public:
     // Connects, asks, and follows changes. Errors are the service's.
     cs_error_t open();
-    bool is_open() const { return open_; }
-    int fd() const { return fd_; }
-    // Takes news, or connects again. After kPatience without a connection the partition counts as not quorate.
+    int fd() const { return step_ == Step::following ? line_.fd() : -1; }
+    // Takes news, or connects again. Waits for the service no longer than kShortWait.
     void look(Instant now);
-    bool quorate() const;
-    Instant deadline() const { return open_ || !wanted_ ? kNever : retry_at_; }
-    void close();
+    bool quorate() const { return quorate_; }
+    Instant deadline() const { return !wanted_ || step_ == Step::following ? kNever : retry_at_; }
     // After a fork: the connection is the other process's.
     void forget();
+    // In the successor of a parent: what that one knew last holds while the service is asked.
+    void take_over(bool quorate, Instant now);
 
 private:
-    static constexpr Duration kPatience = milliseconds(500), kRetry = milliseconds(50);
+    enum class Step { connect, open, track, ask, following };
+    // So long the last verdict holds while there is no service, and while there is one that does not answer.
+    static constexpr Duration kPatienceIfGone = milliseconds(500), kPatienceIfSlow = seconds(5);
+    static constexpr Duration kRetry = milliseconds(50);
 
-    bool wanted_ = false, open_ = false;
-    std::uint64_t handle_ = 0;
-    int fd_ = -1;
+    cs_error_t advance(Instant until);
+    void request();
+
+    bool wanted_ = false, quorate_ = false;
+    Step step_ = Step::connect;
+    Line line_;
     Instant lost_at_{}, retry_at_{};
 };
 

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "libs/client/sam/watch.h"
+#include "libs/wire/sam_budget.h"
 
 namespace motet::client::sam {
 
@@ -35,8 +36,16 @@ struct Shared {
 
     // A start request that waits for quorum: its number, or 0.
     std::atomic<std::uint32_t> start_waiting{0};
-    // What the node said about restarts, to be told to a node that forgot.
-    std::atomic<std::uint32_t> budget_used{0};
+    // The node's budget of restarts and how much of it was used when: for the time without a node, and for one that forgot.
+    motet::wire::sam_client::Budget budget;
+    double level = 0;
+    Instant level_at{};
+    double level_now(Instant now) const { return budget.leaked(level, now - level_at); }
+    // Between a failure and the next instance: when that is due, and how the last one ended.
+    Instant restart_at = kNever;
+    std::int32_t exit_status = 0;
+
+    std::atomic<pid_t> parent{0};   // for a moment there are two standbys; the one that changes this takes over
     std::atomic<std::uint32_t> takeovers{0};
 };
 

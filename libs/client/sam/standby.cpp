@@ -30,6 +30,7 @@ bool readable(int fd) {
 void Parent::show_life(Instant at) {
     block_->beat_at_ns = at.ns;
     node_.on_time(at);
+    known_ = known_ || node_.up();
 }
 
 // In the parent, every round: a standby as soon as the node knows us, and a new one when it died.
@@ -39,7 +40,6 @@ void Parent::keep_standby(Instant at) {
         close(std::exchange(standby_fd_, -1));
         standby_ = 0;
     }
-    known_ = known_ || node_.up();
     if (standby_ == 0 && known_ && at >= standby_due_) make_standby();
 }
 
@@ -60,7 +60,7 @@ bool Parent::make_standby() {
         parent_fd_ = parent_fd;
         quorum_.forget();
         keys_.forget();
-        stand_by();
+        stand_by(parent);
         become_parent(parent);
         return true;
     }
@@ -85,35 +85,37 @@ void Parent::end_standby() {
 }
 
 // Returns when the parent is gone.
-void Parent::stand_by() {
+void Parent::stand_by(pid_t parent) {
     if (child_end_ >= 0) close(std::exchange(child_end_, -1));
     node_.become(Node::Role::standby);
-    // A little later than the worker, which knows more: this is for the time without one.
+    // A little later than the worker, so that its log says why.
     Vigil vigil(node_.beat_period() * 15 / 4);
     for (;;) {
+        node_.on_time(now());
+        // The beat is read last: a pause in between makes it newer, not older. Only when the parent is gone for certain may
+        // anybody else act in its place.
+        const bool starved = now() - Instant{block_->beat_at_ns.load()} > node_.beat_period() * 2 && wants_to_run(parent);
         const Instant at = now();
-        node_.on_time(at);
-        bool hangs = vigil.hangs({block_->beat_at_ns.load()}, at);
+        if (vigil.hangs({block_->beat_at_ns.load()}, at, starved)) syscall(SYS_pidfd_send_signal, parent_fd_, SIGKILL, nullptr, 0);
         pollfd on[] = {{parent_fd_, POLLIN, 0}, {node_.fd(), POLLIN | POLLRDHUP, 0}};
         const Instant due = std::min(node_.deadline(), vigil.deadline());
-        const std::int64_t left = hangs ? 0 : std::max<std::int64_t>(0, (due - at).ns);
+        const std::int64_t left = std::max<std::int64_t>(0, (due - at).ns);
         const timespec limit{left / 1'000'000'000, left % 1'000'000'000};
         ppoll(on, std::size(on), &limit, nullptr);
         if (readable(parent_fd_)) return;
-        hangs = node_.listen(now()).take_over || hangs;
-        // It hangs. Only when it is gone for certain may anybody else act in its place.
-        if (hangs) syscall(SYS_pidfd_send_signal, parent_fd_, SIGKILL, nullptr, 0);
+        node_.listen(now());
     }
 }
 
 void Parent::become_parent(pid_t former) {
+    if (pid_t expected = former; !block_->parent.compare_exchange_strong(expected, getpid())) _exit(0);
     close(std::exchange(parent_fd_, -1));
     successor_ = true;
     ++block_->takeovers;
     node_.become(Node::Role::parent);
     standby_due_ = {};
-    if (settings_.quorum()) quorum_.look(now());
-    keys_.take_over(former);
+    quorum_.take_over(block_->watch.quorate(), now());
+    keys_.take_over(former, block_->watch.state());
 
     // The parent may have died between deciding to fork and the child's first act. While nobody holds the other end of the
     // channel there is no child.
@@ -128,6 +130,7 @@ void Parent::become_parent(pid_t former) {
         --block_->instance;   // the next round makes it
         return;
     }
+    if (block_->watch.dead()) return;   // its number may be another process's by now
     child_fd_ = open_pidfd(child_);
     family_.adopt(child_, Mark(*block_, block_->instance).name);
 }

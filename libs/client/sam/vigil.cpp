@@ -4,22 +4,21 @@
 
 namespace motet::client::sam {
 
-bool Vigil::hangs(Instant beat, Instant now) {
+bool Vigil::hangs(Instant beat, Instant now, bool starved) {
     beat = std::min(beat, now);   // written by another process: a time to come would blind us
     if (beat > beat_ || due_ == Instant{}) {
         beat_ = beat;
-        due_ = beat + limit_;
-        spared_ = false;
+        due_ = beat + step_ * 2;
+        looks_ = excuses_ = 0;
     }
     if (now < due_) return false;
-    if (!spared_ && now - due_ > kLate) {
-        spared_ = true;
-        due_ = now + kSpared;
-        return false;
+    if (now - due_ > kLate && excuses_ < kExcusesMax) {
+        ++excuses_;
+        looks_ = 0;
     }
-    spared_ = true;
-    due_ = now + kAgain;
-    return true;
+    due_ = now + step_;
+    ++looks_;
+    return looks_ >= kLooks && (!starved || step_ * (looks_ - kLooks) >= kStarvedMax);
 }
 
 }  // namespace motet::client::sam

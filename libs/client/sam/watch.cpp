@@ -7,7 +7,7 @@
 namespace motet::client::sam {
 
 void Watch::begin() {
-    warned_ = condemned_ = ordered_ = false;
+    warned_ = condemned_ = ordered_ = dead_ = false;
     state_ = State::stopped;
     cause_ = Cause::none;
     act_ = Act::none;
@@ -42,7 +42,8 @@ void Watch::on_mark_failed() {
     restarts_ = false;
     cause_ = Cause::marked_failed;
     state_ = State::failed;
-    act_ = Act::kill;
+    act_ = dead_ ? Act::none : Act::kill;
+    end_ = End::quit;
     kill_at_ = kNever;
 }
 
@@ -57,7 +58,7 @@ bool Watch::on_quorum(bool quorate, Instant now) {
 }
 
 void Watch::on_order_restart(Instant now) {
-    if (condemned_) return;
+    if (condemned_ || dead_) return;
     ordered_ = true;
     condemn(Cause::ordered, now);
 }
@@ -70,7 +71,17 @@ void Watch::condemn(Cause why, Instant now) {
     warned_ = true;
 }
 
+// Short sleeps, because a pause that ends within one goes unnoticed.
+Instant Watch::on_sleep(Instant now, Instant due) {
+    slept_at_ = now;
+    wake_at_ = std::min(due, deadline());
+    if (!condemned_ && deadline() != kNever) wake_at_ = std::min(wake_at_, now + std::max(interval_ / 4, kCounted));
+    return wake_at_;
+}
+
 void Watch::on_time(Instant now) {
+    if (wake_at_ != kNever && now - wake_at_ > kLate) last_ = std::min(now, last_ + (now - slept_at_) - kCounted);
+    wake_at_ = kNever;
     if (now < deadline()) return;
     if (condemned_) {
         act_ = Act::kill;
@@ -94,6 +105,7 @@ Instant Watch::deadline() const {
 Watch::Act Watch::take_act() { return std::exchange(act_, Act::none); }
 
 void Watch::on_death() {
+    if (std::exchange(dead_, true)) return;   // a successor of the parent that saw it
     const bool recover = started();
     if (recover) {
         if (cause_ == Cause::none) cause_ = warned_ ? Cause::no_heartbeat : Cause::died;

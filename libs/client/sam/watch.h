@@ -36,11 +36,15 @@ public:
 
     void on_time(Instant now);
     Instant deadline() const;
+    // The parent goes to sleep, until `due` at the latest; returns when it has to wake. A round that begins much later than that
+    // shows that the parent did not run. The application may have been stopped with it, so that time does not count as its silence.
+    Instant on_sleep(Instant now, Instant due);
     // What is to be done to the application now; each once.
     Act take_act();
 
     // The application is gone. Only what was started is recovered.
     void on_death();
+    bool dead() const { return dead_; }
     End end() const { return end_; }
 
     State state() const { return state_; }
@@ -51,6 +55,8 @@ public:
 private:
     // Between warning and killing where no interval says how long.
     static constexpr Duration kGrace = seconds(1);
+    static constexpr Duration kLate = milliseconds(50);
+    static constexpr Duration kCounted = milliseconds(10);   // of a late round, so that a hang ends on any machine
 
     void condemn(Cause why, Instant now);
     Duration grace() const { return interval_ > Duration{} ? interval_ : kGrace; }
@@ -62,12 +68,14 @@ private:
     bool warned_ = false;      // once in the life of an instance
     bool condemned_ = false;   // heartbeats do not help any more
     bool ordered_ = false;
+    bool dead_ = false;
     State state_ = State::stopped;
     Cause cause_ = Cause::none;
     Act act_ = Act::none;
     End end_ = End::quit;
     Instant last_{};           // command of the application
     Instant kill_at_ = kNever;
+    Instant slept_at_{}, wake_at_ = kNever;
 };
 
 }  // namespace motet::client::sam

@@ -401,6 +401,7 @@ int main(int argc, char **argv) {
 	else if (!strcmp(what, "obeys_quit")) obeys(SAM_RECOVERY_POLICY_QUIT);
 	else if (!strcmp(what, "obeys_cmap")) obeys(SAM_RECOVERY_POLICY_RESTART | SAM_RECOVERY_POLICY_CMAP);
 	else if (!strcmp(what, "obeys_quorum")) obeys(SAM_RECOVERY_POLICY_QUORUM_RESTART);
+	else if (!strcmp(what, "obeys_quorum_cmap")) obeys(SAM_RECOVERY_POLICY_QUORUM_RESTART | SAM_RECOVERY_POLICY_CMAP);
 	else if (!strcmp(what, "obeys_quorum_quit")) obeys(SAM_RECOVERY_POLICY_QUORUM_QUIT);
 	else return fprintf(stderr, "sam_app: no scenario %s\n", what), 2;
 	return 99;

@@ -8,6 +8,9 @@
  * The library works alone. Where the node's sam service can be reached, the application is known to it besides (motetctl sam),
  * and a standby process takes over when the supervisor itself is killed or hangs.
  *
+ * Time in which the supervisor is stopped or frozen does not count as missed heartbeats, and the supervisor does not depend on a
+ * service that hangs. A restart of the node leaves the instance alone, unless the policy has QUORUM: then it is a loss of quorum.
+ *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE     not allowed in this state; no side effect
  *   CS_ERR_LIBRARY        the supervisor is gone; nobody watches this process any more
@@ -56,7 +59,7 @@ cs_error_t sam_finalize(void);
  * Let supervision begin: heartbeats count from here on, and the end of the process is a failure. With QUORUM blocks until the
  * partition is quorate.
  *
- * @retval CS_OK; CS_ERR_LIBRARY; errors of the quorum and cmap services with these flags
+ * @retval CS_OK; CS_ERR_LIBRARY. A quorum or cmap service that is away is no error
  */
 cs_error_t sam_start(void);
 

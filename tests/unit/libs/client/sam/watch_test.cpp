@@ -40,6 +40,35 @@ TEST(SamWatch, ASilentApplicationIsWarnedAfterOneIntervalAndKilledAfterTwo) {
     EXPECT_EQ(w.cause(), Watch::Cause::no_heartbeat);
 }
 
+TEST(SamWatch, TimeInWhichTheParentDidNotRunIsNoSilence) {
+    Watched w;
+    w.start(0);
+    EXPECT_EQ(w.on_sleep({}, kNever), Instant{} + kInterval / 4);
+    EXPECT_EQ(w.at(5000), Act::none);
+    EXPECT_EQ(w.at(5089), Act::none);
+    EXPECT_EQ(w.at(5090), Act::warn);
+}
+
+TEST(SamWatch, APauseDoesNotPutOffTheEndOfAnInstanceWithoutQuorum) {
+    Watched w(true, true);
+    w.quorum(true, 0);
+    w.start(0);
+    w.quorum(false, 0);
+    EXPECT_EQ(w.at(0), Act::warn);
+    w.on_sleep({}, kNever);
+    EXPECT_EQ(w.at(5000), Act::kill);
+}
+
+TEST(SamWatch, BetweenInstancesTheDecisionStandsUntilAnOrderToFail) {
+    Watched w;
+    w.start(0);
+    EXPECT_EQ(w.dies(), Watch::End::restart);
+    EXPECT_EQ(w.dies(), Watch::End::restart);   // as a successor of the parent sees it
+    w.on_order_fail();
+    EXPECT_EQ(w.end(), Watch::End::quit);
+    EXPECT_EQ(w.take_act(), Act::none);
+}
+
 TEST(SamWatch, HeartbeatsPutTheWarningOff) {
     Watched w;
     w.start(0);
