@@ -224,9 +224,9 @@ static void notices(hdb_handle_t top)
 	RETURNS(confdb_track_changes(h, OBJECT_PARENT_HANDLE, CONFDB_TRACK_DEPTH_RECURSIVE), CS_OK);
 	confdb_key_create(h, deep, "d", 1, "1", 1);
 	confdb_key_create(h, below, "b", 1, "1", 1);
-	hears("key(deep,d,1) key(below,b,1) key(below,b,1) ", "two tracks that match give two notices, a track on the root none");
+	hears("key(deep,d,1) key(deep,d,1) key(below,b,1) key(below,b,1) key(below,b,1) ", "each track that matches gives a notice, also one on the root");
 	confdb_object_destroy(h, below);
-	hears("gone(below,,) gone(below,,) ", "of a destroyed tree the top is told, and each object to its own tracks");
+	hears("gone(below,,) gone(below,,) gone(below,,) ", "of a destroyed tree the top is told, and each object to its own tracks");
 	RETURNS(confdb_reload(h, 0, (char[64]){0}, 64), CS_OK);
 	hears("start(,,) end(,,) ", "tracks on the root are told of reloads");
 	RETURNS(confdb_write(h, (char[64]){0}, 64), CS_OK);

@@ -1,4 +1,4 @@
-// Who is told of what. An event climbs from the object towards the root and stops before it; every track that matches gets
+// Who is told of what. An event climbs from the object up to the root; every track that matches gets
 // its own. Events of keys name the changed object and the parent of the tracked one, as 1.x programs expect.
 #include <array>
 
@@ -49,7 +49,7 @@ void Objects::tell_one(const Track& track, const Object& subject, const Object* 
 void Objects::tell(const Object* from, bool own_level, const Object& subject, Event type, std::uint32_t kind, std::string_view key,
                    std::string_view value) {
     if (tracks_.empty()) return;
-    for (const Object* at = from; at != nullptr && at->parent() != nullptr; at = at->parent()) {
+    for (const Object* at = from; at != nullptr; at = at->parent()) {
         if (const auto found = tracks_.find(at->id()); found != tracks_.end()) {
             for (const Track& track : found->second)
                 if (own_level || track.recursive) tell_one(track, subject, at, type, kind, key, value);
@@ -58,10 +58,17 @@ void Objects::tell(const Object* from, bool own_level, const Object& subject, Ev
     }
 }
 
+// A reload is framed by the flag that cmap's clients see, which only the worker writes: its keys change between the two notices.
 void Objects::on_key(const KeyChange& change) {
     if (change.with_object) return;
+    const auto raised = [&](const Value* value) { return change.flat == "config.reload_in_progress" && value != nullptr && value->integer() != 0; };
+    if (!raised(change.before) && raised(change.after)) on_reload(Reload::start);
     tell(change.object, true, *change.object, Event::key, static_cast<std::uint32_t>(change.kind), change.key,
          change.after != nullptr ? std::string_view(change.after->bytes) : std::string_view());
+    if (!raised(change.before) || raised(change.after)) return;
+    const Key* status = store_.find("config.reload_status");
+    const bool good = status != nullptr && is_integer(status->value.type) && status->value.integer() == static_cast<std::uint64_t>(Code::ok);
+    on_reload(good ? Reload::end : Reload::failed);
 }
 
 void Objects::on_object_created(const Object& object) { tell(object.parent(), true, object, Event::created, 0, {}, {}); }
