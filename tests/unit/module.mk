@@ -25,6 +25,7 @@ include tests/unit/take_over.mk
 include tests/unit/rdma.mk
 include tests/unit/cpg.mk
 include tests/unit/sam.mk
+include tests/unit/examples.mk
 include tests/unit/quorum.mk
 include tests/unit/confdb.mk
 include tests/unit/knet.mk
