@@ -5,7 +5,8 @@
   function_pages.py --list HEADER...                                              prints the names
 
 A block of declarations without an empty line between them shares the comment in front of it and one page; the other names lead
-there. The first comment of a header is its overview, with the rules that all of its calls have.
+there. The first comment of a header is its overview, with the rules that all of its calls have; a paragraph "## Title"
+there begins a subsection. The overview page of NAME.h shows etc/examples/overview/NAME.c.
 """
 import argparse
 import re
@@ -14,6 +15,7 @@ import textwrap
 from dataclasses import dataclass, field
 from pathlib import Path
 
+EXAMPLES = Path(__file__).resolve().parent.parent / "examples/overview"
 CODE = re.compile(r"^(CS_[A-Z_]+(?:, CS_[A-Z_]+)*) {1,}(?=\S)")
 COMMENT = re.compile(r"/\*(\*?)(.*?)\*/", re.S)
 PROTOTYPE = re.compile(r"^(?!typedef|static|struct|enum|extern)[a-z_]+ (?:char )?\*?([a-z0-9_]+)\([^;{}]*\);", re.M | re.S)
@@ -318,7 +320,7 @@ def overview_page(header: Header, version: str) -> str:
         ".SH DESCRIPTION",
     ]
     for paragraph in header.overview:
-        out += [".PP", roff(paragraph)]
+        out += [".SS " + paragraph[3:]] if paragraph.startswith("## ") else [".PP", roff(paragraph)]
     out.append(".SH FUNCTIONS")
     for page in header.pages:
         for name in page.names:
@@ -331,7 +333,11 @@ def overview_page(header: Header, version: str) -> str:
         out.append(".SH NOTES")
         for note in header.notes:
             out += [".PP", roff(note)]
-    out += [".SH SEE ALSO", ".BR motet (8)"]
+    example = EXAMPLES / f"{header.name}.c"
+    if example.exists():
+        out += [".SH EXAMPLES", *code(example.read_text().rstrip())]
+    others = dict.fromkeys(re.findall(r"\b(\w+_overview)\(3\)", " ".join(header.overview)))
+    out += [".SH SEE ALSO", *(f".BR {name} (3)," for name in others), ".BR motet (8)"]
     return "\n".join(line for line in out if line) + "\n"
 
 

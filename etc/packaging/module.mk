@@ -31,6 +31,10 @@ build-aux/man3.stamp: etc/packaging/function_pages.py $(corosyncinclude_HEADERS)
 	$(AM_V_GEN)$(MKDIR_P) build-aux && touch $@.new && $(PYTHON3) $(srcdir)/etc/packaging/function_pages.py --output build-aux/man3 --version $(PACKAGE_VERSION) \
 		--expect '$(function_pages:%=%.3)' $(documented_in:%=$(srcdir)/libs/client/include/corosync/%.h) && mv $@.new $@
 CLEANFILES += $(nodist_man3_MANS) build-aux/man3.stamp
+overview_examples = etc/examples/overview/cfg.c etc/examples/overview/cmap.c etc/examples/overview/confdb.c etc/examples/overview/corotypes.c \
+	etc/examples/overview/cpg.c etc/examples/overview/quorum.c etc/examples/overview/sam.c etc/examples/overview/votequorum.c
+build-aux/man3.stamp: $(overview_examples)
+EXTRA_DIST += $(overview_examples)
 
 bashcompletiondir = $(datadir)/bash-completion/completions
 dist_bashcompletion_DATA = etc/packaging/completions/corosync-cfgtool etc/packaging/completions/corosync-cmapctl \

@@ -27,6 +27,7 @@ integration_tests = \
 	tests/integration/live_keys.py \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
+	tests/integration/manual_examples.py \
 	tests/integration/membership_death.py \
 	tests/integration/metrics.py \
 	tests/integration/migration.py \
@@ -50,6 +51,7 @@ integration_tests = \
 	tests/integration/resources.py \
 	tests/integration/sam_alone.py \
 	tests/integration/sam_cluster.py \
+	tests/integration/sam_healthy.py \
 	tests/integration/sam_node.py \
 	tests/integration/scheduling.py \
 	tests/integration/service_manager.py \

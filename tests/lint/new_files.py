@@ -42,7 +42,8 @@ def run(command: list[str]) -> tuple[int, str]:
 
 
 def tidy(name: str, headers: str) -> tuple[int, str]:
-    status, text = run(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={headers}", name, "--", *FLAGS])
+    flags = ["-std=gnu11", *FLAGS[1:]] if name.endswith(".c") else FLAGS
+    status, text = run(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={headers}", name, "--", *flags])
     return status, "" if status == 0 else text
 
 

@@ -10,7 +10,10 @@
  *   CS_ERR_INVALID_PARAM  also for a NULL pointer where a value is needed
  *   CS_ERR_NO_MEMORY      allocation failed; nothing was done
  * Calls that wait for the engine wait without time limit and are not interrupted by signals. All calls may come from any
- * thread, and from inside callbacks. After fork() only one of the two processes may go on using a handle.
+ * thread, and from inside callbacks.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_CFG_H_DEFINED
 #define COROSYNC_CFG_H_DEFINED

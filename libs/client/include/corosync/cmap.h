@@ -2,6 +2,9 @@
  * The map of configuration and statistics of the local node: typed values under flat names such as "totem.token", and
  * notices of their changes. Source and binary compatible with Corosync 3.1. Link with -lcmap.
  *
+ * The map is not replicated: a key that is set here is seen on no other node, and is lost when the node stops. A track is told
+ * of each change once, in the order of the changes. Statistics are sampled instead.
+ *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE     a handle was never issued or is finalized; no side effect
  *   CS_ERR_LIBRARY        the service is gone: finalize and initialize again. A restart of the service's own process is
@@ -12,6 +15,9 @@
  *   CS_ERR_NO_MEMORY      allocation failed; nothing was done
  * Calls wait for the service without time limit and are not interrupted by signals. Each is atomic; there is none for several
  * keys at once. All may come from any thread, and from inside callbacks.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_CMAP_H_DEFINED
 #define COROSYNC_CMAP_H_DEFINED

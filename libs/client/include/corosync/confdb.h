@@ -3,6 +3,9 @@
  * notices of changes. Source and binary compatible with Corosync 1.x programs. Link with -lconfdb. It is the same data as
  * <corosync/cmap.h> shows flat.
  *
+ * The database is not replicated: what is written here is seen on no other node, and is lost when the node stops. A track is
+ * told of each change once, in the order of the changes.
+ *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE  the handle was never issued or is finalized; no side effect
  *   CS_ERR_LIBRARY     the service is gone: finalize and initialize again
@@ -13,6 +16,9 @@
  * Names and values are bytes with a length and carry no final NUL unless stated. Calls wait for the service without time limit;
  * each is atomic. All may come from any thread, and from inside callbacks. Object handles are good for all connections until
  * the object is destroyed, and never used again.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_CONFDB_H_DEFINED
 #define COROSYNC_CONFDB_H_DEFINED
@@ -75,7 +81,10 @@ typedef void (*confdb_object_create_notify_fn_t)(confdb_handle_t handle, hdb_han
 typedef void (*confdb_object_delete_notify_fn_t)(confdb_handle_t handle, hdb_handle_t parent_object_handle,
                                                  const void *name_pt, size_t name_len);
 
-/** The configuration is read again; only tracks on the root are told. */
+/**
+ * The configuration is reloaded: START, the changes of its keys, then END, or FAILED if it was refused or could not be carried
+ * out. Only tracks on the root are told.
+ */
 typedef void (*confdb_reload_notify_fn_t)(confdb_handle_t handle, confdb_reload_type_t type);
 
 typedef struct {
@@ -192,7 +201,10 @@ cs_error_t confdb_key_iter_typed2(confdb_handle_t handle, hdb_handle_t parent_ob
 /** There is nothing to write to: CS_OK. */
 cs_error_t confdb_write(confdb_handle_t handle, char *error_text, size_t errbuf_len);
 
-/** Tells those who track the root of a reload's start and end, as the stock parser of Corosync 1.x does: CS_OK. */
+/**
+ * Tells those who track the root of a reload's start and end, as the stock parser of Corosync 1.x does: CS_OK. No file is read;
+ * corosync_cfg_reload_config() does that.
+ */
 cs_error_t confdb_reload(confdb_handle_t handle, int flush, char *error_text, size_t errbuf_len);
 
 #ifdef __cplusplus

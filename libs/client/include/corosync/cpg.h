@@ -1,6 +1,53 @@
 /*
- * Closed process groups: processes on several nodes join a group by name; every member receives the same messages and
- * membership changes in the same order. Source and binary compatible with Corosync 3.1. Link with -lcpg.
+ * Closed process groups: processes on several nodes join a group by name; members that stay together receive the same
+ * messages and membership changes in the same order. Source and binary compatible with Corosync 3.1. Link with -lcpg.
+ *
+ * The model is extended virtual synchrony. It orders messages; it does not keep the state of applications equal across a
+ * partition. For replicated state see rsm_overview(3).
+ *
+ * ## Order
+ *
+ * A message is delivered whole and at most once, to the members of the group and to its sender. Two members that both receive
+ * two messages receive them in the same order, and the messages of one handle come in the order in which they were sent.
+ *
+ * CS_OK from cpg_mcast_joined() says that the message is queued on this node. A sender that stays a member receives it; if the
+ * node fails, perhaps nobody does. Nothing signals when a send that got CS_ERR_TRY_AGAIN will be taken: dispatch, pause, repeat.
+ *
+ * ## Views
+ *
+ * A view is the list of members that the confchg callback gives. Views are ordered with the messages: members that go from one
+ * view to the next together receive the same messages in between. A newcomer receives nothing from before its first view.
+ *
+ * A message may be delivered in a later view than it was sent in, and so to members that its sender did not know. Views have no
+ * id, and equal lists need not be the same view. A protocol that works in rounds has to put the round into its messages.
+ *
+ * A member is a connection. It stays while any process holds the descriptor: a member that is killed stays in the group as long
+ * as a child lives that it has forked, unless that child has called exec. A member that hangs stays too, until its unread
+ * messages exceed `ipc.client_backlog_bytes`. So a view does not show that a leader is alive.
+ *
+ * ## Partitions and merges
+ *
+ * Each part of a partitioned cluster gets a view of its own and goes on delivering, with quorum or without. The last messages
+ * before that view may be delivered in one part and not in another. They belong to the transitional configuration, and no
+ * callback marks where that begins: a member that is cut off receives its own messages while its last view still lists everybody.
+ *
+ * At a merge nothing is delivered that was missed. Each part sees the members of the other as joined, so "those who were here
+ * before have the state" is true on both sides and decides nothing. The application has to choose a state and transfer it.
+ *
+ * ## SAFE
+ *
+ * While the ring stands, and if all its nodes run Motet, a CPG_TYPE_SAFE message is delivered only when every node has it. In the
+ * transitional configuration it is delivered although the nodes that are being lost may never have got it. Also, a node that
+ * has a message is not a member that has read it, or stored it.
+ *
+ * So the return of its own SAFE message does not allow a program to acknowledge a write. That takes confirmations, sent by a
+ * majority of the members themselves.
+ *
+ * ## Quorum
+ *
+ * Quorum comes over another connection, see quorum_overview(3), and is not ordered with messages and views. "Quorate", read after
+ * a delivery, does not show that a majority has that message. It counts the votes of nodes, not members: a quorate part may hold
+ * one member of a group of five.
  *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE     the handle was never issued or is finalized; no side effect
@@ -10,7 +57,10 @@
  *   CS_ERR_INVALID_PARAM  also for a NULL pointer where a value is needed
  *   CS_ERR_NO_MEMORY      allocation failed; nothing was done
  * Calls that wait for the service wait without time limit and are not interrupted by signals. All calls may come from any
- * thread, and from inside callbacks. After fork() only one of the two processes may go on using a handle.
+ * thread, and from inside callbacks.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_CPG_H_DEFINED
 #define COROSYNC_CPG_H_DEFINED
@@ -22,7 +72,7 @@
 extern "C" {
 #endif
 
-/** A connection to the service. Valid in the process that initialized it. */
+/** A connection to the service. Valid in the process that initialized it; but see the rule for fork(). */
 typedef uint64_t cpg_handle_t;
 
 /** A walk over groups and members; see cpg_iteration_initialize(). */
@@ -33,7 +83,7 @@ typedef enum {
     CPG_TYPE_UNORDERED, /**< served as CPG_TYPE_AGREED */
     CPG_TYPE_FIFO,      /**< served as CPG_TYPE_AGREED */
     CPG_TYPE_AGREED,    /**< same order at all members */
-    CPG_TYPE_SAFE       /**< as AGREED, and delivered when every node of the ring has the message, if all nodes run Motet */
+    CPG_TYPE_SAFE       /**< as AGREED; waits until all nodes have it, except when the ring breaks: see cpg_overview(3) */
 } cpg_guarantee_t;
 
 /** Whether sends are refused at the moment; see cpg_flow_control_state_get(). */

@@ -2,13 +2,31 @@
  * Quorum: may this part of the cluster act, and which nodes are in it. Source and binary compatible with Corosync 3.1. Link
  * with -lquorum.
  *
+ * ## What quorum promises
+ *
+ * With votequorum and its default options at most one part of a partitioned cluster stays quorate. If all nodes run this release
+ * of Motet, a node that is cut off can read "not quorate" before the others read "quorate" for a ring without it. fencing.md,
+ * among the documents of the package, has the exceptions.
+ *
+ * ## What it does not promise
+ *
+ * With `two_node`, with votes set by hand, or without a provider both parts may be quorate. A node learns of a partition only
+ * after a timeout and is quorate until then, and any answer may be old when the program acts on it. What must never be done
+ * twice needs fencing, or a token that the resource checks.
+ *
+ * Quorum counts the votes of nodes, not the processes of an application, and its notices are not ordered with the messages and
+ * views of cpg_overview(3). It does not show that a message has reached a majority; rsm_overview(3) does that.
+ *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE     the handle was never issued or is finalized; no side effect
  *   CS_ERR_LIBRARY        the engine is gone, also while waiting for its answer: finalize and initialize again
  *   CS_ERR_INVALID_PARAM  also for a NULL pointer where a value is needed
  *   CS_ERR_NO_MEMORY      allocation failed; nothing was done
  * Calls that wait for the engine wait without time limit and are not interrupted by signals. All calls may come from any
- * thread, and from inside callbacks. After fork() only one of the two processes may go on using a handle.
+ * thread, and from inside callbacks.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_QUORUM_H_DEFINED
 #define COROSYNC_QUORUM_H_DEFINED

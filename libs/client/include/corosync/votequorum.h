@@ -1,6 +1,7 @@
 /*
  * Votes: how many are expected, present and needed, and the quorum device. Source and binary compatible with Corosync 3.1.
  * Link with -lvotequorum. The service exists only with `quorum.provider: corosync_votequorum`.
+ * quorum_overview(3) says what quorum promises.
  *
  * Rules of all calls, not repeated below:
  *   CS_ERR_BAD_HANDLE     the handle was never issued or is finalized; no side effect
@@ -8,7 +9,10 @@
  *   CS_ERR_INVALID_PARAM  also for a NULL pointer where a value is needed
  *   CS_ERR_NO_MEMORY      allocation failed; nothing was done
  * Calls that wait for the engine wait without time limit and are not interrupted by signals. All calls may come from any
- * thread, and from inside callbacks. After fork() only one of the two processes may go on using a handle.
+ * thread, and from inside callbacks.
+ *
+ * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
+ * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
  */
 #ifndef COROSYNC_VOTEQUORUM_H_DEFINED
 #define COROSYNC_VOTEQUORUM_H_DEFINED
