@@ -17,8 +17,8 @@
  * each is atomic. All may come from any thread, and from inside callbacks. Object handles are good for all connections until
  * the object is destroyed, and never used again.
  *
- * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
- * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
+ * After fork() the process that first sends a request on a handle keeps its requests, and the one that first dispatches an event
+ * keeps its events. The other gets CS_ERR_LIBRARY and needs a handle of its own. Finalizing in either ends the connection for both.
  */
 #ifndef COROSYNC_CONFDB_H_DEFINED
 #define COROSYNC_CONFDB_H_DEFINED

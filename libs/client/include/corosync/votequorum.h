@@ -11,8 +11,8 @@
  * Calls that wait for the engine wait without time limit and are not interrupted by signals. All calls may come from any
  * thread, and from inside callbacks.
  *
- * After fork() a handle belongs to the process that uses it first. In the other one, calls that need the service fail with
- * CS_ERR_LIBRARY; it has to initialize a handle of its own. Finalizing in either process ends the connection for both.
+ * After fork() the process that first sends a request on a handle keeps its requests, and the one that first dispatches an event
+ * keeps its events. The other gets CS_ERR_LIBRARY and needs a handle of its own. Finalizing in either ends the connection for both.
  */
 #ifndef COROSYNC_VOTEQUORUM_H_DEFINED
 #define COROSYNC_VOTEQUORUM_H_DEFINED

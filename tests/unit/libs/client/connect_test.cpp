@@ -282,6 +282,13 @@ TEST_F(Connect, AfterAChildHasUsedTheHandleTheParentsCallsFail) {
     EXPECT_EQ(cpg_leave(handle, &g), CS_ERR_LIBRARY);
 }
 
+TEST_F(Connect, AfterAChildHasTakenAnEventTheParentGetsNone) {
+    daemon->deliver("g", 3, 44, "one");
+    ASSERT_TRUE(in_a_child([&] { return cpg_dispatch(handle, CS_DISPATCH_ONE_NONBLOCKING) == CS_OK; }));
+    EXPECT_EQ(cpg_dispatch(handle, CS_DISPATCH_ALL), CS_ERR_LIBRARY);
+    EXPECT_TRUE(deliveries.empty());
+}
+
 TEST_F(Connect, ChildrenThatLeaveTheHandleAloneCostTheParentNothing) {
     const cpg_name g = group_named("g");
     ASSERT_EQ(cpg_join(handle, &g), CS_OK);
