@@ -324,8 +324,10 @@ Status load_filter(Profile profile) {
     seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_TSYNC, profile == Profile::membership || profile == Profile::membership_devices ? 1 : 0);
     for (const Rule& rule : deadly())
         if (const Status added = add(filter.get(), rule, SCMP_ACT_KILL_PROCESS); !added) return added.error();
-    for (const Rule& rule : rules_of(profile))
+    for (const Rule& rule : rules_of(profile)) {
+        if (answer_to(rule) == unlisted) continue;   // libseccomp refuses a rule that changes nothing
         if (const Status added = add(filter.get(), rule, answer_to(rule)); !added) return added.error();
+    }
     if (const int result = seccomp_load(filter.get()); result != 0)
         return error("seccomp: loading the filter: %s. The kernel must offer CONFIG_SECCOMP_FILTER.", std::strerror(-result));
     return Done{};
