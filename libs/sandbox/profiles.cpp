@@ -48,6 +48,9 @@ std::vector<Rule> deadly() {
         {SCMP_SYS(clone), {without_bits(0, CLONE_THREAD)}},
         {SCMP_SYS(tgkill), {other_than(0, self)}},
         {SCMP_SYS(ioctl), {equal(1, TIOCSTI)}},
+        // PowerPC's old way to all calls on sockets, with the arguments in memory where no filter can look. libseccomp would allow it
+        // for each such call in a list, whatever its arguments; a rule that stands first and has no condition overrides those.
+        {SCMP_SYS(socketcall), {}},
     };
     for (const int call : {SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(fork), SCMP_SYS(vfork),
                            // other processes
