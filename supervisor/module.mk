@@ -34,7 +34,7 @@ nodist_systemdunit_DATA = etc/systemd/corosync.service
 # Where motet.service was once the unit itself, enabling it has made the opposite link, and the two would lead to each other.
 install-data-hook:
 	cd $(DESTDIR)$(systemdunitdir) && $(LN_S) -f corosync.service motet.service
-	link=$(DESTDIR)/etc/systemd/system/corosync.service; test "$$(readlink $$link)" != $(systemdunitdir)/motet.service || rm $$link
+	link=$(DESTDIR)/etc/systemd/system/corosync.service; case "$$(readlink $$link)" in */motet.service) rm $$link ;; esac
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = etc/systemd/sysusers.d/motet.conf
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
