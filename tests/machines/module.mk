@@ -1,4 +1,4 @@
-# Packages on real systemd machines: four minutes, and before that the time to build them for two releases. A part of it:
+# Packages on real systemd machines: a quarter of an hour, and before that the time to build them for two releases. A part of it:
 # MACHINES_STEPS="--only upgrade --keep". Debian unstable, on request: MACHINES_STEPS="--only releases". Packages that are
 # there already, for instance from `make deb`: MACHINES_STEPS="--packages trixie=DIR".
 EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.py tests/machines/lab.py \
