@@ -9,7 +9,7 @@ Release:        1%{?dist}
 Summary:        Cluster engine compatible with Corosync
 License:        BSD-3-Clause
 Source0:        motet.tar.xz
-ExclusiveArch:  x86_64 ppc64le
+ExclusiveArch:  x86_64 aarch64 ppc64le
 
 BuildRequires:  gcc-c++ make python3 pkgconfig
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.3 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
