@@ -89,6 +89,7 @@ AC_CONFIG_FILES([libs/client/pkgconfig/libcfg.pc libs/client/pkgconfig/libcmap.p
 AC_CONFIG_FILES([libs/client/pkgconfig/libquorum.pc libs/client/pkgconfig/libvotequorum.pc])
 AC_CONFIG_FILES([libs/client/pkgconfig/libconfdb.pc])
 AC_CONFIG_FILES([libs/worker/pkgconfig/motet-service.pc libs/worker/pkgconfig/motet-service-client.pc])
+AC_CONFIG_FILES([libs/rsm/motet-rsm.pc])
 AC_OUTPUT
 
 transports="udps, udpu, udp"

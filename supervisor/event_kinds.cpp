@@ -16,7 +16,7 @@ constexpr std::size_t kTextMax = 448;  // of a field; a longer one is cut
 
 enum class Type : std::uint8_t { text, number, flag, numbers };
 
-struct Field {
+struct Field {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order in which the table reads
     EventKind kind;
     std::string_view name;
     Type type;

@@ -10,8 +10,9 @@ tools_libmotetctl_la_SOURCES = tools/motetctl_text.cpp tools/motetctl_text.h \
 	tools/motetctl_values.cpp tools/motetctl_values.h tools/motetctl_top.cpp tools/motetctl_top.h
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl.cpp tools/motetctl_config.cpp tools/motetctl_config.h tools/motetctl_create.cpp tools/motetctl_create.h \
-	tools/motetctl_why_run.cpp tools/motetctl_screen.cpp
-motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
+	tools/motetctl_why_run.cpp tools/motetctl_screen.cpp tools/motetctl_lock.cpp tools/motetctl_lock.h \
+	tools/lock_guard.cpp tools/lock_guard.h tools/lock_table.cpp tools/lock_table.h
+motetctl_LDADD = libs/client/libmotet-rsm.la tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 sbin_PROGRAMS += corosync-keygen
 corosync_keygen_SOURCES = tools/corosync_keygen.cpp
 dist_man8_MANS += docs/man/corosync-keygen.8

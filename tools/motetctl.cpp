@@ -13,6 +13,7 @@
 #include "tools/motetctl_confdb.h"
 #include "tools/motetctl_config.h"
 #include "tools/motetctl_create.h"
+#include "tools/motetctl_lock.h"
 #include "tools/motetctl_request.h"
 #include "tools/motetctl_sam.h"
 #include "tools/motetctl_text.h"
@@ -39,8 +40,10 @@ constexpr const char* kHelp =
     "  events              what has happened on this node: starts, deaths and their causes, changes of the ring\n"
     "  metrics             counters and gauges of all processes, as OpenMetrics text for Prometheus\n"
     "  create NODE...      configuration and key of a new cluster; motetctl create --help\n"
+    "  lock NAME -- COMMAND\n"
+    "                      runs a command on one node at a time; motetctl lock --help\n"
     "  config ...          explain keys, check and convert files; see motetctl config\n"
-    "  sam list|show|restart|fail|data|run\n"
+    "  sam list|show|restart|fail|forget|data|run\n"
     "                      applications under supervision; motetctl sam --help\n"
     "  confdb ...          the object database: get, set, create, delete, watch, dump, load; see motetctl confdb\n"
     "Options:\n"
@@ -73,7 +76,7 @@ struct Tool {
     int (*run)(const Invocation&);
     bool helps = false;     // it has a --help of its own
 };
-constexpr Tool kTools[] = {{"config", run_config, true}, {"create", run_create, true}, {"confdb", run_confdb}, {"timing", run_timing}, {"top", run_top, true}, {"why", run_why, true}};
+constexpr Tool kTools[] = {{"config", run_config, true}, {"create", run_create, true}, {"confdb", run_confdb}, {"lock", run_lock, true}, {"timing", run_timing}, {"top", run_top, true}, {"why", run_why, true}};
 
 std::string default_runtime_dir() {
     const char* given = getauxval(AT_SECURE) == 0 ? getenv("MOTET_RUNTIME_DIR") : nullptr;
@@ -124,6 +127,7 @@ int main(int argc, char** argv) {
                 words.emplace_back(argv[optind - 1]);
         }
     }
+    if (!words.empty() && words[0] == "lock") words.emplace_back("--");   // the options of its command are not ours
     words.insert(words.end(), argv + optind, argv + argc);
     if (const Tool* const chosen = tool(); chosen != std::end(kTools))
         return chosen->run({.words = {words.begin() + 1, words.end()}, .runtime_dir = runtime_dir, .json = json, .limit_ms = limit_ms});

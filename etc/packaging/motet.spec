@@ -33,7 +33,7 @@ Conflicts:      corosynclib
 
 %description libs
 libcpg, libcmap, libcfg, libquorum, libvotequorum, libsam and libcorosync_common with Corosync's names, functions and symbol
-versions, and the libraries for services of your own.
+versions, and the libraries for replicated state machines and for services of your own.
 
 %package devel
 Summary:        Development files of the cluster engine Motet

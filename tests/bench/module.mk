@@ -3,6 +3,12 @@ tests_bench_cpgload_SOURCES = tests/bench/cpgload.c
 tests_bench_cpgload_CFLAGS = $(AM_CFLAGS) -pthread
 tests_bench_cpgload_LDADD = libs/client/libcpg.la libs/client/libcorosync_common.la -lpthread
 
+# libmotet-rsm beside etcd, part of make bench.
+check_PROGRAMS += tests/bench/rsmload
+tests_bench_rsmload_SOURCES = tests/bench/rsmload.cpp
+tests_bench_rsmload_LDADD = libs/client/libmotet-rsm.la
+EXTRA_DIST += tests/bench/rsm.py
+
 # cmap beside corosync's, part of make bench.
 EXTRA_PROGRAMS += tests/bench/cmapload
 tests_bench_cmapload_SOURCES = tests/bench/cmapload.c

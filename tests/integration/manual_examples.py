@@ -5,6 +5,7 @@ also shows the notices of real reloads."""
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -32,7 +33,8 @@ def build(checks: Checks, folder: Path, name: str) -> str:
     words = re.findall(r"^ \* cc (.*) \*/$", source, re.M)[0].split()
     libraries = os.path.join(BUILD, "libs/client/.libs")
     # A library that was built with a sanitizer leaves its symbols to the program.
-    options = ["-Wall", "-Wextra", "-Werror", f"-I{INCLUDE}", f"-L{libraries}", "-Wl,--allow-shlib-undefined", "-o", name]
+    options = ["-Wall", "-Wextra", "-Werror", f"-I{INCLUDE}", f"-I{TOP}/libs/rsm/include", "-o", name]
+    options += [f"-L{libraries}", f"-Wl,-rpath-link,{libraries}", "-Wl,--allow-shlib-undefined"]
     compiler = shlex.split(os.environ.get("CC", "cc"))
     made = subprocess.run([*compiler, *options, *words], cwd=folder, capture_output=True, text=True, timeout=120, check=False)
     checks.that(f"the example of {name}_overview(3) compiles", made.returncode == 0, made.stderr)
@@ -62,6 +64,11 @@ def main() -> None:
         for name, wanted in PRINTS.items():
             ran = node.run(build(checks, folder, name))
             checks.that("and runs", ran.returncode == 0 and ran.stdout.endswith(wanted), ran)
+
+        shutil.copy(Path(TOP, "docs/man/rsm_overview.3"), folder)
+        program = build(checks, folder, "rsm")
+        runs = [node.run(program, cluster.file("runs")).stdout for _ in range(2)]
+        checks.that("and keeps its count", runs == ["run 1\n", "run 2\n"], runs)
 
         program, text = build(checks, folder, "confdb"), Path(cluster.config).read_text()
         told = told_of_reload(node, program, text.replace("token: 1000", "token: 2000"))

@@ -25,6 +25,7 @@ integration_tests = \
 	tests/integration/inline_key.py \
 	tests/integration/knet_links.py \
 	tests/integration/live_keys.py \
+	tests/integration/lock.py \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
 	tests/integration/manual_examples.py \
@@ -49,6 +50,7 @@ integration_tests = \
 	tests/integration/reload_outcome.py \
 	tests/integration/replace_supervisor.py \
 	tests/integration/resources.py \
+	tests/integration/rsm_linearizable.py \
 	tests/integration/sam_alone.py \
 	tests/integration/sam_cluster.py \
 	tests/integration/sam_healthy.py \
@@ -97,6 +99,7 @@ EXTRA_DIST += \
 	tests/integration/harness/qdevice.py \
 	tests/integration/harness/quorum.py \
 	tests/integration/harness/rdma.py \
+	tests/integration/harness/rsm.py \
 	tests/integration/harness/sam.py \
 	tests/integration/harness/sbd.py \
 	tests/integration/harness/schema.py \

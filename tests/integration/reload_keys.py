@@ -47,7 +47,8 @@ def groups(cluster):
     yield "another key", [{"totem.keyfile": new_key}, {"totem.keyfile": None, "totem.key": "x" * 128}]
     if cluster.transport == "knet":
         clear = {"totem.crypto_cipher": "none", "totem.crypto_hash": "none"}
-        yield "another library", one_by_one({"totem.crypto_model": "openssl", "totem.crypto_cipher": "aes128", "totem.crypto_hash": "sha512"})
+        library = {"totem.crypto_model": "openssl", "totem.crypto_cipher": "aes128", "totem.crypto_hash": "sha512"}
+        yield "another library", one_by_one(library)
         yield "no encryption", [clear]
         yield "secauth", [clear, {"totem.crypto_cipher": None, "totem.crypto_hash": None, "totem.secauth": "on"}]
         return  # the rest is the same with every transport

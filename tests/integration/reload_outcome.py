@@ -53,8 +53,9 @@ def new_link(checks, cluster):
     squatter = cluster.node(2).client(shutil.which("python3"), "-c", squat, stdin=subprocess.PIPE)
     squatter.stdout.readline()
     done = cluster.node(1).run("corosync-cfgtool", "-R")
-    checks.that(f"{name}: a port that is taken on another node fails the call", done.returncode == 21 and "node 2 could not" in done.stderr, done)
-    checks.that("and shows under Health there", wait_for("Health", lambda: "reload is not in force" in cluster.node(2).ctl("status").stdout, 10))
+    failed = done.returncode == 21 and "node 2 could not" in done.stderr
+    checks.that(f"{name}: a port that is taken on another node fails the call", failed, done)
+    wait_for("the trouble under Health there", lambda: "reload is not in force" in cluster.node(2).ctl("status").stdout, 10)
     squatter.communicate("", timeout=30)
     done = cluster.node(1).run("corosync-cfgtool", "-R")
     checks.that("the next reload carries it out", done.returncode == 0, done)

@@ -30,3 +30,4 @@ include tests/unit/quorum.mk
 include tests/unit/confdb.mk
 include tests/unit/knet.mk
 include tests/unit/tools.mk
+include tests/unit/rsm.mk

@@ -1,16 +1,18 @@
 #!/usr/bin/env python3
-"""A three-node cluster on this machine replicates a key-value store across the crash of a node.
+"""A three-node cluster on this machine replicates a key-value store across the crash of a node and a partition.
 
   demo.py [--build-dir DIR] [--updates N] [--keep]
 
 Starts three Motet nodes on 127.0.0.1-3 and a kvstore on each; all three write at once. In mid-stream node 2 is killed with
-SIGKILL, daemon and application, then started again: it rejoins and catches up. Exit status 0 only if the three stores end
-with the same hash and every update was applied exactly once. Needs no privileges.
+SIGKILL, daemon and application, then started again: it rejoins and catches up. Then node 3 is cut off: it refuses writes
+while the others go on, until the network is mended. Exit status 0 only if the three stores end with the same hash and every update
+was applied exactly once. Needs no privileges.
 """
 import argparse
 import os
 import queue
 import re
+import select
 import shutil
 import signal
 import socket
@@ -21,18 +23,18 @@ import threading
 import time
 
 NODES = (1, 2, 3)
-LIMIT_S = 58
-RATE = 1500          # updates per second of each writer
+LIMIT_S = 120
+RATE = 800           # updates per second of each writer
 
 
 def free_port():
-    """A UDP port that is free on all three addresses, with the one below it."""
+    """A UDP port that is free on all addresses of the nodes and of the switch."""
     for port in range(25405, 26405, 10):
         try:
             for node in NODES:
-                for p in (port, port - 1):
+                for network in (0, 1):
                     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-                        s.bind((f"127.0.0.{node}", p))
+                        s.bind((f"127.0.{network}.{node}", port))
             return port
         except OSError:
             continue
@@ -60,6 +62,27 @@ def find(build, *names):
     sys.exit(f"demo: {names[0]} is not built; run `make` first")
 
 
+class Switch:
+    """Passes the nodes' datagrams on, so that one can be cut off without privileges. To the others node N is 127.0.1.N."""
+
+    def __init__(self, port):
+        self.port, self.cut = port, set()
+        self.sockets = {node: socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for node in NODES}
+        for node, s in self.sockets.items():
+            s.bind((f"127.0.1.{node}", port))
+            s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self):
+        targets = {s: node for node, s in self.sockets.items()}
+        while True:
+            for s in select.select(targets, [], [])[0]:
+                data, (address, _) = s.recvfrom(65536)
+                source = int(address.split(".")[3])
+                if source in NODES and not self.cut & {source, targets[s]}:
+                    self.sockets[source].sendto(data, (f"127.0.0.{targets[s]}", self.port))
+
+
 class Demo:
     def __init__(self, args):
         self.args, self.start, self.lines = args, time.monotonic(), queue.Queue()
@@ -68,28 +91,30 @@ class Demo:
         self.motet = find(args.build_dir, "motet")
         self.kvstore = find(args.build_dir, "etc/examples/kvstore/kvstore", "kvstore")
         self.daemons, self.stores = {}, {}
-        self.applied, self.written, self.done, self.views = {}, {}, {}, {}
+        self.applied, self.written, self.done, self.views, self.voters = {}, {}, {}, {}, {}
         self.ended = []
+        self.switch = Switch(self.port)
         self.write_config()
 
     def say(self, text):
         print(f"{time.monotonic() - self.start:6.2f} s  {text}", flush=True)
 
     def write_config(self):
-        self.config = os.path.join(self.dir, "motet.yaml")
-        with open(self.config, "w") as f:
-            f.write("# UDP carries no encryption; this cluster never leaves the machine.\nallow_unencrypted: yes\n"
-                    f"totem:\n  version: 2\n  cluster_name: demo\n  transport: udpu\n  token: 1000\n"
-                    f"  interface:\n    - linknumber: 0\n      mcastport: {self.port}\nnodelist:\n")
-            for node in NODES:
-                f.write(f"  - nodeid: {node}\n    name: node{node}\n    ring0_addr: 127.0.0.{node}\n")
+        with open(os.open(os.path.join(self.dir, "authkey"), os.O_WRONLY | os.O_CREAT, 0o400), "wb") as f:
+            f.write(os.urandom(256))
+        for own in NODES:
+            with open(os.path.join(self.dir, f"node{own}.yaml"), "w") as f:
+                f.write("totem:\n  version: 2\n  cluster_name: demo\n  transport: udps\n  token: 1000\n  token_coefficient: 0\n"
+                        f"  interface:\n    - linknumber: 0\n      mcastport: {self.port}\nnodelist:\n")
+                for node in NODES:
+                    f.write(f"  - nodeid: {node}\n    name: node{node}\n    ring0_addr: 127.0.{int(node != own)}.{node}\n")
 
     def start_node(self, node):
         run, state = os.path.join(self.dir, f"run{node}"), os.path.join(self.dir, f"state{node}")
         os.makedirs(state, exist_ok=True)
         with open(os.path.join(self.dir, f"node{node}.log"), "a") as log:
             self.daemons[node] = subprocess.Popen(
-                [self.motet, "--foreground", "--config", self.config, "--runtime-dir", run, "--state-dir", state,
+                [self.motet, "--foreground", "--config", os.path.join(self.dir, f"node{node}.yaml"), "--runtime-dir", run, "--state-dir", state,
                  "--node", str(node)], stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
         env = dict(os.environ, MOTET_RUNTIME_DIR=run)
         store = subprocess.Popen([self.kvstore, "--node", str(node), "--updates", str(self.args.updates), "--rate", str(RATE)],
@@ -122,7 +147,8 @@ class Demo:
             self.done[node], self.applied[node] = (m[1], int(m[2])), int(m[2])
             self.say(f"node {node}: all {m[2]} updates applied, hash {m[1]}")
         elif line.startswith("view"):
-            self.views[node] = re.search(r"members((?: \d+)*)", line)[1].split()
+            self.views[node] = line.split()[1].rstrip(",")
+            self.voters[node] = int(line.split()[-2])
             self.say(f"node {node}: {line}")
         else:
             self.say(f"node {node}: {line}")
@@ -147,33 +173,50 @@ class Demo:
                 self.say("applied  " + rates)
                 shown, before = time.monotonic(), dict(self.applied)
 
+    def goes_on_without(self, node):
+        """Until the others have applied more than was under way."""
+        under_way = sum(self.written.values()) + 2 * RATE
+        others = [n for n in NODES if n != node]
+        self.wait_until(f"writes without node {node}", lambda: all(self.applied[n] > under_way or self.all_written(others) for n in others))
+
+    def all_written(self, nodes):
+        return all(self.written[n] == self.args.updates and self.views[n] == "primary" for n in nodes)
+
     def run(self):
         total = len(NODES) * self.args.updates
         self.say(f"three nodes on 127.0.0.1-3, port {self.port}; {total} updates; logs in {self.dir}")
         for node in NODES:
             self.start_node(node)
-        self.wait_until("first view of three", lambda: all(len(self.views.get(n, [])) == 3 for n in NODES))
+        self.wait_until("first view of three", lambda: all(self.views.get(n) == "primary" for n in NODES))
         ring_at = time.monotonic() - self.start
-        self.say("all three are members; writing begins")
-        self.wait_until("a third of the updates", lambda: max(self.applied.values(), default=0) > total // 4)
-        at_kill = dict(self.applied)
+        self.say("all three are replicas; writing begins")
+        self.wait_until("the first updates", lambda: max(self.applied.values(), default=0) > total // 8)
+        at_kill, written = dict(self.applied), self.written.get(2, 0)
         self.ended.append(2)
         killed = self.kill_node(2)
         kill_time = time.monotonic()
         self.say(f"node 2: {killed} processes killed with SIGKILL, after {at_kill.get(2, 0)} updates")
-        self.wait_until("view without node 2", lambda: all("2" not in self.views[n] for n in (1, 3)))
+        self.goes_on_without(2)
         detect_s = time.monotonic() - kill_time
         self.applied.pop(2, None)
+        self.views.pop(2)
         self.start_node(2)
         self.ended.remove(2)
         self.say("node 2: started again")
+        self.wait_until("node 2 with the state and its vote", lambda: self.voters.get(2) == 3 and self.views.get(2) == "primary" and self.written.get(2, 0) > written + 500)
+        self.switch.cut = {3}
+        self.say("node 3: cut off")
+        self.wait_until("node 3 in a minority", lambda: self.views[3] == "minority")
+        self.goes_on_without(3)
+        self.switch.cut = set()
+        self.say(f"node 3: connected again; it has {self.applied[3]} updates, the others {self.applied[1]}")
         self.wait_until("all updates on all nodes", lambda: len(self.done) == len(NODES))
         hashes = {h for h, _ in self.done.values()}
         counts = {n for _, n in self.done.values()}
         clean = self.stop()
         print(f"\n  updates            {total} from three writers, applied on each node: {', '.join(map(str, sorted(counts)))}\n"
               f"  first full view    {ring_at:.2f} s after the start\n"
-              f"  crash of node 2    noticed after {detect_s:.2f} s (token 1650 ms + consensus 1980 ms)\n"
+              f"  crash of node 2    writes went on within {detect_s:.2f} s (token 1000 ms + consensus 1200 ms)\n"
               f"  hashes             {' '.join(sorted(hashes))}\n"
               f"  orderly end        {'yes' if clean else 'NO'}\n"
               f"  time               {time.monotonic() - self.start:.1f} s")
@@ -204,7 +247,7 @@ class Demo:
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--build-dir", default=".")
-    parser.add_argument("--updates", type=int, default=10000, help="of each writer")
+    parser.add_argument("--updates", type=int, default=6000, help="of each writer")
     parser.add_argument("--keep", action="store_true", help="keep logs and state")
     demo = Demo(parser.parse_args())
     status = 1

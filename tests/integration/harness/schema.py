@@ -50,7 +50,8 @@ def file_text(settings: Mapping[str, object]) -> str:
             inner = f"{path}.{name}".lstrip(".")
             if inner in ITEMS:
                 for item, body in value.items():
-                    named = {ITEMS[inner][1]: item} if ITEMS[inner][1] else {}
+                    key = ITEMS[inner][1]
+                    named = {key: item} if key else {}
                     out += [f"{name} {{", *lines(inner, {**named, **body}), "}"]
             else:
                 out += [f"{name} {{", *lines(inner, value), "}"] if isinstance(value, dict) else [f"{name}: {value}"]

@@ -1,0 +1,162 @@
+// What replicas say to each other, and what their logs hold. All of it is little-endian, on the wire and on disk.
+#pragma once
+#include <bit>
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "libs/base/bytes.h"
+#include "libs/base/ids.h"
+
+namespace motet::rsm {
+
+static_assert(std::endian::native == std::endian::little);
+
+using Index = std::uint64_t;
+using Term = std::uint64_t;
+// Drawn when a replica begins without state, and kept with the state. One that has forgotten what it promised is another
+// replica.
+using Identity = std::uint64_t;
+
+inline constexpr std::size_t kVotersMax = 15;
+inline constexpr std::size_t kDataMax = std::size_t{512} << 10;  // of an entry, and of a piece of a snapshot
+inline constexpr std::size_t kBatchMax = std::size_t{256}
+                                         << 10;  // a message takes further entries until it has so many bytes
+
+struct Voter {
+    NodeId node = 0;
+    Identity identity = 0;  // 0: vacant; it counts for the size of a majority, and never votes
+    bool operator==(const Voter&) const = default;
+};
+
+struct Config {
+    std::uint64_t origin = 0;      // tells states apart that have begun separately
+    std::uint64_t generation = 0;  // the term in which the voters were last replaced as a whole
+    std::uint32_t version = 0;
+    bool durable = false;  // all voters had directories then
+    std::vector<Voter> voters;
+    bool operator==(const Config&) const = default;
+};
+
+enum class Kind : std::uint8_t { command, barrier, verify, nodes, config };
+
+struct Entry {
+    Term term = 0;
+    Kind kind = Kind::command;
+    std::uint64_t session = 0, request = 0;                // of who has proposed it
+    Bytes data;                                            // for `nodes` and `config` their encoding
+    std::size_t cost() const { return data.size() + 96; }  // in memory, and no less than it takes in a message
+    bool operator==(const Entry&) const = default;
+};
+
+// The library's own part of a snapshot.
+struct Checkpoint {
+    Index index = 0;
+    Term term = 0;
+    Config config;
+    std::vector<NodeId> nodes;  // that are to vote
+};
+
+// What a replica must never forget.
+struct Promise {
+    Identity identity = 0;
+    Term term = 0;
+    Identity vote = 0;  // in that term
+};
+
+enum class Role : std::uint8_t { follower, candidate, leader };
+
+// Heartbeat, request for votes, vote and acknowledgement in one. Everything in it is on the sender's disk.
+struct Report {
+    Role role = Role::follower;
+    bool led = false;        // it knows a leader of this term
+    bool caught_up = false;  // and has all that this leader has sent
+    bool durable = false, damaged = false;
+    std::uint32_t version = 0;
+    Identity vote = 0;
+    Index match = 0;  // its log is that of this term's leader up to here
+    Term last_term = 0;
+    Index last = 0;
+    Index needs = 0;  // it is catching up: entries from here on should be kept
+    Index checked = 0;
+    std::uint32_t checksum = 0;  // of its state at `checked`
+    Index applied = 0;
+    std::uint64_t beat = 0;
+    bool operator==(const Report&) const = default;
+};
+
+// To the leader. A session belongs to one term, and its requests have consecutive numbers from `first` on.
+struct Propose {
+    std::uint64_t first = 0;
+    std::vector<Entry> entries;
+};
+
+// From the leader.
+struct Append {
+    Index previous = 0;
+    Term previous_term = 0;
+    Index commit = 0;
+    bool oldest = false;  // it has nothing before these
+    std::vector<Entry> entries;
+};
+
+// To the leader, from a replica that lacks entries.
+struct Fetch {
+    Index match = 0, last = 0;
+    Term last_term = 0;
+};
+
+struct FetchSnapshot {
+    Identity donor = 0;
+    Index at_least = 0;
+    Index index = 0;  // of the snapshot that is being received; 0 before its first piece
+    std::uint64_t offset = 0;
+};
+
+struct Piece {
+    Identity to = 0;
+    Index index = 0;
+    std::uint64_t offset = 0, size = 0;
+    Bytes data;
+};
+
+using Body = std::variant<Report, Propose, Append, Fetch, FetchSnapshot, Piece>;
+
+struct Message {
+    Identity from = 0;
+    std::uint64_t origin = 0;
+    Term term = 0;
+    Body body;
+};
+
+Bytes encode(const Message& message);
+std::optional<Message> decode_message(ByteView bytes);
+
+// get() checks every count and bound; false if anything is wrong.
+void put(Writer& out, const Entry& entry);
+bool get(Reader& in, Entry& entry);
+void put(Writer& out, const Config& config);
+bool get(Reader& in, Config& config);
+void put(Writer& out, const Checkpoint& checkpoint);
+bool get(Reader& in, Checkpoint& checkpoint);
+void put(Writer& out, const std::vector<NodeId>& nodes);
+bool get(Reader& in, std::vector<NodeId>& nodes);  // one to kVotersMax, ascending, without 0
+
+template <class T>
+Bytes encoded(const T& value) {
+    Bytes bytes;
+    Writer out(bytes);
+    put(out, value);
+    return bytes;
+}
+
+template <class T>
+std::optional<T> decoded(ByteView bytes) {
+    Reader in(bytes);
+    T value;
+    if (!get(in, value) || in.remaining() != 0) return std::nullopt;
+    return value;
+}
+
+}  // namespace motet::rsm

@@ -1,0 +1,175 @@
+#include "libs/rsm/core/replica.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace motet::rsm {
+
+Replica::Replica(Settings settings, Stored stored, Host& host)
+    : settings_(std::move(settings)),
+      host_(host),
+      promise_(stored.promise),
+      log_(std::move(stored.log)),
+      applied_(stored.snapshot.index),
+      commit_(applied_),
+      match_(applied_),
+      nodes_(std::move(stored.snapshot.nodes)),
+      session_(settings_.random),
+      snapshot_(applied_),
+      written_(log_.bytes()) {
+    MOTET_ASSERT(promise_.identity != 0 && log_.base() == applied_);
+}
+
+void Replica::send(Body body) {
+    if (peers_.contains(self_))
+        host_.send(encode({promise_.identity, log_.config().origin, promise_.term, std::move(body)}));
+}
+
+void Replica::fail(std::string why) {
+    if (failure_.empty()) failure_ = std::move(why);
+}
+
+void Replica::on_view(Member self, std::span<const Member> members) {
+    self_ = self;
+    std::erase_if(peers_, [&](const auto& peer) { return std::ranges::find(members, peer.first) == members.end(); });
+    for (const Member& member : members) peers_.try_emplace(member);
+    if (leader_ && !peers_.contains(*leader_)) lose_leader();
+    // Whatever was under way may have missed somebody.
+    reported_.reset();
+    fetched_.reset();
+    proposed_ = 0;
+    beat_sent_ = beats_;
+    beat_sent_at_ = {};
+}
+
+void Replica::on_message(Member from, ByteView bytes) {
+    if (!failure_.empty() || !peers_.contains(from)) return;
+    const std::optional<Message> message = decode_message(bytes);
+    if (!message) return;
+    const Report* report = std::get_if<Report>(&message->body);
+    if (from == self_) {
+        if (report == nullptr || message->from != promise_.identity || report->beat != beat_sent_ || beats_ == beat_sent_)
+            return;
+        beats_ = beat_sent_;
+        in_touch_at_ = beat_sent_at_;
+        return;
+    }
+    if (const std::uint64_t origin = log_.config().origin;
+        origin != 0 && message->origin != 0 && message->origin != origin) {
+        if (report != nullptr && report->role == Role::leader && !leader_)
+            fail(
+                "the group has another state, which was begun without this replica; remove its directory to take that one");
+        return;
+    }
+    if (message->term > promise_.term) enter(message->term);
+    std::visit([&](const auto& body) { on(from, *message, body); }, message->body);
+}
+
+void Replica::on(Member from, const Message& message, const Report& report) {
+    peers_[from] = {message.from, message.term, report, beats_};
+    if (message.term != promise_.term) return;
+    if (report.role == Role::candidate) consider_vote(message.from, report);
+    if (report.role == Role::leader) {
+        follow(from);
+        leader_last_ = std::max(leader_last_, report.last);
+    } else if (leader_ == from) {
+        lose_leader();
+    }
+}
+
+Report Replica::report() const {
+    const bool behind = leader_ && match_ < leader_last_;
+    return {.role = role_,
+            .led = leader_.has_value(),
+            .caught_up = leader_ && !behind,
+            .durable = settings_.durable,
+            .damaged = settings_.damaged,
+            .version = settings_.version,
+            .vote = promise_.vote,
+            .match = match_,
+            .last_term = log_.term_at(log_.last()),
+            .last = log_.last(),
+            .needs = transfer_ ? std::max(transfer_->next.index, transfer_->next.at_least) + 1
+                     : behind  ? match_ + 1
+                               : 0,
+            .checked = checked_,
+            .checksum = checksum_};
+}
+
+// Only what is durable is said, and counted as this replica's own vote.
+void Replica::send_report(Instant now) {
+    if (std::exchange(unsynced_, false) && !host_.sync()) return fail("the log cannot be written");
+    if (!peers_.contains(self_)) return;
+    Report current = report();
+    peers_[self_] = {promise_.identity, promise_.term, current, beats_};
+    // One beat is under way at a time; one that does not come back is taken for lost.
+    const bool beat =
+        now - beat_sent_at_ >= (beats_ == beat_sent_ ? settings_.timeout / kBeatsPerTimeout : settings_.timeout);
+    if (!beat && reported_ == std::pair(promise_.term, current)) return;
+    reported_ = {promise_.term, current};
+    if (beat) {
+        current.beat = beat_sent_ = beats_ + 1;
+        beat_sent_at_ = now;
+    }
+    current.applied = applied_;
+    send(current);
+}
+
+// A replica on that node that is heard and passes the test.
+const Replica::Peer* Replica::find(NodeId node, const Test& test) const {
+    for (auto at = peers_.lower_bound({node, 0}); at != peers_.end() && at->first.node == node; ++at)
+        if (at->second.identity != 0 && (at->first == self_ || alive(at->second)) && test(at->second)) return &at->second;
+    return nullptr;
+}
+
+bool Replica::majority(const Config& config, const Test& test) const {
+    const auto count = std::ranges::count_if(config.voters, [&](const Voter& voter) {
+        return find(voter.node, [&](const Peer& peer) { return peer.identity == voter.identity && test(peer); }) != nullptr;
+    });
+    return 2 * static_cast<std::size_t>(count) > config.voters.size();
+}
+
+void Replica::tell_status() {
+    const auto anybody = [](const Peer&) { return true; };
+    const bool in_reach = now_ - in_touch_at_ < settings_.timeout &&
+                          (majority(log_.config(), anybody) || (!leader_ && new_voters(anybody)) || (leader_ && empty()));
+    const bool primary = in_reach && leader_ && log_.term_at(applied_) == promise_.term && match_ >= leader_last_;
+    const Status status{.state = primary    ? State::primary
+                                 : in_reach ? State::syncing
+                                            : State::minority,
+                        .leader = primary ? leader_->node : 0,
+                        .token = primary ? promise_.term : 0,
+                        .config = log_.config_at(applied_)};
+    if (status == told_) return;
+    told_ = status;
+    host_.tell(status);
+}
+
+void Replica::flush(Instant now) {
+    if (!failure_.empty()) return;
+    now_ = now;
+    elect();
+    commit();
+    apply();
+    submitted_ = false;
+    expire(now);
+    propose();
+    // The leader's entries leave before its own sync(), so that all disks work at the same time.
+    while (role_ == Role::leader && leader_last_ < log_.last()) leader_last_ = send_entries(leader_last_, false);
+    catch_up();
+    if (failure_.empty()) send_report(now);
+    commit();
+    apply();
+    compare_checksums();
+    compact();
+    if (failure_.empty()) tell_status();
+}
+
+Instant Replica::deadline() const {
+    if (submitted_ || applied_ < commit_) return now_;
+    if (role_ == Role::candidate) return now_ + milliseconds(5);  // its own vote may be the last
+    const Instant beat = beat_sent_at_ + settings_.timeout / kBeatsPerTimeout;
+    return beat > now_ ? beat : now_ + settings_.timeout / kBeatsPerTimeout;
+}
+
+}  // namespace motet::rsm

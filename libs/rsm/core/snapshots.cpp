@@ -1,0 +1,117 @@
+// The state in place of the log: on disk, so that the log stays short, and for a replica that lacks what the leader has
+// dropped.
+#include <algorithm>
+
+#include "libs/rsm/core/replica.h"
+
+namespace motet::rsm {
+namespace {
+
+constexpr std::uint64_t kAskAgainBeats = Replica::kBeatsPerTimeout;
+constexpr std::uint64_t kDonorBeats =
+    16 * Replica::kBeatsPerTimeout;    // a donor is silent while it saves; then another is asked
+constexpr std::uint64_t kStretch = 4;  // of the log's bounds, for the sake of a newcomer
+
+}  // namespace
+
+bool Replica::save() {
+    if (!host_.save({applied_, log_.term_at(applied_), log_.config_at(applied_), nodes_}) ||
+        !host_.rewrite(promise_, log_, applied_)) {
+        fail("the state cannot be saved");
+        return false;
+    }
+    snapshot_ = applied_;
+    written_ = 0;
+    return true;
+}
+
+void Replica::compact() {
+    if (!failure_.empty()) return;
+    Index needed = UINT64_MAX;
+    for (const auto& [member, peer] : peers_)
+        if (member != self_ && peer.report.needs != 0) needed = std::min(needed, peer.report.needs);
+    while (log_.base() < applied_ && log_.bytes() > settings_.log_bytes * (log_.base() + 1 >= needed ? kStretch : 1))
+        log_.drop_oldest();
+
+    const bool donating = donated_ != 0 && beats_ - donated_ < kDonorBeats;
+    if (!settings_.durable) {
+        if (snapshot_ != 0 && !donating) host_.drop_snapshot(), snapshot_ = 0;
+        return;
+    }
+    // A large state is saved less often. Replicas take turns, since each stands still meanwhile.
+    const std::vector<Voter>& voters = log_.config().voters;
+    const auto place = static_cast<std::uint64_t>(std::ranges::find(voters, self_.node, &Voter::node) - voters.begin());
+    const std::uint64_t bound = std::max<std::uint64_t>(settings_.log_bytes, host_.snapshot_size());
+    if (applied_ > snapshot_ && written_ > (donating ? kStretch * bound : bound + bound * place / kVotersMax)) save();
+}
+
+void Replica::fetch_snapshot(Index at_least) {
+    const auto is_donor = [this](const auto& peer) { return peer.second.identity == transfer_->next.donor; };
+    if (transfer_ && (std::ranges::none_of(peers_, is_donor) || beats_ - transfer_->answered > kDonorBeats))
+        transfer_.reset();
+    if (transfer_ && beats_ - transfer_->asked < kAskAgainBeats) return;
+    if (!transfer_) {
+        // The leader only if nobody else has it.
+        const Peer* donor = nullptr;
+        for (const auto& [member, peer] : peers_)
+            if (alive(peer) && peer.report.applied >= at_least && (donor == nullptr || donor->report.role == Role::leader))
+                donor = &peer;
+        if (donor == nullptr) {
+            needs_snapshot_ = 0;  // it is found out anew
+            return;
+        }
+        transfer_ = {.next = {.donor = donor->identity, .at_least = at_least}, .answered = beats_};
+    }
+    transfer_->asked = beats_;
+    send(transfer_->next);
+}
+
+void Replica::on(Member, const Message& message, const FetchSnapshot& fetch) {
+    if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
+    if (snapshot_ < fetch.at_least && !save()) return;
+    Piece piece{message.from, snapshot_, fetch.index == snapshot_ ? fetch.offset : 0, host_.snapshot_size(), {}};
+    if (piece.offset >= piece.size) return;
+    piece.data.resize(std::min<std::uint64_t>(kDataMax, piece.size - piece.offset));
+    if (!host_.read_snapshot(piece.offset, piece.data)) return fail("the snapshot cannot be read");
+    donated_ = beats_;
+    send(std::move(piece));
+}
+
+void Replica::on(Member, const Message& message, const Piece& piece) {
+    if (!transfer_ || piece.to != promise_.identity || message.from != transfer_->next.donor || piece.data.empty()) return;
+    FetchSnapshot& next = transfer_->next;
+    if (piece.offset != (piece.index == next.index ? next.offset : 0)) return;
+    next.index = piece.index;
+    next.offset = piece.offset + piece.data.size();
+    transfer_->asked = transfer_->answered = beats_;
+    if (next.offset < piece.size) send(next);  // the donor reads while this one is written
+    if (!host_.receive(piece.offset, piece.data)) return fail("a snapshot cannot be written");
+    if (next.offset < piece.size) return;
+    transfer_.reset();
+    needs_snapshot_ = 0;
+    fetched_.reset();
+    if (const std::optional<Checkpoint> checkpoint = host_.check_received()) install(*checkpoint);
+}
+
+void Replica::install(const Checkpoint& checkpoint) {
+    if (checkpoint.index <= commit_) return;
+    if (checkpoint.config.version > settings_.version)
+        return fail("the replicas have agreed on version " + std::to_string(checkpoint.config.version) +
+                    "; upgrade this one");
+    // Entries behind it may have been acknowledged, so a log that has it stays.
+    if (log_.has(checkpoint.index, checkpoint.term)) {
+        commit_ = checkpoint.index;
+        match_ = std::max(match_, commit_);
+        return;
+    }
+    // The term first: a snapshot on disk must not be of a later one.
+    if (!host_.sync() || !host_.restore_received()) return fail("a snapshot cannot be restored");
+    log_ = Log(checkpoint);
+    applied_ = commit_ = match_ = snapshot_ = checkpoint.index;
+    nodes_ = checkpoint.nodes;
+    written_ = 0;
+    if (!host_.rewrite(promise_, log_, snapshot_)) return fail("the log cannot be written");
+    give_up_sent();  // they may be in it
+}
+
+}  // namespace motet::rsm

@@ -1,0 +1,352 @@
+#include "libs/rsm/store.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "libs/base/crc32c.h"
+
+namespace {
+
+using motet::Bytes;
+using motet::ByteView;
+
+constexpr std::size_t kBlock = std::size_t{1} << 20;
+
+bool write_at(int file, std::uint64_t offset, ByteView bytes) {
+    while (!bytes.empty()) {
+        const ssize_t done = pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+        if (done < 0 && errno == EINTR) continue;
+        if (done <= 0) return false;
+        bytes = bytes.subspan(static_cast<std::size_t>(done));
+        offset += static_cast<std::uint64_t>(done);
+    }
+    return true;
+}
+
+bool read_at(int file, std::uint64_t offset, std::span<std::uint8_t> bytes) {
+    while (!bytes.empty()) {
+        const ssize_t done = pread(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+        if (done < 0 && errno == EINTR) continue;
+        if (done <= 0) return false;
+        bytes = bytes.subspan(static_cast<std::size_t>(done));
+        offset += static_cast<std::uint64_t>(done);
+    }
+    return true;
+}
+
+std::uint64_t size_of(int file) {
+    struct stat st {};
+    return fstat(file, &st) == 0 ? static_cast<std::uint64_t>(st.st_size) : 0;
+}
+
+}  // namespace
+
+bool rsm_out::write(ByteView bytes) {
+    sum = motet::crc32c(bytes, sum);
+    if (file < 0) {
+        if (most != 0 && bytes.size() > most - buffer.size()) return false;
+        if (most != 0) buffer.insert(buffer.end(), bytes.begin(), bytes.end());
+        return true;
+    }
+    if (buffer.size() + bytes.size() > kBlock) flush();
+    if (bytes.size() < kBlock) {
+        buffer.insert(buffer.end(), bytes.begin(), bytes.end());
+    } else {
+        failed = failed || !write_at(file, size, bytes);
+        size += bytes.size();
+    }
+    return !failed;
+}
+
+bool rsm_out::flush() {
+    failed = failed || !write_at(file, size, buffer);
+    size += buffer.size();
+    buffer.clear();
+    return !failed;
+}
+
+bool rsm_in::read(std::span<std::uint8_t> bytes) {
+    if (bytes.size() > buffer.size() - taken + (end - offset)) return false;
+    while (!bytes.empty()) {
+        if (taken == buffer.size()) {
+            buffer.resize(std::min<std::uint64_t>(kBlock, end - offset));
+            taken = 0;
+            if (!read_at(file, offset, buffer)) return buffer.clear(), false;
+            offset += buffer.size();
+        }
+        const std::size_t count = std::min(bytes.size(), buffer.size() - taken);
+        std::memcpy(bytes.data(), buffer.data() + taken, count);
+        taken += count;
+        bytes = bytes.subspan(count);
+    }
+    return true;
+}
+
+namespace motet::rsm {
+namespace {
+
+constexpr std::uint32_t kLogMagic = 0x4c4d5352, kSnapshotMagic = 0x534d5352;  // "RSML", "RSMS"
+constexpr std::uint32_t kFormat = 1;
+constexpr std::size_t kLogHeader = 24, kFrameHeader = 12, kSnapshotHeader = 512, kSum = 4;
+enum Record : std::uint8_t { kPromise = 1, kEntry = 2 };
+
+// The salt and the place are part of the sum, so that a command cannot hold what passes for a frame.
+std::uint32_t frame_sum(ByteView records, std::uint32_t salt, std::uint64_t offset) {
+    return crc32c(records, salt ^ static_cast<std::uint32_t>(offset));
+}
+
+std::optional<ByteView> frame_at(ByteView file, std::size_t offset, std::uint32_t salt) {
+    Reader in(file.subspan(offset));
+    if (in.u32() != salt) return std::nullopt;
+    const std::uint32_t size = in.u32(), sum = in.u32();
+    const ByteView records = in.bytes(size);
+    return in.ok() && size != 0 && frame_sum(records, salt, offset) == sum ? std::optional(records) : std::nullopt;
+}
+
+// A log may be older than the snapshot: its entries behind that one count only if they follow the same history.
+bool replay(ByteView records, Stored& stored, bool& continues) {
+    for (Reader in(records); in.remaining() > 0;) {
+        const std::uint8_t record = in.u8();
+        if (record == kPromise) {
+            stored.promise.identity = in.u64();
+            stored.promise.term = in.u64();
+            stored.promise.vote = in.u64();
+            if (!in.ok()) return false;
+            continue;
+        }
+        const Index index = in.u64();
+        Entry entry;
+        if (record != kEntry || !get(in, entry)) return false;
+        if (index <= stored.snapshot.index) {
+            if (stored.snapshot.index == 0) return false;
+            continues = index == stored.snapshot.index && entry.term == stored.snapshot.term;
+            stored.log = Log(stored.snapshot);
+        } else if (continues) {
+            if (index > stored.log.last() + 1) return false;
+            stored.log.put(index, std::move(entry));
+        }
+    }
+    return true;
+}
+
+}  // namespace
+
+bool Store::fail(const char* name, const char* why) {
+    if (error_.empty())
+        error_ = (path_.empty() ? "" : path_ + "/") + name + ": " + (why != nullptr ? why : std::strerror(errno));
+    return false;
+}
+
+Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& stored) {
+    path_ = directory;
+    salt_ = static_cast<std::uint32_t>(fresh) | 1U;
+    stored = {};
+    stored.promise.identity = fresh;
+    if (path_.empty()) return Opened::ok;
+    const bool made = mkdir(path_.c_str(), 0700) == 0;
+    directory_ = UniqueFd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (directory_) lock_ = UniqueFd(openat(directory_.get(), "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    if (!lock_) return fail("lock"), Opened::failed;
+    // A lock of the process: a child that it has forked does not keep its successor out.
+    if (struct flock all{.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0};
+        fcntl(lock_.get(), F_SETLK, &all) != 0)
+        return fail("lock", "another process uses this directory"), Opened::in_use;
+    if (made) fsync(UniqueFd(openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get());
+
+    const Read read = load(stored);
+    if (read == Read::failed) return Opened::failed;
+    if (read == Read::damaged) {
+        // The mark first: the rest looks like a directory that was never used.
+        if (mkdirat(directory_.get(), "damaged", 0700) != 0 && errno != EEXIST) return fail("damaged"), Opened::failed;
+        if (fsync(directory_.get()) != 0) return fail("damaged"), Opened::failed;
+        for (const std::string name : {"log", "snapshot"})
+            if (renameat(directory_.get(), name.c_str(), directory_.get(), ("damaged/" + name).c_str()) != 0 &&
+                errno != ENOENT)
+                return fail(name.c_str()), Opened::failed;
+        drop_snapshot();
+        stored = {};
+        stored.promise.identity = fresh;
+    }
+    damaged_ = faccessat(directory_.get(), "damaged", F_OK, 0) == 0;
+    return rewrite(stored.promise, stored.log, stored.snapshot.index) ? Opened::ok : Opened::failed;
+}
+
+Store::Read Store::load(Stored& stored) {
+    snapshot_ = UniqueFd(openat(directory_.get(), "snapshot", O_RDONLY | O_CLOEXEC));
+    if (!snapshot_ && errno != ENOENT) return fail("snapshot"), Read::failed;
+    if (snapshot_) {
+        if (const Read read = check_snapshot(snapshot_.get(), stored.snapshot); read != Read::whole) return read;
+        snapshot_size_ = size_of(snapshot_.get());
+        stored.log = Log(stored.snapshot);
+    }
+    const UniqueFd log(openat(directory_.get(), "log", O_RDONLY | O_CLOEXEC));
+    if (log) return load_log(log.get(), stored);
+    if (errno != ENOENT) return fail("log"), Read::failed;
+    return snapshot_ ? Read::damaged : Read::whole;
+}
+
+Store::Read Store::load_log(int file, Stored& stored) {
+    Bytes bytes(size_of(file));
+    if (!read_at(file, 0, bytes)) return fail("log"), Read::failed;
+    Reader in(bytes);
+    const std::uint32_t magic = in.u32(), format = in.u32();
+    const Index base = in.u64();
+    const std::uint32_t salt = in.u32(), sum = in.u32();
+    if (!in.ok() || magic != kLogMagic || sum != crc32c(ByteView(bytes).first(kLogHeader - kSum))) return Read::damaged;
+    if (format != kFormat) return fail("log", "written by a later release of libmotet-rsm; upgrade it"), Read::failed;
+    if (base > stored.snapshot.index) return Read::damaged;
+    bool continues = base == stored.snapshot.index;
+    std::size_t offset = kLogHeader;
+    for (std::optional<ByteView> records; (records = frame_at(bytes, offset, salt));
+         offset += kFrameHeader + records->size())
+        if (!replay(*records, stored, continues)) return Read::damaged;
+    // A frame is written when those before it are durable, and the first one before the file has its name. So only the last
+    // can be torn.
+    if (offset == kLogHeader) return Read::damaged;
+    while (++offset < bytes.size())
+        if (bytes[offset] == (salt & 0xffU) && frame_at(bytes, offset, salt)) return Read::damaged;
+    return Read::whole;
+}
+
+Store::Read Store::check_snapshot(int file, Checkpoint& checkpoint) {
+    const std::uint64_t size = size_of(file);
+    if (size < kSnapshotHeader + kSum) return Read::damaged;
+    std::uint32_t sum = 0;
+    Bytes block;
+    for (std::uint64_t offset = 0; offset < size - kSum; offset += block.size()) {
+        block.resize(std::min<std::uint64_t>(kBlock, size - kSum - offset));
+        if (!read_at(file, offset, block)) return fail("snapshot"), Read::failed;
+        sum = crc32c(block, sum);
+    }
+    Bytes header(kSnapshotHeader), written(kSum);
+    if (!read_at(file, 0, header) || !read_at(file, size - kSum, written)) return fail("snapshot"), Read::failed;
+    Reader in(header);
+    if (Reader(written).u32() != sum || in.u32() != kSnapshotMagic) return Read::damaged;
+    if (in.u32() != kFormat)
+        return fail("snapshot", "written by a later release of libmotet-rsm; upgrade it"), Read::failed;
+    return get(in, checkpoint) && checkpoint.index != 0 ? Read::whole : Read::damaged;
+}
+
+void Store::write(const Promise& promise) {
+    if (!directory_) return;
+    Writer out(records_);
+    out.u8(kPromise);
+    for (const std::uint64_t field : {promise.identity, promise.term, promise.vote}) out.u64(field);
+}
+
+void Store::write(Index index, const Entry& entry) {
+    if (!directory_) return;
+    Writer out(records_);
+    out.u8(kEntry);
+    out.u64(index);
+    put(out, entry);
+}
+
+bool Store::sync() {
+    if (records_.empty()) return true;
+    if (records_.size() > UINT32_MAX) return fail("log", "more than 4 GiB in one write");
+    Bytes frame;
+    Writer out(frame);
+    for (const std::uint32_t field : {salt_, static_cast<std::uint32_t>(records_.size()), frame_sum(records_, salt_, end_)})
+        out.u32(field);
+    out.bytes(records_);
+    records_.clear();
+    const std::uint64_t offset = std::exchange(end_, end_ + frame.size());
+    // Where the file's blocks exist already, the file system has nothing of its own to write with each frame.
+    if (end_ > zeroed_) {
+        out.zeros(kBlock);
+        zeroed_ = end_ + kBlock;
+    }
+    return (write_at(log_.get(), offset, frame) && fdatasync(log_.get()) == 0) || fail("log");
+}
+
+bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
+    if (!directory_) return true;
+    Bytes header;
+    Writer out(header);
+    out.u32(kLogMagic);
+    out.u32(kFormat);
+    out.u64(snapshot);
+    out.u32(salt_);
+    out.u32(crc32c(header));
+    log_ = create("log.new");
+    if (!log_ || !write_at(log_.get(), 0, header)) return fail("log.new");
+    end_ = zeroed_ = header.size();
+    records_.clear();
+    write(promise);
+    for (Index index = snapshot + 1; index <= log.last(); ++index) write(index, log.at(index));
+    return sync() && publish(log_.get(), "log.new", "log");
+}
+
+UniqueFd Store::create(const char* name) {
+    if (!directory_) return UniqueFd(memfd_create(name, MFD_CLOEXEC));
+    return UniqueFd(openat(directory_.get(), name, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+}
+
+bool Store::publish(int file, const char* from, const char* to) {
+    if (!directory_) return true;
+    return (fsync(file) == 0 && renameat(directory_.get(), from, directory_.get(), to) == 0 &&
+            fsync(directory_.get()) == 0) ||
+           fail(to);
+}
+
+bool Store::keep_snapshot(UniqueFd file, const char* name) {
+    if (!publish(file.get(), name, "snapshot")) return false;
+    snapshot_ = std::move(file);
+    snapshot_size_ = size_of(snapshot_.get());
+    return true;
+}
+
+bool Store::save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state) {
+    UniqueFd file = create("snapshot.new");
+    if (!file || !sync()) return fail("snapshot.new");  // the log first: its term must not be behind the snapshot's
+    Bytes header, sum;
+    Writer out(header);
+    out.u32(kSnapshotMagic);
+    out.u32(kFormat);
+    put(out, checkpoint);
+    header.resize(kSnapshotHeader);
+    rsm_out stream{.file = file.get()};
+    stream.write(header);
+    if (!state(stream) && !stream.failed) return fail("snapshot.new", "the application's save has failed");
+    Writer(sum).u32(stream.sum);
+    if (!stream.write(sum) || !stream.flush()) return fail("snapshot.new");
+    return keep_snapshot(std::move(file), "snapshot.new");
+}
+
+bool Store::read_snapshot(std::uint64_t offset, Bytes& piece) {
+    return read_at(snapshot_.get(), offset, piece) || fail("snapshot");
+}
+
+void Store::drop_snapshot() {
+    snapshot_.reset();
+    snapshot_size_ = 0;
+}
+
+bool Store::receive(std::uint64_t offset, ByteView piece) {
+    if (offset == 0) received_ = create("snapshot.received");
+    if (!received_ || !write_at(received_.get(), offset, piece)) return fail("snapshot.received");
+    // Written out as it comes, or the final fsync() would hold up the other replicas on this disk.
+    if (directory_)
+        sync_file_range(received_.get(), static_cast<off_t>(offset), static_cast<off_t>(piece.size()),
+                        SYNC_FILE_RANGE_WRITE);
+    return true;
+}
+
+std::optional<Checkpoint> Store::check_received() {
+    Checkpoint checkpoint;
+    if (check_snapshot(received_.get(), checkpoint) == Read::whole) return checkpoint;
+    return std::nullopt;
+}
+
+bool Store::keep_received() { return keep_snapshot(std::move(received_), "snapshot.received"); }
+
+rsm_in Store::state() const { return {.file = snapshot_.get(), .offset = kSnapshotHeader, .end = snapshot_size_ - kSum}; }
+
+}  // namespace motet::rsm

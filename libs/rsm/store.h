@@ -1,0 +1,78 @@
+// A replica's directory: `log`, `snapshot` and `lock`; docs/rsm.md has their formats. Without a directory only snapshots
+// for newcomers are kept, in memory.
+#pragma once
+#include <functional>
+#include <string>
+
+#include "libs/base/unique_fd.h"
+#include "libs/rsm/core/replica.h"
+
+// The streams of the application's callbacks. Without a file, `out` keeps up to `most` bytes; it always sums them up.
+struct rsm_out {
+    int file = -1;
+    std::size_t most = 0;
+    motet::Bytes buffer = {};
+    std::uint64_t size = 0;
+    std::uint32_t sum = 0;
+    bool failed = false;
+
+    bool write(motet::ByteView bytes);
+    bool flush();
+};
+
+struct rsm_in {
+    int file = -1;
+    std::uint64_t offset = 0, end = 0;  // of what has not been read from the file
+    motet::Bytes buffer = {};
+    std::size_t taken = 0;
+
+    bool read(std::span<std::uint8_t> bytes);
+};
+
+namespace motet::rsm {
+
+class Store {
+public:
+    enum class Opened : std::uint8_t { ok, in_use, failed };
+
+    // What is damaged is set aside, and the replica begins without state under `fresh`, its new identity.
+    Opened open(const std::string& directory, Identity fresh, Stored& stored);
+    bool damaged() const { return damaged_; }  // now, or at an earlier start
+    const std::string& error() const { return error_; }
+
+    // As those of Host.
+    void write(const Promise& promise);
+    void write(Index index, const Entry& entry);
+    bool sync();
+    bool rewrite(const Promise& promise, const Log& log, Index snapshot);
+    bool save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state);
+    std::uint64_t snapshot_size() const { return snapshot_size_; }
+    bool read_snapshot(std::uint64_t offset, Bytes& piece);
+    void drop_snapshot();
+    bool receive(std::uint64_t offset, ByteView piece);
+    std::optional<Checkpoint> check_received();
+    bool keep_received();
+    // The application's part of the stored snapshot.
+    rsm_in state() const;
+
+private:
+    enum class Read : std::uint8_t { whole, damaged, failed };
+
+    Read load(Stored& stored);
+    Read load_log(int file, Stored& stored);
+    Read check_snapshot(int file, Checkpoint& checkpoint);
+    UniqueFd create(const char* name);
+    bool publish(int file, const char* from, const char* to);
+    bool keep_snapshot(UniqueFd file, const char* name);
+    bool fail(const char* name, const char* why = nullptr);
+
+    std::string path_, error_;
+    bool damaged_ = false;
+    UniqueFd directory_, lock_, log_, snapshot_, received_;
+    std::uint64_t snapshot_size_ = 0;
+    std::uint32_t salt_ = 0;
+    std::uint64_t end_ = 0, zeroed_ = 0;  // of the log's frames, and of the zeros behind them
+    Bytes records_;                       // of the next frame
+};
+
+}  // namespace motet::rsm

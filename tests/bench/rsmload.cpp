@@ -1,0 +1,135 @@
+// A replica of libmotet-rsm with clients of its own, for tests and for the benchmark. Its state counts the writes, and
+// remembers the last one; --state MIB adds so much to the first write's state.
+//
+//   rsmload --nodes N [--directory DIR] [--clients C] [--size BYTES] [--pause-us US] [--log-bytes B] [--state MIB]
+//   [--history FILE]
+//
+// With --history every other request is a read, and FILE gets a line when one begins and when it ends. Each second it
+// prints "STATE WRITES DONE MEDIAN_US LONGEST_US". SIGUSR1 stops the clients, SIGTERM ends it.
+#include <getopt.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cinttypes>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <map>
+#include <vector>
+
+#include "libs/rsm/include/motet/rsm.h"
+
+namespace {
+
+struct Counter {
+    std::uint64_t writes = 0, last = 0, ballast = 0;
+};
+struct Request {
+    std::uint64_t id = 0;
+    std::int64_t begun = 0;
+    bool read = false;
+};
+
+Counter g_counter;
+std::vector<char> g_ballast;
+std::map<std::uint64_t, Request> g_requests;
+std::vector<std::int64_t> g_times;
+std::FILE* g_history = nullptr;
+rsm_state g_state = RSM_MINORITY;
+volatile std::sig_atomic_t g_signal = 0;
+
+std::int64_t now_us() {
+    timespec now{};
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * 1'000'000 + now.tv_nsec / 1000;
+}
+
+void apply(void*, std::uint64_t, const void* command, std::size_t size, rsm_out* result) {
+    std::uint64_t words[2] = {};  // id, ballast
+    std::memcpy(words, command, std::min(size, sizeof words));
+    g_counter = {g_counter.writes + 1, words[0], std::max(g_counter.ballast, words[1])};
+    g_ballast.resize(g_counter.ballast, 'b');
+    rsm_write(result, &g_counter, sizeof g_counter);
+}
+
+int save(void*, rsm_out* to) {
+    return rsm_write(to, &g_counter, sizeof g_counter) | rsm_write(to, g_ballast.data(), g_ballast.size());
+}
+
+int restore(void*, rsm_in* from) {
+    if (rsm_read(from, &g_counter, sizeof g_counter) != 0) return -1;
+    g_ballast.resize(g_counter.ballast);
+    return rsm_read(from, g_ballast.data(), g_ballast.size()) | (g_ballast.empty() || g_ballast.back() == 'b' ? 0 : -1);
+}
+
+void done(void*, std::uint64_t number, rsm_outcome outcome, const void* result, std::size_t) {
+    const Request request = g_requests.extract(number).mapped();
+    Counter seen = g_counter;
+    if (outcome == RSM_APPLIED && !request.read) std::memcpy(&seen, result, sizeof seen);
+    if (outcome == RSM_APPLIED) g_times.push_back(now_us() - request.begun);
+    const char* const words[] = {"applied", "rejected", "unknown"};
+    if (g_history != nullptr)
+        std::fprintf(g_history, "%s %" PRIu64 " %" PRId64 " %" PRIu64 " %" PRIu64 "\n", words[outcome], request.id,
+                     now_us(), seen.writes, seen.last);
+}
+
+void report() {
+    std::sort(g_times.begin(), g_times.end());
+    const char* const states[] = {"syncing", "primary", "minority"};
+    std::printf("%s %" PRIu64 " %zu %" PRId64 " %" PRId64 "\n", states[g_state], g_counter.writes, g_times.size(),
+                g_times.empty() ? 0 : g_times[g_times.size() / 2], g_times.empty() ? 0 : g_times.back());
+    std::fflush(stdout);
+    g_times.clear();
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    std::map<int, const char*> given{{'n', "3"}, {'c', "0"}, {'s', "100"}, {'p', "0"}, {'l', "0"}, {'m', "0"}};
+    const option known[] = {{"nodes", 1, nullptr, 'n'}, {"directory", 1, nullptr, 'd'}, {"clients", 1, nullptr, 'c'},
+                            {"size", 1, nullptr, 's'},  {"pause-us", 1, nullptr, 'p'},  {"log-bytes", 1, nullptr, 'l'},
+                            {"state", 1, nullptr, 'm'}, {"history", 1, nullptr, 'h'},   {}};
+    for (int c = 0; (c = getopt_long(argc, argv, "", known, nullptr)) != -1;) given[c] = optarg;
+    if (given.contains('?')) return 2;
+    const auto number = [&](int name) { return std::strtoull(given[name], nullptr, 10); };
+    if (given['h'] != nullptr && (g_history = std::fopen(given['h'], "ae")) != nullptr)
+        setvbuf(g_history, nullptr, _IOLBF, 0);
+    for (const int each : {SIGUSR1, SIGTERM}) std::signal(each, [](int got) { g_signal = got; });
+
+    std::vector<std::uint32_t> nodes;
+    while (nodes.size() < number('n')) nodes.push_back(static_cast<std::uint32_t>(nodes.size() + 1));
+    const rsm_callbacks callbacks{apply, save, restore, done, [](void*, const rsm_status* now) { g_state = now->state; }};
+    const rsm_options options{"rsmload", nodes.data(), nodes.size(), given['d'], 0, 0, 0, number('l')};
+    rsm* replica = nullptr;
+    cs_error_t result = rsm_open(&options, &callbacks, nullptr, &replica);
+
+    std::vector<std::uint64_t> command(std::max<std::size_t>(number('s') / 8 + 1, 2));
+    command[1] = number('m') << 20;
+    const std::size_t clients = number('c'), size = std::max<std::size_t>(number('s'), 16);
+    const auto pause = static_cast<std::int64_t>(number('p'));
+    // Unique among all lives of all replicas: they share a clock.
+    std::uint64_t id = static_cast<std::uint64_t>(now_us()) << 20;
+    for (std::int64_t reported = 0, due = 0; result == CS_OK && g_signal != SIGTERM; result = rsm_dispatch(replica)) {
+        bool submitted = false;
+        while (g_signal == 0 && g_state == RSM_PRIMARY && g_requests.size() < clients && now_us() >= due) {
+            const Request request{command[0] = ++id, now_us(), g_history != nullptr && id % 2 == 0};
+            if (g_history != nullptr)
+                std::fprintf(g_history, "%s %" PRIu64 " %" PRId64 "\n", request.read ? "read" : "write", id, request.begun);
+            std::uint64_t taken = 0;
+            if ((request.read ? rsm_barrier(replica, &taken) : rsm_submit(replica, command.data(), size, &taken)) != CS_OK)
+                break;
+            g_requests[taken] = request;
+            due = request.begun + pause;
+            submitted = true;
+        }
+        if (now_us() - reported >= 1'000'000) reported = now_us(), report();
+        pollfd wait{rsm_fd(replica), POLLIN, 0};
+        if (!submitted) poll(&wait, 1, pause != 0 ? 5 : 100);
+    }
+    if (result != CS_OK) std::fprintf(stderr, "rsmload: %s\n", rsm_error(replica));
+    rsm_close(replica);
+    return result == CS_OK ? 0 : 1;
+}

@@ -1,0 +1,245 @@
+#include "tests/unit/libs/rsm/world.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace motet::rsm::test {
+
+Process::Process(World& world, Member member, Settings settings, Disk& disk) : self(member), world_(world), disk_(disk) {
+    if (disk.promise.identity == 0) disk.promise.identity = world.random() | 1U;
+    Stored stored{disk.promise, {}, {}};
+    if (!disk.snapshot.empty()) stored.log = Log(stored.snapshot = load(disk.snapshot));
+    if (disk.log.has(stored.snapshot.index, stored.snapshot.term))
+        for (Index index = stored.snapshot.index + 1; index <= disk.log.last(); ++index)
+            stored.log.put(index, disk.log.at(index));
+    disk.log = stored.log;
+    settings.random = world.random() | 1U;
+    settings.least_term = static_cast<Term>(world.now_.ns / 1'000'000);
+    replica.emplace(std::move(settings), std::move(stored), *this);
+}
+
+std::optional<std::uint64_t> Process::write_command() {
+    Bytes command;
+    Writer(command).u64(world_.commands_ + 1);
+    const auto request = replica->submit(Kind::command, command);
+    if (!request) return std::nullopt;
+    return commands_[*request] = ++world_.commands_;
+}
+
+bool Process::barrier() {
+    const auto request = replica->submit(Kind::barrier, {});
+    if (request) barriers_[*request] = world_.done_length;
+    return request.has_value();
+}
+
+void Process::send(Bytes message) {
+    for (auto& [node, process] : world_.processes)
+        if (world_.sides_[node - 1] == world_.sides_[self.node - 1]) process->inbox.emplace_back(std::pair(self, message));
+}
+
+void Process::write(const Promise& promise) {
+    unsynced_.emplace_back([this, promise] { disk_.promise = promise; });
+}
+
+void Process::write(Index index, const Entry& entry) {
+    unsynced_.emplace_back([this, index, entry] { disk_.log.put(index, entry); });
+}
+
+bool Process::sync() {
+    if (dies_in_sync && world_.random() % 2 == 0) return false;
+    for (const auto& write : std::exchange(unsynced_, {})) write();
+    return !dies_in_sync;
+}
+
+bool Process::rewrite(const Promise& promise, const Log& log, Index snapshot) {
+    if (dies_in_sync) return false;  // between the snapshot and the log
+    unsynced_.clear();
+    disk_.promise = promise;
+    for (disk_.log = log; disk_.log.base() < snapshot;) disk_.log.drop_oldest();
+    return true;
+}
+
+bool Process::save(const Checkpoint& checkpoint) {
+    for (const auto& write : std::exchange(unsynced_, {})) write();
+    disk_.snapshot = encoded(checkpoint);
+    Writer out(disk_.snapshot);
+    out.u64(state.size());
+    for (const std::uint64_t command : state) out.u64(command);
+    out.zeros(world_.padding);
+    return true;
+}
+
+Checkpoint Process::load(const Bytes& snapshot) {
+    Reader in(snapshot);
+    Checkpoint checkpoint;
+    EXPECT_TRUE(get(in, checkpoint));
+    state.resize(in.u64());
+    for (std::uint64_t& command : state) command = in.u64();
+    EXPECT_EQ(in.remaining(), world_.padding);
+    return checkpoint;
+}
+
+bool Process::read_snapshot(std::uint64_t offset, Bytes& piece) {
+    std::copy_n(disk_.snapshot.begin() + static_cast<std::ptrdiff_t>(offset), piece.size(), piece.begin());
+    return true;
+}
+
+bool Process::receive(std::uint64_t offset, ByteView piece) {
+    EXPECT_TRUE(offset == 0 || offset == received_.size());
+    received_.resize(offset);
+    received_.insert(received_.end(), piece.begin(), piece.end());
+    return true;
+}
+
+std::optional<Checkpoint> Process::check_received() {
+    Reader in(received_);
+    Checkpoint checkpoint;
+    return get(in, checkpoint) ? std::optional(checkpoint) : std::nullopt;
+}
+
+bool Process::restore_received() {
+    load(disk_.snapshot = received_);
+    ++restores;
+    return true;
+}
+
+Bytes Process::apply(Index index, ByteView bytes) {
+    const std::uint64_t command = Reader(bytes).u64();
+    const auto [known, fresh] = world_.order.emplace(index, command);
+    EXPECT_EQ(known->second, command) << "two commands at index " << index;
+    EXPECT_TRUE(!fresh || world_.applied.insert(command).second) << command << " is applied twice";
+    EXPECT_FALSE(world_.rejected.contains(command)) << command << " was rejected";
+    state.push_back(command + (odd ? 1 : 0));
+    return {bytes.begin(), bytes.end()};
+}
+
+std::uint32_t Process::checksum() {
+    return static_cast<std::uint32_t>(std::accumulate(state.begin(), state.end(), std::uint64_t{0}));
+}
+
+void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
+    if (const auto barrier = barriers_.find(request); barrier != barriers_.end()) {
+        EXPECT_TRUE(outcome != Outcome::applied || state.size() >= barrier->second) << "a stale read on node " << self.node;
+    }
+    if (!commands_.contains(request)) return;
+    const std::uint64_t command = commands_[request];
+    EXPECT_TRUE(outcomes.emplace(command, outcome).second) << command << " is done twice";
+    if (outcome == Outcome::rejected) {
+        EXPECT_FALSE(world_.applied.contains(command)) << command << " is rejected and applied";
+        world_.rejected.insert(command);
+    }
+    if (outcome != Outcome::applied) return;
+    EXPECT_EQ(Reader(result).u64(), command);
+    world_.reported.insert(command);
+    world_.done_length = std::max(world_.done_length, state.size());
+}
+
+void Process::tell(const Status& now) {
+    EXPECT_TRUE(now.token == 0 || world_.leaders.emplace(now.token, now.leader).first->second == now.leader)
+        << "two leaders with one token";
+    status = now;
+}
+
+World::World(NodeId nodes, bool durable, std::uint64_t seed) : random(seed), sides_(16, 'a') {
+    for (NodeId node = 1; node <= nodes; ++node) settings.nodes.push_back(node);
+    settings.durable = durable;
+}
+
+void World::start(NodeId node) {
+    if (!settings.durable) wipe(node);
+    processes[node] = std::make_unique<Process>(*this, Member{node, reuse_pids ? 1 : ++pids_}, settings, disks_[node]);
+    tell_views();
+}
+
+void World::start_all() {
+    for (const NodeId node : settings.nodes) start(node);
+    ASSERT_TRUE(until([this] { return all_primary(); }));
+}
+
+void World::kill(NodeId node, bool stays_in_view) {
+    if (stays_in_view) ghosts_.insert(processes.at(node)->self);
+    processes.erase(node);
+    views_.erase(node);
+    tell_views();
+}
+
+void World::split(const std::string& sides) {
+    sides_.replace(0, sides.size(), sides);
+    for (auto& [node, process] : processes)
+        std::erase_if(process->inbox, [this](const auto& event) { return event.index() == 1 && random() % 3 == 0; });
+    views_.clear();
+    tell_views();
+}
+
+void World::tell_views() {
+    for (auto& [node, process] : processes) {
+        std::vector<Member> view(ghosts_.begin(), ghosts_.end());
+        for (const auto& [other, member] : processes) view.push_back(member->self);
+        std::erase_if(view, [&, here = node](const Member& member) { return sides_[member.node - 1] != sides_[here - 1]; });
+        if (std::exchange(views_[node], view) != view) process->inbox.emplace_back(view);
+    }
+}
+
+void World::run(Duration time, const std::function<void()>& each_step) {
+    for (const Instant end = now_ + time; now_ < end; now_ = now_ + milliseconds(10)) {
+        if (each_step) each_step();
+        std::vector<NodeId> dead;
+        for (auto& [node, process] : processes) {
+            if (process->hung || random() % 4 == 0 || (process->inbox.empty() && process->replica->deadline() > now_))
+                continue;
+            // Some of what waits: replicas are at different places of the order.
+            for (std::size_t events = random() % 2 == 0 ? process->inbox.size() : random() % (process->inbox.size() + 1);
+                 events > 0; --events) {
+                const auto event = std::move(process->inbox.front());
+                process->inbox.pop_front();
+                if (event.index() == 0)
+                    process->replica->on_view(process->self, std::get<0>(event));
+                else
+                    process->replica->on_message(std::get<1>(event).first, std::get<1>(event).second);
+            }
+            process->replica->flush(now_);
+            if (process->dies_in_sync && !process->replica->failure().empty()) dead.push_back(node);
+        }
+        for (const NodeId node : dead) kill(node);
+    }
+}
+
+bool World::until(const std::function<bool()>& reached, Duration most) {
+    for (const Instant end = now_ + most; now_ < end && !reached();) run(milliseconds(10));
+    return reached();
+}
+
+bool World::all_primary() {
+    return std::ranges::all_of(processes, [this](const auto& one) {
+        const Process& process = *one.second;
+        return process.hung || (process.primary() && processes.contains(process.status.leader) &&
+                                process.status.token == leaders.rbegin()->first);
+    });
+}
+
+NodeId World::leader() { return leaders.rbegin()->second; }
+
+void World::write(NodeId node, unsigned count) {
+    Process& process = (*this)[node];
+    std::optional<std::uint64_t> last;
+    for (unsigned i = 0; i < count; ++i)
+        ASSERT_TRUE(until([&] { return process.primary(); }) && (last = process.write_command()));
+    ASSERT_TRUE(until([&] { return process.outcomes.contains(*last); }));
+    EXPECT_EQ(process.outcomes[*last], Outcome::applied);
+}
+
+void World::expect_equal_states() {
+    Commands expected;
+    until([&] {
+        return std::ranges::all_of(processes, [this](const auto& one) { return one.second->state.size() == order.size(); });
+    });
+    for (const auto& [index, command] : order) expected.push_back(command);
+    for (const auto& [node, process] : processes) {
+        EXPECT_EQ(process->replica->failure(), "") << "node " << node;
+        EXPECT_TRUE(process->state == expected)
+            << "node " << node << " has " << process->state.size() << " of " << expected.size();
+    }
+    EXPECT_TRUE(std::ranges::includes(applied, reported));
+}
+
+}  // namespace motet::rsm::test

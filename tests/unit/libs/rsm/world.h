@@ -1,0 +1,110 @@
+// Replicas in simulated time, with a group that loses messages around partitions and disks that lose what was not synced.
+// The application keeps the list of its commands, each a number. Every callback checks the library's promises.
+#pragma once
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <random>
+#include <set>
+
+#include "libs/rsm/core/replica.h"
+
+namespace motet::rsm::test {
+
+using Commands = std::vector<std::uint64_t>;
+class World;
+
+struct Disk {
+    Promise promise;
+    Log log;
+    Bytes snapshot;
+};
+
+class Process final : public Host {
+public:
+    Process(World& world, Member member, Settings settings, Disk& disk);
+    std::optional<std::uint64_t> write_command();  // its number, if it is taken
+    bool barrier();
+    bool primary() const { return status.state == State::primary; }
+
+    const Member self;
+    std::optional<Replica> replica;
+    Commands state;
+    Status status;
+    std::map<std::uint64_t, Outcome> outcomes;  // by command
+    std::deque<std::variant<std::vector<Member>, std::pair<Member, Bytes>>> inbox;
+    bool hung = false, dies_in_sync = false, odd = false;  // the last: it applies differently
+    unsigned restores = 0;
+
+private:
+    void send(Bytes message) override;
+    void write(const Promise& promise) override;
+    void write(Index index, const Entry& entry) override;
+    bool sync() override;
+    bool rewrite(const Promise& promise, const Log& log, Index snapshot) override;
+    bool save(const Checkpoint& checkpoint) override;
+    std::uint64_t snapshot_size() const override { return disk_.snapshot.size(); }
+    bool read_snapshot(std::uint64_t offset, Bytes& piece) override;
+    void drop_snapshot() override { disk_.snapshot.clear(); }
+    bool receive(std::uint64_t offset, ByteView piece) override;
+    std::optional<Checkpoint> check_received() override;
+    bool restore_received() override;
+    Bytes apply(Index index, ByteView command) override;
+    std::uint32_t checksum() override;
+    void done(std::uint64_t request, Outcome outcome, ByteView result) override;
+    void tell(const Status& now) override;
+    Checkpoint load(const Bytes& snapshot);
+
+    World& world_;
+    Disk& disk_;
+    std::vector<std::function<void()>> unsynced_;
+    Bytes received_;
+    std::map<std::uint64_t, std::uint64_t> commands_;  // by request
+    std::map<std::uint64_t, std::size_t> barriers_;    // by request: how many commands were done when it was asked for
+};
+
+class World {
+public:
+    World(NodeId nodes, bool durable, std::uint64_t seed = 1);
+    Process& operator[](NodeId node) { return *processes.at(node); }
+
+    void start(NodeId node);
+    void start_all();
+    void kill(NodeId node, bool stays_in_view = false);
+    void wipe(NodeId node) { disks_.erase(node); }
+    // Nodes with the same letter are together; what is under way may be lost, for each receiver differently.
+    void split(const std::string& sides);
+    void run(Duration time, const std::function<void()>& each_step = {});
+    bool until(const std::function<bool()>& reached, Duration most = seconds(60));
+    bool all_primary();
+    NodeId leader();
+    void write(NodeId node, unsigned count);  // and waits for all to be applied
+    void expect_equal_states();               // with every command that was reported as applied
+
+    Settings settings;
+    std::mt19937_64 random;
+    std::map<NodeId, std::unique_ptr<Process>> processes;
+    std::size_t padding = 0;  // of each snapshot
+    bool reuse_pids = false;
+
+private:
+    friend class Process;
+    void tell_views();
+
+    Instant now_{1'000'000'000'000};
+    std::string sides_;
+    std::map<NodeId, Disk> disks_;
+    std::set<Member> ghosts_;  // dead, and still members
+    std::map<NodeId, std::vector<Member>> views_;
+    std::uint32_t pids_ = 0;
+    std::uint64_t commands_ = 0;
+
+public:
+    // What the promises are checked against.
+    std::map<Index, std::uint64_t> order;
+    std::set<std::uint64_t> applied, reported, rejected;
+    std::size_t done_length = 0;  // of the longest state in which a command was reported as applied
+    std::map<Term, NodeId> leaders;
+};
+
+}  // namespace motet::rsm::test
