@@ -293,8 +293,19 @@ quorum:
 #uidgid:
     # User, by name or number.
   #- uid:
-    # Group, by name or number.
+    # Group, by name or number. Only the group that a process runs as counts, and only for a user without an
+    # item of his own.
   #  gid:
+    # read may look at everything; member may also join cpg_groups, write below cmap_prefixes and use libsam;
+    # admin, the default, may run the cluster. It wins over a grant through cmap. A reload ends the
+    # connections of who loses a right. [read|member|admin]
+  #  role:
+    # Groups that a member may join, separated by blanks; a name that ends with * stands for all that begin
+    # so.
+  #  cpg_groups:
+    # Beginnings of the keys that a member may write, separated by blanks; the node's own keys are never among
+    # them.
+  #  cmap_prefixes:
 
 # The hardware watchdog.
 #resources:

@@ -1,10 +1,11 @@
-// Who may connect: root, the user the daemon runs as, and the users and groups of the configuration's uidgid sections.
+// Who may connect, and in which role: root, the user the daemon runs as, the items of uidgid, and grants through cmap.
 #pragma once
 #include <sys/types.h>
 
 #include <set>
 #include <vector>
 
+#include "libs/config/roles.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::supervisor {
@@ -12,13 +13,13 @@ namespace motet::supervisor {
 class Access {
 public:
     Access() = default;
-    explicit Access(const config::Snapshot& snapshot);
+    explicit Access(const config::Snapshot& snapshot) : file_(snapshot) {}
 
-    // At run time, beside what the configuration says (which stays): with Corosync the keys uidgid.uid.N and uidgid.gid.N.
-    enum class Of { user, group };
+    // At run time, for those of whom the configuration says nothing: with Corosync the keys uidgid.uid.N and uidgid.gid.N.
+    using Of = config::Roles::Of;
     void set(Of which, std::uint64_t id, bool allowed);
     // The configuration has changed; what was set at run time stays.
-    void configure(const config::Snapshot& snapshot);
+    void configure(const config::Snapshot& snapshot) { file_ = config::Roles(snapshot); }
 
     // For a supervisor that takes over: what was set at run time; configure() brings the rest.
     template <class Archive>
@@ -30,13 +31,14 @@ public:
         }
     }
 
-    bool allows(uid_t uid, gid_t gid) const;
+    config::Rights rights(uid_t uid, gid_t gid) const;
     // Not counted against the limit per user.
     static bool is_ours(uid_t uid);
 
 private:
     static constexpr std::size_t kRuntimeMax = 4096;   // of each; more are ignored
-    std::set<std::uint64_t> uids_, gids_, runtime_uids_, runtime_gids_;
+    config::Roles file_;
+    std::set<std::uint64_t> runtime_uids_, runtime_gids_;
 };
 
 }  // namespace motet::supervisor

@@ -20,6 +20,14 @@ ConnectionLimits ConnectionLimits::of(const config::Snapshot& configuration) {
             .of_user = std::min<std::size_t>(configuration.number_or("ipc.connections_per_user_max", kConnectionsPerUserDefault), kConnectionsMax)};
 }
 
+std::size_t connections_within(std::uint64_t files, std::size_t children) {
+    constexpr std::uint64_t kOwn = 96, kPerChild = 20;
+    const std::uint64_t reserve = kOwn + kPerChild * children;
+    // With a limit below the reserve a node is still of some use.
+    constexpr std::uint64_t kLeast = 8;
+    return std::max(files > reserve ? (files - reserve) / kFdsPerEntry : 0, kLeast);
+}
+
 std::size_t FdStore::of_user(uid_t uid) const {
     const auto it = per_user_.find(uid);
     return it == per_user_.end() ? 0 : it->second;
@@ -38,6 +46,26 @@ void FdStore::drop(std::uint64_t id) {
     const auto user = per_user_.find(it->second.entry.uid);
     if (--user->second == 0) per_user_.erase(user);
     connections_.erase(it);
+}
+
+const Connection* FdStore::find(std::uint64_t id) const {
+    const auto it = connections_.find(id);
+    return it == connections_.end() ? nullptr : &it->second;
+}
+
+std::vector<std::uint64_t> FdStore::review(const std::function<config::Role(const control::ConnEntry&)>& role) {
+    constexpr auto kNone = static_cast<std::uint32_t>(config::Role::none);
+    std::vector<std::uint64_t> lost;
+    for (auto& [id, connection] : connections_) {
+        if (connection.entry.role == kNone) continue;
+        connection.entry.role = static_cast<std::uint32_t>(role(connection.entry));
+        if (connection.entry.role == kNone) lost.push_back(id);
+    }
+    return lost;
+}
+
+void FdStore::hang_up(std::uint64_t id) const {
+    if (const Connection* connection = find(id)) shutdown(connection->socket.get(), SHUT_RDWR);
 }
 
 void FdStore::clear() {

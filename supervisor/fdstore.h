@@ -7,10 +7,13 @@
 #include <cstdint>
 #include <cstring>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "libs/base/unique_fd.h"
+#include "libs/config/roles.h"
 #include "libs/config/snapshot.h"
 #include "libs/control/control.h"
 #include "supervisor/plan.h"
@@ -20,10 +23,11 @@ namespace motet::supervisor {
 struct Connection {
     control::ConnEntry entry;
     UniqueFd socket, worker_segment, client_segment;
+    std::string program = {};   // for the record; a supervisor that has taken over knows the name in `entry` only
     template <class Archive>
     void transfer(Archive& a) {
         std::string process(entry.process, strnlen(entry.process, sizeof entry.process));
-        a(entry.id, entry.pid, entry.uid, entry.gid, entry.flags, process, socket, worker_segment, client_segment);
+        a(entry.id, entry.pid, entry.uid, entry.gid, entry.role, process, socket, worker_segment, client_segment);
         if (a.reading()) std::memcpy(entry.process, process.data(), std::min(process.size(), sizeof entry.process - 1));
     }
 };
@@ -33,6 +37,10 @@ struct ConnectionLimits {
     std::size_t all = kConnectionsMax, of_user = kConnectionsPerUserDefault;
     static ConnectionLimits of(const config::Snapshot& configuration);
 };
+
+// How many connections all services together can have with this limit of open files. The rest is kept for the children and their
+// successors, for reloads and for the control socket.
+std::size_t connections_within(std::uint64_t files, std::size_t children);
 
 class FdStore {
 public:
@@ -51,6 +59,11 @@ public:
     bool waiting() const { return !unsent_.empty(); }
     // A new worker has nothing yet.
     void hand_over_again();
+    const Connection* find(std::uint64_t id) const;
+    // Gives each connection the role that this function names, and returns those that it leaves with none for the first time.
+    std::vector<std::uint64_t> review(const std::function<config::Role(const control::ConnEntry&)>& role);
+    // The client sees its socket hang up, whatever its worker does.
+    void hang_up(std::uint64_t id) const;
     bool holds(std::uint64_t id) const { return connections_.contains(id); }
 
     template <class Archive>

@@ -2,7 +2,9 @@
 
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <syslog.h>
 #include <unistd.h>
 
@@ -43,6 +45,7 @@ bool g_configured = false;
 
 To g_to = To::terminal;
 bool g_initialised = false, g_journal = false;
+bool g_in_journal = false;             // the line in hand is there already
 // Targets of libqb's, which only puts lines into their form. Who writes them is a matter of writers().
 int g_errors = -1;
 std::map<std::string, int> g_files;    // by path
@@ -138,7 +141,7 @@ void hand_to_writer(std::int32_t target, qb_log_callsite* site, timespec* stamp,
         return;
     }
     for (const auto& [facility, own] : g_facilities)
-        if (own == target) return writers().system_log.add(line.size(), [priority = facility | site->priority, line] { syslog(priority, "%s", line.c_str()); });
+        if (own == target && !g_in_journal) return writers().system_log.add(line.size(), [priority = facility | site->priority, line] { syslog(priority, "%s", line.c_str()); });
     for (const auto& [path, own] : g_files)
         if (own == target) return write_to_file(path, line + '\n');
 }
@@ -228,6 +231,23 @@ void line(log::Level level, std::string_view process, std::string_view text) {
     write(tag, static_cast<int>(level), false, whole.c_str());
     record(level, process, text);
     if (static_cast<int>(level) <= static_cast<int>(g_processes[tag].verbosity.level)) events::note_line(level, process, text);
+}
+
+void line_with_fields(log::Level level, std::string_view text, std::initializer_list<std::pair<std::string_view, std::string>> fields) {
+    static constexpr sockaddr_un kJournal{AF_UNIX, "/run/systemd/journal/socket"};
+    g_in_journal = (g_journal || g_to != To::terminal) && access(kJournal.sun_path, W_OK) == 0;
+    if (g_in_journal) {
+        std::string entry = "MESSAGE=" + std::string(text) + "\nPRIORITY=" + std::to_string(static_cast<int>(level)) + "\nSYSLOG_IDENTIFIER=motet\nSYSLOG_FACILITY=" +
+                            std::to_string(LOG_FAC(verbosity("motet").facility)) + "\n";
+        for (const auto& [field, value] : fields) entry += std::string(field) + "=" + value + "\n";
+        writers().system_log.add(entry.size(), [entry] {
+            const UniqueFd journal(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+            (void)!sendto(journal.get(), entry.data(), entry.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&kJournal), sizeof kJournal);
+        });
+    }
+    const events::Quiet quiet;
+    line(level, "motet", text);
+    g_in_journal = false;
 }
 
 void record(log::Level level, std::string_view process, std::string_view text) { write(tag_of(process), static_cast<int>(level), true, printable(text, kRecordMax).c_str()); }

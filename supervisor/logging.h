@@ -1,8 +1,10 @@
 // Where log lines go: to standard error in the foreground, to the system log as a daemon, to log files, and always into the flight recorder.
 // libqb carries them: its targets and formats are these places, its tags our processes. Children hand their lines up; they open nothing.
 #pragma once
+#include <initializer_list>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "libs/base/log.h"
 #include "libs/base/result.h"
@@ -35,6 +37,9 @@ void on_time();
 void reopen();
 // A line of a child, as it came: control characters are replaced.
 void line(log::Level level, std::string_view process, std::string_view text);
+// A line of our own that is an event already. Where the system log is the journal it goes there with these fields, whatever the
+// configuration says. Neither text nor values hold an end of line.
+void line_with_fields(log::Level level, std::string_view text, std::initializer_list<std::pair<std::string_view, std::string>> fields);
 
 // Into the flight recorder alone.
 void record(log::Level level, std::string_view process, std::string_view text);

@@ -19,6 +19,7 @@
 #include "libs/config/services.h"
 #include "libs/config/totem_settings.h"
 #include "supervisor/as_corosync.h"
+#include "supervisor/audit.h"
 #include "supervisor/daemon.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
@@ -123,6 +124,7 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
     if (const Status written = runtime->write_pid(); !written) return fail(kExitStart, written.error());
     if (!options.pid_link.empty()) runtime->link_pid(options.pid_link);
     events::open(options.state_dir);
+    audit::open(options.state_dir);
     logging::write_flight_data_at_crash(options.state_dir);
     events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = std::string("motet ") + version() + " starts as node " + std::to_string(settings->self().id) + ", configuration " + file,
                   .node = settings->self().id});

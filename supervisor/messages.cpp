@@ -77,11 +77,14 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
             clients_[index].drop(message.header.a);
             std::erase_if(child.quarantine, [&](const Fault& f) { return f.conn == message.header.a; });
             return;
-        case control::Type::access:
-            if (message.header.b <= UINT32_MAX)
-                access_.set(message.header.a == 0 ? Access::Of::user : Access::Of::group, message.header.b,
-                            message.header.c != 0);
-            return;
+        case control::Type::audit: return on_audit(index, message);
+        case control::Type::access: {
+            if (message.header.b > UINT32_MAX) return;
+            const Access before = access_;
+            access_.set(message.header.a == 0 ? Access::Of::user : Access::Of::group, message.header.b,
+                        message.header.c != 0);
+            return review_clients(before);
+        }
         case control::Type::expected_votes:
             if (message.header.a <= UINT32_MAX)
                 remember_votes(start_.options.state_dir, static_cast<std::uint32_t>(message.header.a));

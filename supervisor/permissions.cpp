@@ -24,8 +24,9 @@ constexpr Row kRows[] = {
     {Type::ready, Who::anybody},
     {Type::log, Who::anybody},
     {Type::fatal, Who::anybody},
-    // A connection of its own has ended.
+    // A connection of its own has ended, or has asked for something.
     {Type::drop, Who::with_clients},
+    {Type::audit, Who::with_clients},
     // The ring, and what its nodes have agreed upon.
     {Type::event, Who::membership},
     {Type::link_broken, Who::membership},
@@ -53,6 +54,7 @@ constexpr Row kRows[] = {
     {Type::reload, Who::nobody},
     {Type::pages, Who::nobody},
     {Type::quarantine, Who::nobody},
+    {Type::revoke, Who::nobody},
 };
 
 // Free text that names nothing outside of the configuration.

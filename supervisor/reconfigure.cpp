@@ -171,7 +171,9 @@ void Supervisor::commit(std::uint64_t number) {
     std::string waiting;
     for (const std::string& key : config::waiting_for_restart(start_.configuration.snapshot)) waiting += (waiting.empty() ? "" : ", ") + key;
     if (!waiting.empty()) MOTET_LOG(warning, "restart motet to use the new value of: %s", waiting.c_str());
+    const Access access_before = access_;
     access_.configure(start_.configuration.snapshot);
+    review_clients(access_before);
     put_into_force();
     if (rekeyed && key_) {
         const int key[] = {key_.get()};

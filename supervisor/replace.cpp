@@ -1,11 +1,13 @@
 // USR2: this supervisor is replaced by the program that now has its name, while its children, their clients and rings stay. The
 // new program is first run as a child that only says whether it can take over; what it cannot read, it never gets to see.
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
 
 #include "libs/base/log.h"
 #include "libs/base/version.h"
+#include "supervisor/audit.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/supervisor.h"
@@ -68,6 +70,9 @@ Status Supervisor::resume(TakeOver& before) {
     if (!before.ok() || children_.size() != plan_.size() || quarters_.size() != plan_.size() || clients_.size() != plan_.size() || listening_.size() != plan_.size())
         return error("the state of the supervisor before is damaged");
     access_.configure(start_.configuration.snapshot);
+    review_clients(access_);   // a predecessor may have known no roles
+    audit::open(start_.options.state_dir);
+    (void)!chmod((runtime_.path() + "/control.sock").c_str(), kSocketMode);
     limits_ = ConnectionLimits::of(start_.configuration.snapshot);
     logging::configure(start_.configuration.snapshot, start_.options.log_level);
     logging::write_flight_data_at_crash(start_.options.state_dir);

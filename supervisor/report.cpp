@@ -10,6 +10,7 @@
 #include "libs/config/changes.h"
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
+#include "supervisor/audit.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
 #include "supervisor/supervisor.h"
@@ -23,7 +24,12 @@ std::string section(std::string_view section_name, std::string_view body, std::i
 
 }  // namespace
 
-std::string Supervisor::answer(const std::string& request) const {
+std::string Supervisor::answer(const std::string& request, const ControlServer::Peer& peer) const {
+    // Only flight-data does more than read: it writes a file.
+    if (const config::Role needs = request == "flight-data" ? config::Role::admin : config::Role::read; peer.role < needs) {
+        note_request(peer.credentials, peer.role == config::Role::none ? control::Action::connect : control::Action::other, false, "motetctl", request);
+        return "error permission denied. Ask as root, or as a user whom uidgid gives at least the role " + std::string(name(needs)) + ".\n";
+    }
     std::string out;
     if (request == "status" || request == "members" || request == "groups" || request == "quorum") {
         out = own_section();
@@ -34,9 +40,7 @@ std::string Supervisor::answer(const std::string& request) const {
         for (std::size_t i = 0; i < plan_.size(); ++i) out += values_section(plan_[i].name, children_[i].page);
     } else if (request == "events") {
         // A line each, for what stands in a file may be damaged.
-        std::string all;
-        for (const std::string& event : events::kept()) all += event + "\n";
-        out = section("events", all, 0);
+        out = section("events", audit::merged_with(events::kept()), 0);
     } else if (request == "ignored-config") {
         if (const auto ignored = ignored_file()) out = section("warning", ignored->text, 0);
     } else if (request == "flight-data") {

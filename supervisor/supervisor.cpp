@@ -13,6 +13,7 @@
 
 #include "libs/base/log.h"
 #include "libs/ring/state_page.h"
+#include "supervisor/audit.h"
 #include "supervisor/keyfile.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
@@ -27,6 +28,7 @@ constexpr std::uint64_t kTagAdministratorClients = std::uint64_t{1} << 32;
 constexpr std::uint64_t kTagsPerChild = 4;
 enum ChildTag : std::uint64_t { kControlLine, kExit, kErrors };
 
+constexpr gid_t kNoGroup = ~gid_t{0};
 constexpr Duration kStartMax = seconds(1);              // until then a start has no processor time for more threads
 constexpr Duration kConnsRetry = milliseconds(10);      // a worker's control socket was full
 constexpr Duration kPausedIfLonger = milliseconds(1500); // between two rounds, a tick apart: we were stopped, not the children
@@ -80,12 +82,12 @@ Status Supervisor::open() {
     if (Status loop = open_loop(); !loop) return loop;
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         if (plan_[i].socket == nullptr) continue;
-        Result<UniqueFd> socket = runtime_.listen(plan_[i].socket, 0666);
+        Result<UniqueFd> socket = runtime_.listen(plan_[i].socket, kSocketMode);
         if (!socket) return socket.error();
         listening_[i] = std::move(*socket);
         if (Status added = poller_->add(listening_[i].get(), listening_tag(i)); !added) return added;
     }
-    Result<UniqueFd> socket = runtime_.listen("control.sock", 0660);
+    Result<UniqueFd> socket = runtime_.listen("control.sock", kSocketMode);
     if (!socket) return socket.error();
     administrator_socket_ = std::move(*socket);
     if (Status administrators = open_administrators(); !administrators) return administrators;
@@ -108,7 +110,9 @@ Status Supervisor::open() {
 
 Status Supervisor::open_administrators() {
     if (Status added = poller_->add(administrator_socket_.get(), kTagAdministrators); !added) return added;
-    administrators_ = std::make_unique<ControlServer>(*poller_, kTagAdministratorClients, [this](const std::string& request) { return answer(request); });
+    administrators_ = std::make_unique<ControlServer>(*poller_, kTagAdministratorClients,
+                                                      [this](const ucred& peer) { return access_.rights(peer.uid, peer.gid).role; },
+                                                      [this](const std::string& request, const ControlServer::Peer& peer) { return answer(request, peer); });
     return Done{};
 }
 
@@ -201,6 +205,7 @@ void Supervisor::tick() {
         tell_manager();
         if (now_ - started_at_ >= kStartMax) writers().to_background();
         logging::on_time();
+        audit::on_time(now_);
         look_for_hung_children();
         renew_workers();
         look_for_waits();
@@ -296,6 +301,10 @@ void Supervisor::tell_manager() {
 void Supervisor::on_signal() {
     signalfd_siginfo info{};
     while (read(signals_.get(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
+        if (const int number = static_cast<int>(info.ssi_signo); number != SIGUSR1) {
+            const control::Action action = number == SIGHUP ? control::Action::reload : number == SIGUSR2 ? control::Action::other : control::Action::shutdown;
+            note_request({.pid = static_cast<pid_t>(info.ssi_pid), .uid = info.ssi_uid, .gid = kNoGroup}, action, true, "signal", strsignal(number));
+        }
         switch (info.ssi_signo) {
             case SIGHUP: on_hup(); break;
             case SIGUSR1: dump(); break;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "libs/config/default_file.h"
+#include "libs/control/audit.h"
 #include "libs/control/control.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/status_page.h"
@@ -101,6 +102,12 @@ private:
     void note_exit(std::size_t index, const Ended& ended, bool expected);
     void accept_clients(std::size_t index);
     void accept_one(std::size_t index, UniqueFd socket);
+    bool has_descriptors_for(const ucred& peer);
+    // Ends the connections of those who could do something under `before` that they cannot do now.
+    void review_clients(const Access& before);
+    void on_audit(std::size_t index, const control::Message& message);
+    // Of somebody who has come to the supervisor itself.
+    void note_request(const ucred& peer, control::Action action, bool allowed, std::string_view request, std::string_view subject = {}) const;
     void accept_pause(int listening, std::uint64_t tag);
     void accept_resume();
     static std::uint64_t listening_tag(std::size_t index);
@@ -139,7 +146,7 @@ private:
     void dump();
 
     Result<std::string> save_flight_data() const;
-    std::string answer(const std::string& request) const;
+    std::string answer(const std::string& request, const ControlServer::Peer& peer) const;
     std::string own_section() const;
     std::string child_section(std::size_t index) const;
     std::string values_section(const char* process, const StatusPage& page) const;
@@ -194,7 +201,7 @@ private:
     int realtime_priority_ = 0;                   // of membership, when it is real-time; 0: never
     Urgency urgency_;
     bool scheduled_ = false;                      // membership, as `urgency_` says
-    bool all_ready_said_ = false, accept_paused_ = false, access_said_ = false, crowded_said_ = false;
+    bool all_ready_said_ = false, accept_paused_ = false, short_said_ = false, crowded_said_ = false;
     bool resumed_ = false, renewed_ = false;
     struct Probe {
         Process process;

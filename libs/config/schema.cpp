@@ -189,7 +189,10 @@ constexpr Key kKeys[] = {
     {kSystem, "state_dir", text, "", 0, 0, "", N, 0, "Directory of the ring id and other state; by default /var/lib/motet, which is also used, with a warning, where this one cannot be written. The option --state-dir wins."},
 
     {"uidgid", "uid", text, "", 0, 0, "", R, 0, "User, by name or number."},
-    {"uidgid", "gid", text, "", 0, 0, "", R, 0, "Group, by name or number."},
+    {"uidgid", "gid", text, "", 0, 0, "", R, 0, "Group, by name or number. Only the group that a process runs as counts, and only for a user without an item of his own."},
+    {"uidgid", "role", word, "read member admin", 0, 0, "", R, 0, "read may look at everything; member may also join cpg_groups, write below cmap_prefixes and use libsam; admin, the default, may run the cluster. It wins over a grant through cmap. A reload ends the connections of who loses a right."},
+    {"uidgid", "cpg_groups", text, "", 0, 0, "", R, 0, "Groups that a member may join, separated by blanks; a name that ends with * stands for all that begin so."},
+    {"uidgid", "cmap_prefixes", text, "", 0, 0, "", R, 0, "Beginnings of the keys that a member may write, separated by blanks; the node's own keys are never among them."},
 
     {kResources, "watchdog_device", text, "", 0, 0, "off", R, 0, "Watchdog device, or off. The configuration file alone decides about it, as about logging.logfile."},
     {kResources, "watchdog_timeout", u32, "s", 2, 120, "6", L, 0, "Time after which the watchdog resets the machine."},
@@ -359,7 +362,9 @@ const Key* find_key(std::string_view section, std::string_view name) {
 }
 
 const Key* find_key(std::string_view cmap_name) {
-    // uidgid alone changes its shape on the way into the map: uidgid.config.uid.<n> = 1.
+    // uidgid alone changes its shape on the way into the map: uidgid.config.uid.<n> = 1, or uidgid.config.uid.<n>.role.
+    if (cmap_name.starts_with("uidgid.config."))
+        if (const Key* below = find_key("uidgid", cmap_name.substr(cmap_name.rfind('.') + 1))) return below;
     if (cmap_name.starts_with("uidgid.config.uid.")) return find_key("uidgid", "uid");
     if (cmap_name.starts_with("uidgid.config.gid.")) return find_key("uidgid", "gid");
     for (const Key& key : kKeys) {

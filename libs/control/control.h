@@ -53,6 +53,9 @@ enum class Type : std::uint32_t {
     fatal = 17,       // child -> : body: why it cannot go on; the exit follows. a = exit code the daemon should use; b = 1 from a
                       //            worker: what it keeps for a successor is of no use
     flight_data = 24, // confdb -> : a client has set runtime.blackbox.dump_state (a = 1) or dump_flight_data (a = 2)
+    audit = 70,       // worker -> : a = connection, b = Action (audit.h), c = 1 allowed, d = refusals that it stands for; body: the
+                      //             request's name, an end of line, what it is about
+    revoke = 71,      // -> worker: body: u64 connections whose users have lost a right; cut them off
     quarantine = 23,  // -> worker: a connection, b position: its request that ends there has ended two workers; cut the client off
 };
 // Descriptors of `start`, in this order:
@@ -76,7 +79,7 @@ struct ConnEntry {
     std::uint64_t id = 0;
     std::int32_t pid = 0;
     std::uint32_t uid = 0, gid = 0;
-    std::uint32_t flags = 0;      // none defined yet
+    std::uint32_t role = 0;       // config::Role; 0 from a supervisor that knows none
     std::uint64_t reserved = 0;
     char process[16] = {};        // name of the program, ended by NUL
 };

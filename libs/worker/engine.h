@@ -18,6 +18,7 @@
 #include "libs/feed/feed.h"
 #include "libs/metrics/values.h"
 #include "libs/wire/leases.h"
+#include "libs/worker/requests.h"
 
 namespace motet::worker {
 
@@ -78,6 +79,8 @@ public:
     virtual void on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) = 0;
     virtual void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) = 0;
     virtual void on_disconnect(ConnId conn) = 0;
+    // Of a request whose rule has Also::key (requests.h), before on_request(). It changes nothing.
+    virtual Target target_of(std::uint16_t, ByteView) const { return {}; }
 
     // Called when `deadline()` has passed, and now and then besides.
     virtual Instant deadline() const { return kNever; }

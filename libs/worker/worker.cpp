@@ -37,6 +37,7 @@ Worker::Worker(const Program& program, loop::Poller& poller, Started started)
               ring::Producer(started_.submit.second(), started_.delivery.second())),
       clients_(poller, *this, {.backlog_per_client = started_.settings.config.number_or("ipc.client_backlog_bytes", ipc::Limits().backlog_per_client)},
                started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
+      guard_(name_, started_.settings.config, [this](std::uint16_t type, ByteView payload) { return engine_->target_of(type, payload); }, record),
       spin_(loop::spin_limit(started_.settings.config.number_or("workers.spin_us", loop::kSpinDefaultUs))),
       values_(metrics::values_area(started_.status)),
       traffic_(started_.settings.services) {

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "libs/metrics/values.h"
 #include "libs/ring/ring.h"
 #include "libs/worker/engine.h"
+#include "libs/worker/guard.h"
 #include "libs/loop/spin.h"
 #include "libs/worker/start.h"
 #include "libs/worker/traffic.h"
@@ -46,6 +48,10 @@ private:
     bool has_room() override;
     bool on_request(const ipc::Request& request) override;
     void on_closed(ConnId conn) override;
+    void serve(const ipc::Request& request);
+    void serve_guarded(ipc::Request request);
+    static bool record(const Guard::Entry& entry);
+    void revoke(ByteView connections);
 
     // What outlives the process: resume.cpp.
     bool resumable() const { return started_.journal.has_value(); }
@@ -89,6 +95,8 @@ private:
     Uplink uplink_;
     ipc::Server clients_;
     std::unique_ptr<Engine> engine_;
+    Guard guard_;
+    std::optional<std::uint16_t> guarded_;   // type of the request being handled, if the guard has looked at it
     loop::Spin spin_;
     loop::Spin::For awaited_ = loop::Spin::For::requests;
     control::Message message_;

@@ -8,6 +8,7 @@
 
 #include "libs/base/assert.h"
 #include "libs/base/log.h"
+#include "libs/ipc/hello.h"
 #include "libs/worker/worker.h"
 
 namespace motet::worker {
@@ -58,6 +59,8 @@ void Worker::reply(ConnId conn, std::uint64_t request, std::span<const ByteView>
     MOTET_ASSERT(promise_ != Promise::request || promised_submits_ == 0, "a pure request causes a submission and a reply");
     publish_submits();
     clients_.reply(conn, request, pieces);
+    if (guarded_ && !pieces.empty() && Reader(pieces[0]).u32() == static_cast<std::uint32_t>(ipc::Outcome::access))
+        guard_.on_denied(conn, *guarded_, loop::monotonic_now());
 }
 
 void Worker::event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) {
@@ -80,15 +83,53 @@ void Worker::close(ConnId conn, Close why) {
 bool Worker::has_room() { return uplink_.has_room() && !(resumable() && started_.journal->due()); }
 
 bool Worker::on_request(const ipc::Request& request) {
+    if (guard_.is_free(request.type)) serve(request);
+    else serve_guarded(request);
+    return true;
+}
+
+// The service gets the very bytes that were judged, not what the client has made of them since.
+void Worker::serve_guarded(ipc::Request request) {
+    const Bytes payload(request.payload.begin(), request.payload.end());
+    request.payload = payload;
+    if (resumable()) {
+        if (cut_off_if_quarantined(request.conn, request.position_after)) return;
+        started_.journal->mark(ring::Marker::request, request.conn, request.position_after);
+    }
+    const Guard::Verdict verdict = guard_.judge(request.conn, request.type, payload, loop::monotonic_now());
+    if (resumable()) started_.journal->unmark();
+    if (verdict == Guard::Verdict::allowed) {
+        guarded_ = request.type;
+        serve(request);
+        return guarded_.reset();
+    }
+    // The replies of all our services begin so.
+    const ipc::Outcome outcome = verdict == Guard::Verdict::refused ? ipc::Outcome::access : ipc::Outcome::try_again;
+    const std::uint32_t words[] = {static_cast<std::uint32_t>(outcome), 0};
+    const ByteView answer{reinterpret_cast<const std::uint8_t*>(words), sizeof words};
+    reply(request.conn, request.number, {&answer, 1});
+}
+
+bool Worker::record(const Guard::Entry& entry) {
+    const std::string text = entry.request + "\n" + entry.subject.substr(0, control::kLineMax);
+    const auto action = static_cast<std::uint64_t>(entry.action);
+    return control::send(control::kChildFd, control::header_of(control::Type::audit, entry.conn, action, entry.allowed ? 1 : 0, entry.count), as_bytes(text));
+}
+
+void Worker::revoke(ByteView connections) {
+    for (Reader in(connections); in.remaining() >= sizeof(ConnId);) clients_.cut_off(in.u64(), ring::CutReason::access);
+}
+
+void Worker::serve(const ipc::Request& request) {
     if (!resumable()) {
         request_conn_ = request.conn;
         request_after_ = request.position_after;
         engine_->on_request(request.conn, request.type, request.number, request.payload);
         request_conn_ = 0;
         if (uplink_.worth_publishing()) publish_submits();
-        return true;
+        return;
     }
-    if (cut_off_if_quarantined(request.conn, request.position_after)) return true;
+    if (cut_off_if_quarantined(request.conn, request.position_after)) return;
     Journal::Entry entry{.kind = ring::Marker::request,
                          .type = request.type,
                          .conn = request.conn,
@@ -103,12 +144,12 @@ bool Worker::on_request(const ipc::Request& request) {
     answer_request(entry);
     promise_ = Promise::none;
     if (uplink_.worth_publishing()) publish_submits();
-    return true;
 }
 
 void Worker::on_closed(ConnId conn) {
     MOTET_LOG(debug, "connection %llu is closed", static_cast<unsigned long long>(conn));
     if (known_.contains(conn)) disconnect(conn);
+    guard_.on_disconnect(conn);
     ++closed_;
     drops_.push_back(conn);
 }
@@ -137,10 +178,13 @@ void Worker::on_control() {
                 control::send(control::kChildFd, ready);
                 break;
             }
+            case control::Type::revoke: revoke(message_.body); break;
             case control::Type::stop: stopping_ = true; break;
             case control::Type::dump: dump(); break;
             case control::Type::config:
                 log::take_packed(message_.header.b);
+                if (message_.fds.size() == 1)
+                    if (const auto configuration = read_config(message_.fds[0])) guard_.configure(*configuration);
                 [[fallthrough]];
             default:
                 if (!serving_) {   // not before the engine is what it was
@@ -175,6 +219,8 @@ void Worker::adopt_clients(control::Message& message) {
         if (!adopted) {
             MOTET_LOG(warning, "%s; closed", adopted.error().text.c_str());
             drops_.push_back(entry.id);
+        } else if (!guard_.on_connect(entry)) {
+            clients_.cut_off(entry.id, ring::CutReason::access);
         } else if (!serving_) {
             handed_.push_back(entry);
         } else if (adopted->used_before) {

@@ -61,7 +61,7 @@ private:
         } else if (part.path == "nodelist.node" || part.path == "services") {
             merge(part, add(part.path, 0));
         } else if (part.path == "uidgid") {
-            split(part, 0);
+            split_access(part);
         } else if (part.path == "totem.interface") {
             merge(part, section(part.path, link_of(part)));
         } else if (part.path == "totem.interface.member" && outer.path == "totem.interface") {
@@ -108,6 +108,19 @@ private:
             if (last_value(out_.parts[item], s.name)) item = add(part.path, parent);
             out_.parts[item].settings.push_back(s);
         }
+    }
+
+    // The role belongs to all users and groups of a section, so each of its items gets it.
+    void split_access(Part part) {
+        const auto is_right = [](const Setting& s) {
+            return s.name == "role" || s.name == "cpg_groups" || s.name == "cmap_prefixes";
+        };
+        Part rights = part;
+        std::erase_if(rights.settings, [&](const Setting& s) { return !is_right(s); });
+        std::erase_if(part.settings, is_right);
+        std::size_t item = out_.parts.size();
+        split(part, 0);
+        for (; item < out_.parts.size(); ++item) merge(rights, item);
     }
 
     const Document& in_;

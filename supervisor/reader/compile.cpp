@@ -8,6 +8,7 @@
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
 #include "libs/config/checks.h"
+#include "libs/config/roles.h"
 #include "libs/config/schema.h"
 #include "supervisor/reader/defaults.h"
 #include "supervisor/reader/text.h"
@@ -51,6 +52,7 @@ public:
         yaml_ = document.yaml;
         take(document);
         for (const Source& source : input_.uidgid) take_access(source);
+        roles_.write(snapshot_);
         yaml_ = document.yaml;
         ignored_keys();
         if (!document.yaml) corosync_defaults();
@@ -94,7 +96,8 @@ private:
     void member(const Part& part, const std::string& interface_prefix);
     void subsystem(const Part& part);
     void access(const Part& part);
-    void one_access(const Setting& setting);
+    config::Rights rights(const Part& part);
+    void one_access(const Setting& setting, const config::Rights& rights);
     void ignored_keys();
     void corosync_defaults();
     void node_ids();
@@ -138,6 +141,7 @@ private:
     Problems& problems_;
     bool yaml_ = true;
     Snapshot snapshot_;
+    config::Roles roles_;
     std::map<std::string, Place, std::less<>> places_;   // of keys and of sections
     std::vector<std::string> prefixes_;                  // of the document's parts: "nodelist.node.0."
     std::size_t nodes_ = 0, services_ = 0;
@@ -361,16 +365,41 @@ void Compiler::subsystem(const Part& p) {
 
 void Compiler::access(const Part& p) {
     places_.try_emplace("uidgid", p.at);
+    const config::Rights given = rights(p);
     for (const Setting& s : p.settings) {
         if (s.name == "uid" || s.name == "gid") {
-            one_access(s);
-        } else if (!(yaml_ && s.name.starts_with("x-"))) {
-            problems_.fail(s.at, "uidgid." + s.name, "Only uid and gid are allowed items; remove it");
+            one_access(s, given);
+        } else if (config::find_key("uidgid", s.name) == nullptr && !(yaml_ && s.name.starts_with("x-"))) {
+            problems_.fail(s.at, "uidgid." + s.name, "Only uid and gid are allowed items, with role, cpg_groups and cmap_prefixes; remove it");
         }
     }
 }
 
-void Compiler::one_access(const Setting& s) {
+// They belong to every user and group of the item.
+config::Rights Compiler::rights(const Part& p) {
+    config::Rights out{.role = config::Role::admin};
+    std::map<std::string, Place> seen;
+    for (const Setting& s : p.settings) {
+        const Key* key = config::find_key("uidgid", s.name);
+        if (key == nullptr || s.name == "uid" || s.name == "gid") continue;
+        const Result<std::string> value = config::normalise(*key, s.value, yaml_);
+        if (!seen.emplace(s.name, s.at).second) problems_.fail(s.at, "uidgid." + s.name, "stands twice in one item; give each role a uidgid section of its own");
+        else if (!value) problems_.fail(s.at, "uidgid." + s.name, value.error().text + "; correct it");
+        else if (s.name == "role") out.role = config::role_of_item(*value).value_or(config::Role::none);
+        else (s.name == "cpg_groups" ? out.cpg_groups : out.cmap_prefixes) = config::words_in(*value);
+    }
+    // It was meant for the item before, whose user would stay an admin.
+    if (!seen.empty() && std::none_of(p.settings.begin(), p.settings.end(), [](const Setting& s) { return s.name == "uid" || s.name == "gid"; }))
+        problems_.fail(seen.begin()->second, "uidgid." + seen.begin()->first, "belongs to nobody; put it into the item of its uid or gid");
+    for (const auto& [list, at] : seen)
+        if (list != "role" && out.role != config::Role::member) problems_.fail(at, "uidgid." + list, "limits a member only; write role: member, or remove it");
+    for (const std::string& prefix : out.cmap_prefixes)
+        if (config::role_to_write(prefix) != config::Role::member)
+            problems_.fail(seen["cmap_prefixes"], "uidgid.cmap_prefixes", prefix.substr(0, 60) + " is among the node's own keys, which no member writes; remove it");
+    return out;
+}
+
+void Compiler::one_access(const Setting& s, const config::Rights& rights) {
     const bool user = s.name == "uid";
     std::uint32_t number = 0;
     const auto [end, failure] = std::from_chars(s.value.data(), s.value.data() + s.value.size(), number);
@@ -385,7 +414,11 @@ void Compiler::one_access(const Setting& s) {
                        (user ? "/etc/passwd" : "/etc/group") + "; create it or remove the line");
         return;
     }
-    store("uidgid.config." + s.name + "." + std::to_string(*id), "1", s.at);
+    const auto which = user ? config::Roles::Of::user : config::Roles::Of::group;
+    if (const config::Rights* before = roles_.find(which, *id); before != nullptr && before->role != rights.role)
+        problems_.warn(s.at, "uidgid." + s.name, "'" + s.value.substr(0, 60) + "' is listed as " + std::string(name(before->role)) + " and as " +
+                       std::string(name(rights.role)) + "; the higher role counts. Remove one of the items, which may be in uidgid.d");
+    roles_.add(which, *id, rights);
 }
 
 void Compiler::tell(const Ignored& ignored, const char* before, const char* behind) {

@@ -193,6 +193,7 @@ private:
 
     static bool only_here(std::string_view section, std::string_view name, std::string_view value) {
         if (section == "totem" && name == "transport_next") return true;
+        if (section == "uidgid") return name == "role" || name == "cpg_groups" || name == "cmap_prefixes";
         if (section == "totem" && name == "transport") return value == "rdma" || value == "iba" || value == "udps";
         if (section == "quorum" && name == "provider") return value != "corosync_votequorum";
         return section == "system" && name == "sched_rr" && value == "auto";

@@ -51,6 +51,7 @@ integration_tests = \
 	tests/integration/replace_supervisor.py \
 	tests/integration/resources.py \
 	tests/integration/rsm_linearizable.py \
+	tests/integration/roles.py \
 	tests/integration/sam_alone.py \
 	tests/integration/sam_cluster.py \
 	tests/integration/sam_healthy.py \
@@ -109,6 +110,7 @@ EXTRA_DIST += \
 
 # The client programs. One without _SOURCES is built from NAME.c.
 check_PROGRAMS += \
+	tests/integration/clients/ask_as \
 	tests/integration/clients/cfg_client \
 	tests/integration/clients/cmap_api \
 	tests/integration/clients/cmap_watch \
@@ -127,6 +129,8 @@ check_PROGRAMS += \
 	tests/integration/clients/service_load \
 	tests/integration/clients/silent
 cpg_client_libs = libs/client/libcpg.la libs/client/libcorosync_common.la
+tests_integration_clients_ask_as_SOURCES = tests/integration/clients/ask_as.cpp
+tests_integration_clients_ask_as_LDADD = libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
 tests_integration_clients_cfg_client_LDADD = libs/client/libcfg.la libs/client/libcorosync_common.la
 tests_integration_clients_cmap_api_LDADD = libs/client/libcmap.la libs/client/libcorosync_common.la
 tests_integration_clients_cmap_watch_LDADD = libs/client/libcmap.la libs/client/libcorosync_common.la

@@ -7,6 +7,7 @@ import os
 import signal
 
 from harness import LIBRARIES, Checks, Cluster, binary, has_corosync, need_namespaces, wait_for
+from harness.build import TOP
 from harness.pacemaker import DAEMONS, WORKERS, Pacemaker, need_pacemaker
 
 # Those that speak to the cluster themselves, each with its connection to cpg.
@@ -53,6 +54,32 @@ def workers_die(checks, parts):
     checks.steady("and their logs know nothing of it", not noticed, noticed[:5])
 
 
+def limit_rights(cluster):
+    """By the example of the manual."""
+    with open(f"{TOP}/docs/roles.md") as file:
+        example = file.read().split("## Pacemaker")[1].split("```\n")[1]
+    for node in cluster.nodes:
+        folder = os.path.join(os.path.dirname(node.config), "uidgid.d")
+        os.makedirs(folder, exist_ok=True)
+        with open(f"{folder}/pacemaker", "w") as file:
+            file.write(example)
+    cluster.must(1, binary("corosync-cfgtool"), "-R")
+
+
+def operator(checks, cluster, parts):
+    refused = [e["text"] for node in cluster.nodes for e in node.events(kind="audit", allowed=False)]
+    checks.that("with the roles of the manual Pacemaker is refused nothing", not refused, refused[:5])
+    become = ("setpriv", "--reuid=nobody", "--regid=haclient", "--clear-groups")
+    if parts[0].run(*become, binary("corosync-cfgtool"), "-h").returncode > 1:
+        print("skip - an operator: the build tree is not readable for everybody")
+        return
+    seen = parts[0].run(*become, "crm_mon", "-1")
+    checks.that("an operator in haclient runs crm_mon", seen.returncode == 0 and "dummy" in seen.stdout, seen)
+    parts[0].run(*become, binary("corosync-cfgtool"), "-k", "2")
+    checks.that("and cannot kill a node, although Pacemaker has granted his group access",
+                cluster.node(1).events(action="grant", allowed=True) and cluster.node(1).events(action="kill", allowed=False, role="read"), cluster.node(1).events(kind="audit"))
+
+
 def begin(checks, cluster, name):
     parts = [Pacemaker(cluster, n) for n in range(1, cluster.n + 1)]
     everyone = {p.name for p in parts}
@@ -90,6 +117,7 @@ def node_dies(checks, name, parts, everyone):
 
 def motet(checks):
     with Cluster("mmm", token=1000, rr="no") as cluster:
+        limit_rights(cluster)
         parts, everyone = begin(checks, cluster, "Motet")
         for p in parts:
             maps = {name: open(f"/proc/{pid}/maps").read() for name, pid in p.daemons().items()}
@@ -98,6 +126,8 @@ def motet(checks):
         workers_die(checks, parts)
         move_away(checks, "Motet", parts, parts[0].status()[2]["dummy"])
         node_dies(checks, "Motet", parts, everyone)
+
+        operator(checks, cluster, parts)
 
         alone, *others = parts
         for p in others:

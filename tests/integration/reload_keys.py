@@ -61,8 +61,10 @@ def groups(cluster):
         "uidgid.uid": "1",
         "uidgid.gid": "1",
     }
-    own = changeable("logging.", "resources.", "uidgid.", "ipc.") | {"ipc.connections_max": 100}
+    own = changeable("logging.", "resources.", "ipc.") | {"ipc.connections_max": 100}
     yield "logs, access and monitors", one_by_one(texts | {name: value for name, value in own.items() if name not in texts})
+    member = {"uidgid.uid": "1", "uidgid.role": "member", "uidgid.cpg_groups": "a b", "uidgid.cmap_prefixes": "app."}
+    yield "a role", one_by_one(member)
     yield "two_node", [{"quorum.two_node": 1}]
     device = {"net.host": "127.0.0.1", "net.algorithm": "lms", "net.tie_breaker": "highest", "heuristics.exec_x": "/bin/true", "votes": 1}
     device = {f"quorum.device.{name}": value for name, value in device.items()} | {"quorum.device.model": "net"}

@@ -236,7 +236,7 @@ def access(checks, node):
 
     since = len(node.log())
     served, out = result()
-    lines = [line for line in node.log()[since:].splitlines() if f"user {user.pw_uid}" in line]
+    lines = [line for line in node.log()[since:].splitlines() if f"user {user.pw_uid}" in line and "a connection" in line]
     checks.that("an unlisted user is refused, with one line of the log", not served and len(lines) == 1, (out, node.log()[since:]))
     with open(node.config) as f:
         text = f.read()

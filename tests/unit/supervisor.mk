@@ -1,6 +1,6 @@
 if HAVE_GTEST
 check_PROGRAMS += tests/unit/supervisor_tests
-tests_unit_supervisor_tests_SOURCES = tests/unit/supervisor/access_test.cpp tests/unit/supervisor/configuration_test.cpp tests/unit/supervisor/fdstore_test.cpp tests/unit/supervisor/keyfile_test.cpp \
+tests_unit_supervisor_tests_SOURCES = tests/unit/supervisor/access_test.cpp tests/unit/supervisor/configuration_test.cpp tests/unit/supervisor/fdstore_test.cpp tests/unit/supervisor/keyfile_test.cpp tests/unit/supervisor/ledger_test.cpp \
 	tests/unit/supervisor/options_test.cpp tests/unit/libs/base/log_test.cpp tests/unit/libs/base/json_test.cpp tests/unit/supervisor/event_kinds_test.cpp tests/unit/supervisor/cpu_group_test.cpp tests/unit/supervisor/oom_test.cpp tests/unit/supervisor/notify_test.cpp tests/unit/supervisor/permissions_test.cpp \
 	tests/unit/supervisor/stall_test.cpp tests/unit/supervisor/state_dir_test.cpp tests/unit/supervisor/plan_test.cpp tests/unit/supervisor/remembered_test.cpp \
 	tests/unit/supervisor/state_test.cpp tests/unit/supervisor/status_page_test.cpp tests/unit/supervisor/subsystems_test.cpp tests/unit/supervisor/take_over_test.cpp \

@@ -13,6 +13,7 @@
 #include "workers/confdb/control_part.h"
 #include "workers/confdb/fill.h"
 #include "workers/confdb/objects_part.h"
+#include "workers/confdb/targets.h"
 
 namespace motet::confdb {
 namespace {
@@ -121,6 +122,8 @@ void Engine::on_disconnect(ConnId conn) {
     if (part != nullptr) part->on_disconnect(conn);
     settle();
 }
+
+worker::Target Engine::target_of(std::uint16_t type, ByteView payload) const { return confdb::target_of(store_, type, payload); }
 
 bool Engine::is_pure_request(ConnId conn, std::uint16_t type) const {
     const auto client = clients_.find(conn);

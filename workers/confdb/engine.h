@@ -29,6 +29,7 @@ public:
     void on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) override;
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override;
+    worker::Target target_of(std::uint16_t type, ByteView payload) const override;
     Instant deadline() const override;
     void on_time(Instant now) override;
     bool synchronised() const override { return synchronised_; }

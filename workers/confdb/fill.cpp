@@ -35,7 +35,7 @@ std::uint32_t ms(Duration duration) { return static_cast<std::uint32_t>(duration
 }  // namespace
 
 Value typed(std::string_view key, std::string_view text) {
-    if (key.starts_with("uidgid.config.")) return number_or_text<std::uint8_t>(Type::u8, text);
+    if (key.starts_with("uidgid.config.") && key.back() >= '0' && key.back() <= '9') return number_or_text<std::uint8_t>(Type::u8, text);
     if (key == config::kLocalPosition) return number_or_text<std::uint32_t>(Type::u32, text);
     const config::Key* known = config::find_key(key);
     if (known == nullptr) return Value::text(text);

@@ -335,9 +335,10 @@ void Core::each(const std::function<void(const Shown&)>& show) const {
     for (const App& app : ended_) one(app);
 }
 
+// The watchdog then resets the machine, which no user but root may bring about.
 bool Core::any_failed_for_good() const {
     return std::any_of(ended_.begin(), ended_.end(), [](const App& app) {
-        return (app.policy & 16) != 0 && app.supervision == Supervision::ended && app.now.state == static_cast<std::uint32_t>(wire::State::failed);
+        return app.uid == 0 && (app.policy & 16) != 0 && app.supervision == Supervision::ended && app.now.state == static_cast<std::uint32_t>(wire::State::failed);
     });
 }
 

@@ -64,8 +64,9 @@ TEST(Permissions, OnlyConfdbBringsWhatClientsHaveSet) {
 TEST(Permissions, OnlyWhoCountsVotesHasThemKept) { EXPECT_EQ(granted(Type::expected_votes), "quorum "); }
 
 TEST(Permissions, WhatTheSupervisorSaysNobodySaysToIt) {
-    for (const Type type : {Type::start, Type::conns, Type::go, Type::stop, Type::dump, Type::link, Type::key,
-                            Type::prepared, Type::applied, Type::config, Type::reload, Type::pages, Type::quarantine}) {
+    for (const Type type :
+         {Type::start, Type::conns, Type::go, Type::stop, Type::dump, Type::link, Type::key, Type::prepared, Type::applied,
+          Type::config, Type::reload, Type::pages, Type::quarantine, Type::revoke}) {
         EXPECT_EQ(granted(type), "") << static_cast<int>(type);
         EXPECT_EQ(permission(kChildren[kMembership], true, type), Permission::refused) << static_cast<int>(type);
     }

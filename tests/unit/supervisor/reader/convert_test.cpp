@@ -240,6 +240,7 @@ void expect_same_in_force(const std::string& from, const std::string& text) {
 
 TEST(Convert, EveryUserAndGroupKeepsItsAccess) {
     expect_same_in_force("corosync.conf", kSmallConf + "uidgid {\n uid: hacluster\n gid: 5\n uid: 7\n gid: 8\n gid: 9\n}\n");
+    expect_same_in_force("corosync.conf", kSmallConf + "uidgid {\n uid: 6\n uid: 7\n role: member\n uid: 8\n cpg_groups: a b*\n}\n");
 }
 
 TEST(Convert, SectionsOfOneLinkBecomeOneItemWithAllMembers) {

@@ -1,0 +1,63 @@
+// What the items of uidgid give to users and groups, and which role may write which key of cmap. Pure.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "libs/config/snapshot.h"
+
+namespace motet::config {
+
+// Each may do all that those before it may. The numbers travel from the supervisor to the workers.
+enum class Role : std::uint8_t {
+    none = 1,
+    read,
+    member,
+    admin,
+    root,  // also the user that motet runs as; no item of uidgid gives it
+};
+std::string_view name(Role role);
+std::optional<Role> role_of_item(std::string_view word);
+
+struct Rights {
+    using Words = std::set<std::string, std::less<>>;
+
+    Role role = Role::none;
+    Words cpg_groups = {};  // of a member; one that ends with * stands for all that begin so
+    Words cmap_prefixes = {};
+
+    bool may_join(std::string_view group) const;
+    bool lists_key(std::string_view key) const;
+    bool includes(const Rights& other) const;
+    // The higher role, and what either lists.
+    void add(const Rights& other);
+};
+Rights::Words words_in(std::string_view list);
+
+// An admin is uidgid.config.uid.N = 1, as with Corosync. Lower roles stand below that name without it, so that a program
+// that knows no roles takes them for nobody, and not for an admin.
+class Roles {
+public:
+    enum class Of : std::uint8_t { user, group };
+
+    Roles() = default;
+    explicit Roles(const Snapshot& snapshot);
+    void add(Of which, std::uint32_t id, const Rights& rights);
+    void write(Snapshot& snapshot) const;
+
+    // The user's own item comes before that of his group. Null: the file has neither.
+    const Rights* find(std::uint32_t uid, std::uint32_t gid) const;
+    const Rights* find(Of which, std::uint32_t id) const;
+
+private:
+    std::map<std::pair<Of, std::uint32_t>, Rights> items_;
+};
+
+// `member` for a key of an application. Of the node's own keys a list names those that `admin` may write; all others, and
+// so every new one, need `root`.
+Role role_to_write(std::string_view key);
+
+}  // namespace motet::config
