@@ -26,8 +26,13 @@ totem:
   crypto_hash: sha256
   # Second transport, for moving a running ring: the node speaks it beside knet. See docs/udps.md. [udps]
   #transport_next:
-  # Version of the configuration; a node that comes with a lower one than the ring has does not join.
+  # Version of the configuration; motetctl raises it with every change. What becomes of a node that comes with
+  # a lower one than the ring has, outdated_node says.
   #config_version: 0
+  # What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or
+  # stay, without quorum if its file would decide quorum differently, so that a reload can mend it.
+  # [stop|stay]
+  #outdated_node: stop
   # Clears the top bit of node ids derived from addresses. [yes|no]
   #clear_node_high_bit: no
   # Library that does the cryptography. [nss|openssl]

@@ -144,23 +144,31 @@ std::vector<std::string> waiting_for_restart(const Snapshot& snapshot) {
     return out;
 }
 
+Snapshot as_written(const Snapshot& snapshot) {
+    Snapshot out = snapshot;
+    for (const std::string& key : waiting_for_restart(snapshot)) {
+        const std::string wanted(snapshot.get_or(std::string(kRestartPrefix) + key, ""));
+        if (wanted.empty()) out.erase(key);
+        else out.set(key, wanted);
+    }
+    return out;
+}
+
+bool is_shared(std::string_view key) {
+    const bool of_cluster = key.starts_with("totem.") || key.starts_with("nodelist.") || key.starts_with("quorum.");
+    // What a node may have for itself: where its key lies, which network it binds to, which of the nodes it is.
+    const bool own = secret(key) || key == "totem.keyfile" || key == "totem.nodeid" || key == kLocalPosition || key == "quorum.votes" ||
+                     key.ends_with(".bindnetaddr") || key.starts_with("quorum.device.heuristics.") || key.find(".x-") != key.npos;
+    return of_cluster && !own;
+}
+
 std::string shared_settings(const Snapshot& snapshot) {
     std::vector<std::string> lines;
     const std::vector<std::size_t> ranks = ranks_by_id(snapshot);
     // What waits for a restart must be alike too: the node that comes back with it would be alone.
-    Snapshot as_written = snapshot;
-    for (const std::string& key : waiting_for_restart(snapshot)) {
-        const std::string wanted(snapshot.get_or(std::string(kRestartPrefix) + key, ""));
-        if (wanted.empty()) as_written.erase(key);
-        else as_written.set(key, wanted);
-    }
-    for (const auto& [key, value] : as_written.entries()) {
-        const bool of_cluster = key.starts_with("totem.") || key.starts_with("nodelist.") || key.starts_with("quorum.");
-        // What a node may have for itself: where its key lies, which network it binds to, which of the nodes it is.
-        const bool own = secret(key) || key == "totem.keyfile" || key == "totem.nodeid" || key == kLocalPosition || key == "quorum.votes" ||
-                         key.ends_with(".bindnetaddr") || key.starts_with("quorum.device.heuristics.") || key.find(".x-") != key.npos;
-        if (of_cluster && !own && !is_derived_id(snapshot, key)) lines.push_back(with_rank(key, ranks) + "=" + value + "\n");
-    }
+    const Snapshot file = as_written(snapshot);
+    for (const auto& [key, value] : file.entries())
+        if (is_shared(key) && !is_derived_id(snapshot, key)) lines.push_back(with_rank(key, ranks) + "=" + value + "\n");
     // By key, as the reader of the other side compares them.
     std::sort(lines.begin(), lines.end(), [](const std::string& a, const std::string& b) { return a.substr(0, a.find('=')) < b.substr(0, b.find('=')); });
     std::string out;

@@ -38,6 +38,11 @@ Merged merge(const Snapshot& running, const Snapshot& fresh);
 // Keys that wait for a restart, as the file has them.
 std::vector<std::string> waiting_for_restart(const Snapshot& snapshot);
 
+// With those keys as the file has them.
+Snapshot as_written(const Snapshot& snapshot);
+
+// Whether a key must be alike on all nodes.
+bool is_shared(std::string_view key);
 // "key=value" lines, sorted: the settings that must be alike on all nodes. Secrets are left out.
 std::string shared_settings(const Snapshot& snapshot);
 // A node of both lists has another address on a link that it keeps.

@@ -80,7 +80,9 @@ std::string motet_yaml(const NewCluster& cluster) {
         "# The same on every node of the cluster; all keys are explained in motet.yaml(5).\n"
         "totem:\n  version: 2\n  cluster_name: \"" +
         cluster.name + "\"\n  transport: " + cluster.transport +
-        "\n  # A silent node is noticed as soon in a large cluster as in a small one.\n  token_coefficient: 0\nnodelist:\n";
+        "\n  # Raised by motetctl apply. A node that has missed a change stays in the ring, and says so.\n"
+        "  config_version: 1\n  outdated_node: stay\n  # A silent node is noticed as soon in a large cluster as in a small "
+        "one.\n  token_coefficient: 0\nnodelist:\n";
     for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
         const NewNode& node = cluster.nodes[i];
         out += "  - nodeid: " + std::to_string(i + 1) + "\n";

@@ -16,7 +16,7 @@ libs_wire_libwire_la_SOURCES = libs/wire/client_cfg.h libs/wire/client_confdb.h 
 	libs/wire/sync.cpp libs/wire/sync.h \
 	libs/wire/cpg.cpp libs/wire/cpg.h \
 	libs/wire/cmap.cpp libs/wire/cmap.h \
-	libs/wire/votequorum.cpp libs/wire/votequorum.h \
+	libs/wire/terms.cpp libs/wire/terms.h libs/wire/votequorum.cpp libs/wire/votequorum.h \
 	libs/wire/cfg.cpp libs/wire/cfg.h \
 	libs/wire/cfg_reload.cpp libs/wire/cfg_reload.h \
 	libs/wire/pload.cpp libs/wire/pload.h

@@ -37,6 +37,7 @@ struct NodeInfo {
     std::uint32_t votes = 0, expected_votes = 0, flags = 0;
 };
 // The last is Motet's own, for rings without Corosync nodes: `nodeid` and `value` are the ring's representative and the low half of its sequence.
+// 65 is taken by terms.h.
 enum class Parameter : std::uint8_t { expected_votes = 1, node_votes = 2, cancel_wait_for_all = 3, last_man_window = 64 };
 struct Reconfigure {
     NodeId nodeid = 0;

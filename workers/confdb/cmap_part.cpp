@@ -39,6 +39,8 @@ std::uint64_t CmapPart::own_version() const {
     return key != nullptr && key->value.type == Type::u64 ? key->value.integer() : 0;
 }
 
+bool CmapPart::outdated_stays() const { return shared_.settings.config.get("totem.outdated_node") == "stay"; }
+
 std::string CmapPart::member(NodeId node, const char* what) const { return "runtime.members." + std::to_string(node) + "." + what; }
 
 void CmapPart::joined(NodeId node) {
@@ -80,13 +82,13 @@ void CmapPart::on_message(const feed::Message& message) {
     shared_.store.set(member(message.from, "config_version"), Value::u64(heard->version));
     if (!heard->worth_saying) return;
     const bool older = heard->version < version_.mine();
-    MOTET_LOG(warning, "node %u has version %llu of the configuration, this node %llu: copy the newer file to %s, which stops at a change of the ring",
+    MOTET_LOG(warning, "node %u has version %llu of the configuration, this node %llu: copy the newer file to %s%s",
               message.from, static_cast<unsigned long long>(heard->version), static_cast<unsigned long long>(version_.mine()),
-              older ? "it" : "this node");
+              older ? "it" : "this node", outdated_stays() ? " with motetctl apply" : ", which stops at a change of the ring");
 }
 
 void CmapPart::on_activate(feed::Step) {
-    if (!version_.on_activate()) return;
+    if (!version_.on_activate() || outdated_stays()) return;
     const std::string why = "the configuration of this node is version " + std::to_string(version_.mine()) + ", another node has " +
                             std::to_string(version_.highest()) + ". Copy the newer file here, then start motet again.";
     control::Header header;

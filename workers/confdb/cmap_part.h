@@ -41,6 +41,7 @@ private:
     void on_object_deleted(const Object&, bool) override {}
 
     std::uint64_t own_version() const;
+    bool outdated_stays() const;
     std::string member(NodeId node, const char* what) const;
     void joined(NodeId node);
     void left(NodeId node);

@@ -35,9 +35,10 @@ bool Core::leases_suffice() const {
     const std::vector<NodeId> nodes = holders();
     if (std::ranges::count(nodes, settings_.self) == 0) return false;
     if (settings_.provider == Provider::votequorum) return votes_.carried_by(nodes);
-    const auto held = static_cast<std::size_t>(
-        std::ranges::count_if(settled_, [&](NodeId member) { return std::ranges::count(nodes, member) != 0; }));
-    return held == settled_.size() || (settings_.provider == Provider::majority && held * 2 > settings_.listed);
+    std::vector<NodeId> held = settled_;
+    std::erase_if(held, [&](NodeId member) { return std::ranges::count(nodes, member) == 0; });
+    return held.size() == settled_.size() ||
+           (settings_.provider == Provider::majority && counted(held) * 2 > settings_.listed);
 }
 
 void Core::check_leases() {

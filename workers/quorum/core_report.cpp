@@ -82,13 +82,34 @@ Words explain(const Votes& v) {
 
 }  // namespace
 
+bool Core::device_is_silent() const {
+    return settings_.provider == Provider::votequorum && votes_.settings().device.configured && (votes_.us().flags & wire_vq::kQdeviceAlive) == 0;
+}
+
+std::vector<std::string> Core::troubles() const {
+    std::vector<std::string> out = comparison_.troubles();
+    if (device_is_silent())
+        out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
+    else if (settings_.provider == Provider::votequorum && votes_.settings().device.configured && (votes_.us().flags & wire_vq::kQdeviceCastVote) == 0)
+        out.emplace_back("the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server");
+    const Settings& s = votes_.settings();
+    const bool even = s.expected_votes == 2 * s.votes && !s.two_node && !s.breaks_ties() && !s.device.configured;
+    if (settings_.provider == Provider::votequorum && s.listed == 2 && even)
+        out.emplace_back("a pair without a tie breaker: either node's failure stops both; set quorum.two_node, or add a quorum device");
+    return out;
+}
+
 std::string Core::status_json() const {
     JsonWriter json;
     json.open('{').field("provider", provider_name(settings_.provider)).field("synchronised", synchronised_).field("quorate", quorate());
     json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", settings_.self);
     json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
+    json.field("overruled", comparison_.overruled()).open("troubles", '[');
+    for (const std::string& trouble : troubles()) json.value(trouble);
+    json.close();
+    const Words overruled{comparison_.reason(), "the same file as the others, and a reload"};
     if (settings_.provider != Provider::votequorum) {
-        const std::size_t here = members_.size(), listed = settings_.listed;
+        const std::size_t here = counted(members_), listed = settings_.listed;
         const std::size_t needed = settings_.provider == Provider::all ? listed : listed / 2 + 1;
         std::string why = "no provider is configured, so every node may always go on", change = "nothing";
         if (settings_.provider != Provider::none) {
@@ -97,10 +118,11 @@ std::string Core::status_json() const {
             change = here >= needed ? "the loss of " + count(here - needed + 1, "node") : count(needed - here, "more node");
         }
         if (lapsed_) why = kLapsed.why, change = kLapsed.change;
+        if (comparison_.overruled()) why = overruled.why, change = overruled.change;
         return json.field("why", why).field("change", change).close().str();
     }
     const Settings& s = votes_.settings();
-    const Words words = lapsed_ ? kLapsed : explain(votes_);
+    const Words words = comparison_.overruled() ? overruled : lapsed_ ? kLapsed : explain(votes_);
     json.field("why", words.why).field("change", words.change);
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
     json.field("ev_barrier", votes_.expected_floor()).field("ev_tracking", votes_.expected_tracked());

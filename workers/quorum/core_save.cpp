@@ -108,7 +108,7 @@ void Votes::save(Bytes& out) const {
     window_timer_.save(w);
     w.u32(claimed_.quorate);
     w.u32(claimed_.any);
-    w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0)));
+    w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0)));
 }
 
 bool Votes::restore(Reader& in) {
@@ -160,6 +160,8 @@ bool Votes::restore(Reader& in) {
         const std::uint8_t flags = in.u8();
         next.all_motet_ = (flags & 1) != 0;
         next.claimed_.by_hand = (flags & 2) != 0;
+        next.withheld_ = (flags & 4) != 0;
+        next.catching_up_ = (flags & 8) != 0;
     }
     if (!in.ok()) return false;
     *this = std::move(next);

@@ -153,7 +153,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
             high_ = std::max(high_, v.id);
         }
     }
-    ok = ok || (settings_.breaks_ties() && breaks_tie(total)) || device_master_wins();
+    ok = !withheld_ && (ok || (settings_.breaks_ties() && breaks_tie(total)) || device_master_wins());
     const bool changed = ok != quorate_;
     quorate_ = ok;
     if (!ok && !counting_) tie_allowed_ = false;   // who has lost quorum does not get it back by a tie, whatever is reloaded
@@ -172,7 +172,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
 
 void Votes::note_decision(Effects& out) const {
     const std::uint32_t total = total_votes();
-    const char* why = !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
+    const char* why = withheld_ ? ", but this node's file would decide quorum differently" : !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
     out.note_quorum(quorate_, std::to_string(total) + " of " + std::to_string(us().expected_votes) + " votes present, " + std::to_string(quorum_) + " needed" + why);
 }
 
@@ -222,6 +222,21 @@ void Votes::lose_ring() {
     us().flags &= ~wire_vq::kQuorate;
     if (settings_.wait_for_all) set_wait(true);
     counted_ = now();
+}
+
+void Votes::set_apart(NodeId node) {
+    if (Voter* voter = find(node)) *voter = {.id = node, .state = NodeState::dead};
+}
+
+void Votes::withhold(bool on, Effects& out) {
+    withheld_ = on;
+    if (!in_sync_) recalculate(false, false, out);
+}
+
+void Votes::repeat(Effects& out) {
+    catching_up_ = true;
+    send_own(out);
+    send_device(out);
 }
 
 bool Votes::device_master_wins() const {

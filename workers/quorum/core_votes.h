@@ -93,6 +93,12 @@ public:
     void complete(bool all_motet) { all_motet_ = all_motet; }
     // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Announces nothing.
     void lose_ring();
+    // A member whose votes do not count until it is heard again. During a synchronisation only.
+    void set_apart(NodeId node);
+    // While it is withheld, no count gives quorum. Outside of a synchronisation the votes are counted again.
+    void withhold(bool on, Effects& out);
+    // For members that have not listened so far.
+    void repeat(Effects& out);
     // Whether these nodes alone carry the decision that was counted last.
     bool carried_by(std::span<const NodeId> nodes) const;
 
@@ -215,6 +221,8 @@ private:
     } claimed_;
     bool all_motet_ = false;       // in the last ring that was synchronised
     bool in_sync_ = false, announced_ = false;
+    bool withheld_ = false;
+    bool catching_up_ = false;     // members are heard whose words the synchronisation of this ring has passed over
     bool taught_ = false;          // in this synchronisation, that nobody has to wait
     bool counting_ = false;        // between the start of a synchronisation and its count: what comes in is incomplete
     bool tie_allowed_ = false;     // all members come together from a ring in which this node was quorate

@@ -13,7 +13,7 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
     else
         counted_ = now();
     in_sync_ = counting_ = true;
-    taught_ = false;
+    taught_ = catching_up_ = false;
     claimed_ = {};
     // In its first ring, too, a node says that it is new: one that came back within one change is counted again.
     if (members.size() > 1 && announced_) us().flags &= ~wire_vq::kFirst;
@@ -199,6 +199,7 @@ void Votes::on_nodeinfo(NodeId from, const wire_vq::NodeInfo& info, Effects& out
     if (settings_.wait_for_all && (info.flags & kWord) == wire_vq::kQuorate) {
         set_wait(false);
         if (from != settings_.self) taught_ = true;
+        if (catching_up_ && !in_sync_) recalculate(false, false, out);
     }
 }
 

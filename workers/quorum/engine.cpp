@@ -6,6 +6,7 @@
 #include "libs/base/log.h"
 #include "libs/worker/start.h"
 #include "workers/quorum/settings.h"
+#include "workers/quorum/terms.h"
 
 namespace motet::quorum {
 namespace {
@@ -22,7 +23,7 @@ enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_
 
 }  // namespace
 
-QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(read(settings.config, settings.self)), born_with_(settings.config) {}
+QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(read(settings.config, settings.self), terms_of(settings.config)), born_with_(settings.config) {}
 
 void QuorumEngine::on_init(const feed::Init& init) {
     core_.on_init(init.service, init.round, init.ring, init.members, init.continuing);
@@ -65,6 +66,7 @@ void QuorumEngine::on_config(ByteView bytes, bool reload) {
         MOTET_LOG(error, "quorum: the new configuration cannot be read: %s", config.error().text.c_str());
         return;
     }
+    core_.on_terms(terms_of(*config));
     if (reload) return core_.on_settings(read(*config, core_.self()), *this);
     std::vector<std::string> said_before;
     core_.on_settings_seen(settings_from(*config, core_.self(), said_before), *this);
@@ -94,7 +96,10 @@ void QuorumEngine::values(metrics::ValueWriter& out) const {
     out.u8("stats.worker.quorum.quorate", core_.quorate() ? 1 : 0);
     out.u32("stats.worker.quorum.members", static_cast<std::uint32_t>(core_.members().size()));
     out.u32("stats.worker.quorum.nodes_listed", core_.listed());
+    out.u32("stats.worker.quorum.troubles", static_cast<std::uint32_t>(core_.troubles().size()));
+    out.u32("stats.worker.quorum.files_differing", static_cast<std::uint32_t>(core_.differences()));
     if (core_.provider() != Provider::votequorum) return;
+    if (core_.votes().settings().device.configured) out.u8("stats.worker.quorum.device_alive", core_.device_is_silent() ? 0 : 1);
     out.u32("stats.worker.quorum.votes", core_.votes().total_votes());
     out.u32("stats.worker.quorum.votes_expected", core_.votes().expected_votes());
     out.u32("stats.worker.quorum.votes_needed", core_.votes().quorum());

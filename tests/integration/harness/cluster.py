@@ -111,7 +111,7 @@ class Cluster:
     def run(self, number: int, *command: object, timeout: float = 30) -> subprocess.CompletedProcess[str]:
         """Runs a command of the machine on a node; Node.run is for the built programs."""
         node = self.node(number)
-        return subprocess.run([*node.entry(), *map(str, command)], env=node.env(), capture_output=True, text=True, timeout=timeout)
+        return subprocess.run([*node.entry(), *map(str, command)], env=node.env(), capture_output=True, errors="replace", timeout=timeout)
 
     def must(self, number: int, *command: object) -> str:
         """What a command prints that has to succeed."""

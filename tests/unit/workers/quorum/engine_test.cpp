@@ -106,11 +106,11 @@ TEST(QuorumEngine, AnEndOfTheWaitForAllIsToldToTheRingOnce) {
 TEST(QuorumEngine, AReloadIsHeardOnceAndOneThatWasMissedIsMadeUpFor) {
     Worker worker(nodes(3));
     worker.told(control::Type::config, nodes(4).encode());
-    EXPECT_EQ(worker.said(), (std::vector<std::string>{"1 4"}));
+    EXPECT_EQ(worker.said(), (std::vector<std::string>{"65 0", "1 4"}));
     EXPECT_TRUE(worker.die(nodes(4)).empty());
 
     Worker late(nodes(3));
-    EXPECT_EQ(late.die(nodes(4)), (std::vector<std::string>{"1 4"}));
+    EXPECT_EQ(late.die(nodes(4)), (std::vector<std::string>{"65 0", "1 4"}));
 }
 
 }  // namespace

@@ -1,0 +1,70 @@
+#include "libs/wire/terms.h"
+
+#include "libs/wire/votequorum.h"
+
+namespace motet::wire {
+namespace {
+
+constexpr auto kFunction = static_cast<std::uint32_t>(votequorum::Function::reconfigure);
+constexpr std::uint8_t kParameter = 65;
+constexpr std::size_t kBeforeParameter = 8, kBehindParameter = 7;
+
+}  // namespace
+
+void write_terms(Writer& out, const Terms& terms) {
+    out.u64(terms.version);
+    for (const std::string* text : {&terms.quorum, &terms.other}) {
+        out.u32(static_cast<std::uint32_t>(text->size()));
+        out.bytes(as_bytes(*text));
+    }
+}
+
+bool read_terms(Reader& in, Terms& terms) {
+    terms.version = in.u64();
+    for (std::string* text : {&terms.quorum, &terms.other}) {
+        const std::uint32_t size = in.u32();
+        if (size > kTermsTextMax) return false;
+        *text = as_text(in.bytes(size));
+    }
+    return in.ok();
+}
+
+void write_statement(Writer& out, const Statement& statement) {
+    out.u64(statement.serial);
+    out.u8(statement.quorate ? 1 : 0);
+    out.u8(statement.overruled ? 1 : 0);
+    write_terms(out, statement.terms);
+}
+
+bool read_statement(Reader& in, Statement& statement) {
+    statement.serial = in.u64();
+    statement.quorate = in.u8() != 0;
+    statement.overruled = in.u8() != 0;
+    return read_terms(in, statement.terms);
+}
+
+void encode_statement(Service service, const Statement& statement, Bytes& out) {
+    Bytes body;
+    Writer w(body);
+    w.zeros(kBeforeParameter);
+    w.u8(kParameter);
+    w.zeros(kBehindParameter);
+    write_statement(w, statement);
+    encode_service_header(message_id(service, kFunction), static_cast<std::uint32_t>(kRequestHeaderSize + body.size()),
+                          out);
+    out.insert(out.end(), body.begin(), body.end());
+}
+
+std::optional<Statement> decode_statement(ByteView message, bool swap) {
+    const auto header = decode_service_header(message, swap);
+    if (!header || header->function() != kFunction) return std::nullopt;
+    Reader in(message.first(header->size).subspan(kRequestHeaderSize), swap);
+    in.skip(kBeforeParameter);
+    if (in.u8() != kParameter) return std::nullopt;
+    in.skip(kBehindParameter);
+    Statement statement;
+    if (!read_statement(in, statement)) return std::nullopt;
+    return statement;
+}
+
+}  // namespace motet::wire

@@ -1,0 +1,41 @@
+// What a Motet node tells the others about its configuration. It travels behind votequorum's message "reconfigure" with a
+// parameter of its own, which Corosync and older releases pass over.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "libs/base/bytes.h"
+#include "libs/wire/service.h"
+
+namespace motet::wire {
+
+inline constexpr std::size_t kTermsTextMax = 8192;  // bytes of each of the two texts
+
+// The settings that must be equal on all nodes, as lines "key=value".
+struct Terms {
+    std::uint64_t version = 0;  // totem.config_version
+    std::string quorum;         // those by which quorum is decided; empty: there is nothing to compare
+    std::string other;
+    friend bool operator==(const Terms&, const Terms&) = default;
+};
+
+struct Statement {
+    std::uint64_t serial = 0;  // counts the sender's statements
+    bool quorate = false;
+    bool overruled = false;  // the sender has given up quorum because of its terms
+    Terms terms;
+};
+
+// `service` is the one in whose step of a synchronisation it is sent. Appends.
+void encode_statement(Service service, const Statement& statement, Bytes& out);
+// Nothing for every other message.
+std::optional<Statement> decode_statement(ByteView message, bool swap);
+
+// Without the message around them.
+void write_terms(Writer& out, const Terms& terms);
+bool read_terms(Reader& in, Terms& terms);
+void write_statement(Writer& out, const Statement& statement);
+bool read_statement(Reader& in, Statement& statement);
+
+}  // namespace motet::wire

@@ -1,0 +1,211 @@
+// Nodes that meet with different files.
+#include "workers/quorum/terms.h"
+
+#include <random>
+
+#include "tests/unit/workers/quorum/core_fixture.h"
+#include "workers/quorum/settings.h"
+
+namespace motet::quorum::test {
+namespace {
+
+using Keys = std::map<std::string, std::string>;
+
+config::Snapshot file_of(NodeId nodes, const Keys& more = {}) {
+    config::Snapshot file;
+    file.set("quorum.provider", "corosync_votequorum");
+    for (NodeId id = 1; id <= nodes; ++id) {
+        const std::string node = "nodelist.node." + std::to_string(id - 1);
+        file.set(node + ".nodeid", std::to_string(id));
+        file.set(node + ".ring0_addr", "192.0.2." + std::to_string(id));
+    }
+    for (const auto& [key, value] : more) file.set(key, value);
+    return file;
+}
+
+struct Site : Cluster {
+    explicit Site(const config::Snapshot& file, NodeId nodes) : Cluster(nodes) {
+        for (NodeId id = 1; id <= nodes; ++id) boot(id, file);
+    }
+    void take(NodeId id, const config::Snapshot& file) {
+        Lines remarks;
+        settings(id) = settings_from(file, id, remarks);
+    }
+    void boot(NodeId id, const config::Snapshot& file) {
+        take(id, file);
+        start(id);
+        node(id).core.on_terms(terms_of(file));
+    }
+    // One node after the other, with what each sends delivered in between.
+    void reload(const Nodes& members, const config::Snapshot& file) {
+        for (const NodeId id : members) {
+            take(id, file);
+            node(id).core.on_terms(terms_of(file));
+            node(id).core.on_settings(settings(id), node(id).notes);
+            deliver(members);
+        }
+    }
+    std::string troubles(NodeId id) {
+        std::string all;
+        for (const std::string& line : node(id).core.troubles()) all += line + "\n";
+        return all;
+    }
+    bool ever_lost_quorum(NodeId id) {
+        return std::ranges::any_of(node(id).notes.notes, [](const std::string& n) { return n.starts_with("not quorate"); });
+    }
+};
+
+const Keys kPair{{"quorum.two_node", "1"}};
+const Keys kHeavyFirst{{"nodelist.node.0.quorum_votes", "2"}};
+
+TEST(Terms, FilesThatMeanTheSameHaveTheSame) {
+    const Keys spelled_out{{"quorum.two_node", "0"},
+                           {"totem.token", "3000"},
+                           {"totem.keyfile", "/elsewhere"},
+                           {"nodelist.node.1.ring0_addr", "10.0.0.2"},
+                           {"nodelist.node.2.quorum_votes", "1"}};
+    EXPECT_EQ(terms_of(file_of(3)), terms_of(file_of(3, spelled_out)));
+    EXPECT_EQ(terms_of(file_of(2)),
+              terms_of(file_of(2, {{"nodelist.node.0.nodeid", "2"}, {"nodelist.node.1.nodeid", "1"}})));
+    EXPECT_EQ(terms_of(file_of(4, {{"quorum.wait_for_all", "1"}})),
+              terms_of(file_of(4, {{"motet.restart.quorum.wait_for_all", "1"}})));
+}
+
+TEST(Terms, TheLargestClusterFitsAndItsLastNodeCounts) {
+    const Terms all = terms_of(file_of(kNodesMax));
+    EXPECT_LE(std::max(all.quorum.size(), all.other.size()), wire::kTermsTextMax);
+    EXPECT_NE(all.quorum, terms_of(file_of(kNodesMax - 1)).quorum);
+}
+
+TEST(Terms, ACutStatementIsNone) {
+    Bytes message;
+    wire::encode_statement(wire::Service::votequorum, {7, true, false, terms_of(file_of(3))}, message);
+    EXPECT_EQ(wire::decode_statement(message, false)->terms, terms_of(file_of(3)));
+    EXPECT_TRUE(vq::decode_reconfigure(message, false)) << "older releases must not count it as malformed";
+    for (std::size_t size = 0; size < message.size(); ++size)
+        EXPECT_FALSE(wire::decode_statement(ByteView(message).first(size), false));
+}
+
+TEST(MissedChange, TheNodeWithTwoNodeHasNoQuorumAfterTheNextCutEither) {
+    Site site(file_of(2, kPair), 2);
+    site.ring({1, 2});
+    site.ring({1});
+    site.reload({1}, file_of(2, kHeavyFirst));
+    site.boot(2, file_of(2, kPair));
+    site.ring({2});
+    site.ring({1, 2});
+    EXPECT_FALSE(site.quorate(2));
+    for (const NodeId id : {1U, 2U})
+        EXPECT_NE(site.troubles(id).find("quorum.two_node is"), std::string::npos) << site.troubles(id);
+    replace_worker(site.node(2), site.settings(2));
+    site.ring({1});
+    site.ring({2});
+    EXPECT_TRUE(site.quorate(1));
+    EXPECT_FALSE(site.quorate(2));
+
+    site.ring({1, 2});
+    site.reload({2, 1}, file_of(2, kHeavyFirst));
+    EXPECT_TRUE(site.quorate(2));
+    EXPECT_EQ(site.troubles(1) + site.troubles(2), "");
+    EXPECT_EQ(site.node(1).core.votes().total_votes(), 3U);
+}
+
+TEST(MissedChange, AnotherTimerIsATroubleAndCostsNoVote) {
+    Site site(file_of(3, {{"totem.token", "5000"}, {"totem.config_version", "2"}}), 3);
+    site.boot(3, file_of(3, {{"totem.config_version", "1"}}));
+    site.ring({1, 3});
+    EXPECT_TRUE(site.quorate(1) && site.quorate(3));
+    EXPECT_EQ(site.troubles(3),
+              "the files differ: totem.token is not set here and 5000 on node 1; node 1 has the newer file: run motetctl "
+              "apply there\n");
+}
+
+TEST(MissedChange, VotesOfAnOldFileMakeNobodyQuorate) {
+    Site site(file_of(5), 5);
+    site.boot(5, file_of(5, {{"nodelist.node.4.quorum_votes", "3"}}));
+    site.ring({1, 5});
+    EXPECT_FALSE(site.quorate(1) || site.quorate(5));
+}
+
+TEST(MissedChange, ANewerFileDoesNotStopAQuoratePart) {
+    Site site(file_of(3, {{"totem.config_version", "1"}}), 3);
+    site.ring({1, 2});
+    const config::Snapshot newer = file_of(4, {{"totem.config_version", "2"}});
+    site.boot(3, newer);
+    site.ring({1, 2, 3});
+    EXPECT_FALSE(site.quorate(3) || site.ever_lost_quorum(1) || site.ever_lost_quorum(2));
+    site.reload({1, 2, 3}, newer);
+    EXPECT_TRUE(site.quorate(1) && site.quorate(2) && site.quorate(3));
+}
+
+TEST(MissedChange, AfterAFullStopTheNewerFileCounts) {
+    Site site(file_of(3, {{"totem.config_version", "2"}}), 3);
+    site.boot(1, file_of(3, {{"totem.config_version", "1"}, {"nodelist.node.0.quorum_votes", "9"}}));
+    site.ring({1, 2, 3});
+    EXPECT_TRUE(!site.quorate(1) && site.quorate(2) && site.quorate(3));
+}
+
+TEST(MissedChange, AReloadOfTheWholeRingOverrulesNobody) {
+    Site site(file_of(3, {{"totem.config_version", "1"}}), 3);
+    site.ring({1, 2, 3});
+    site.reload({1, 2, 3}, file_of(4, {{"totem.config_version", "2"}}));
+    for (const NodeId id : {1U, 2U, 3U}) EXPECT_FALSE(site.ever_lost_quorum(id));
+}
+
+TEST(MissedChange, AMendedNodeNeedNotWaitForAll) {
+    const config::Snapshot file = file_of(5, {{"quorum.wait_for_all", "1"}});
+    Site site(file, 5);
+    site.ring({1, 2, 3, 4, 5});
+    site.ring({1, 2, 3});
+    site.boot(4, file_of(6, {{"quorum.wait_for_all", "1"}}));
+    site.ring({1, 2, 3, 4});
+    ASSERT_FALSE(site.quorate(4));
+    site.reload({1, 2, 3, 4}, file);
+    EXPECT_TRUE(site.quorate(4));
+}
+
+TEST(MissedChange, ProvidersWithoutVotesCompareToo) {
+    const config::Snapshot five = file_of(5, {{"quorum.provider", "majority"}, {"totem.config_version", "2"}});
+    Site site(five, 3);
+    site.boot(3, file_of(3, {{"quorum.provider", "majority"}, {"totem.config_version", "1"}}));
+    site.ring({1, 2, 3});
+    EXPECT_FALSE(site.quorate(1) || site.quorate(3));
+    site.reload({1, 2, 3}, five);
+    EXPECT_TRUE(site.quorate(1) && site.quorate(2) && site.quorate(3));
+}
+
+// Whatever files they have and whatever went before: once all have met, no two parts are quorate, and a reload mends all.
+TEST(MissedChange, AfterAllHaveMetNoTwoPartsAreQuorate) {
+    const Nodes all{1, 2, 3, 4};
+    for (unsigned seed = 0; seed < 400; ++seed) {
+        std::mt19937 draw(seed);
+        std::vector<config::Snapshot> files;
+        for (int i = 0; i < 3; ++i)
+            files.push_back(file_of(
+                4, {{"totem.config_version", std::to_string(draw() % 2)},
+                    {"nodelist.node." + std::to_string(draw() % 4) + ".quorum_votes", std::to_string(1 + draw() % 5)}}));
+        Site site(files[0], 4);
+        for (const NodeId id : all) site.boot(id, files[draw() % files.size()]);
+        const auto split = [&] {
+            std::map<unsigned, Nodes> parts;
+            for (const NodeId id : all) parts[static_cast<unsigned>(draw() % 3)].push_back(id);
+            int quorate = 0;
+            for (const auto& [name, part] : parts) {
+                site.ring(part);
+                quorate += std::ranges::any_of(part, [&](NodeId id) { return site.quorate(id); }) ? 1 : 0;
+            }
+            return quorate;
+        };
+        split();
+        site.ring(all);
+        for (int i = 0; i < 6; ++i) ASSERT_LE(split(), 1) << "seed " << seed;
+        site.ring(all);
+        site.reload(all, file_of(4, {{"totem.config_version", "3"}}));
+        for (const NodeId id : all)
+            ASSERT_TRUE(site.quorate(id) && site.troubles(id).empty())
+                << "seed " << seed << " node " << id << site.troubles(id);
+    }
+}
+
+}  // namespace
+}  // namespace motet::quorum::test
