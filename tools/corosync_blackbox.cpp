@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "tools/motetctl_request.h"
+#include "tools/motetctl/request.h"
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "tools/motetctl_request.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::tools {
 namespace {

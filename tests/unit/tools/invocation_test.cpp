@@ -1,5 +1,5 @@
 // Options of motetctl's commands among their words.
-#include "tools/invocation.h"
+#include "tools/motetctl/invocation.h"
 
 #include <gtest/gtest.h>
 

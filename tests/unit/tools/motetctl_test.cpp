@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "libs/base/json.h"
-#include "tools/motetctl_request.h"
-#include "tools/motetctl_text.h"
+#include "tools/motetctl/request.h"
+#include "tools/motetctl/text.h"
 
 namespace motet::ctl {
 namespace {

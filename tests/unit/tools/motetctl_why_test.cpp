@@ -1,9 +1,9 @@
 // The causes that motetctl why finds in what several nodes have recorded.
-#include "tools/motetctl_why.h"
+#include "tools/motetctl/why.h"
 
 #include <gtest/gtest.h>
 
-#include "tools/motetctl_ask_others.h"
+#include "tools/motetctl/ask_others.h"
 
 namespace motet::ctl {
 namespace {

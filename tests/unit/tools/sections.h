@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 
-#include "tools/motetctl_request.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 

@@ -1,0 +1,19 @@
+# What of motetctl has unit tests.
+noinst_LTLIBRARIES += tools/libmotetctl.la
+tools_libmotetctl_la_SOURCES = tools/motetctl/text.cpp tools/motetctl/text.h \
+	tools/motetctl/metrics.cpp tools/motetctl/fields.h tools/motetctl/invocation.cpp tools/motetctl/invocation.h \
+	tools/motetctl/why.cpp tools/motetctl/why.h tools/motetctl/old_events.cpp tools/motetctl/old_events.h \
+	tools/motetctl/ask_others.cpp tools/motetctl/ask_others.h tools/motetctl/timing.cpp tools/motetctl/timing.h \
+	tools/motetctl/values.cpp tools/motetctl/values.h tools/motetctl/top.cpp tools/motetctl/top.h
+bin_PROGRAMS += motetctl
+motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config.cpp tools/motetctl/config.h tools/motetctl/create.cpp tools/motetctl/create.h \
+	tools/motetctl/why_run.cpp tools/motetctl/screen.cpp tools/motetctl/lock.cpp tools/motetctl/lock.h \
+	tools/motetctl/lock_guard.cpp tools/motetctl/lock_guard.h tools/motetctl/lock_table.cpp tools/motetctl/lock_table.h
+motetctl_LDADD = libs/client/libmotet-rsm.la tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
+motetctl_SOURCES += tools/motetctl/confdb.cpp tools/motetctl/confdb.h tools/motetctl/confdb_tree.cpp tools/motetctl/confdb_tree.h tools/patience.cpp tools/patience.h
+motetctl_LDADD += libs/client/libconfdb.la libs/client/libcorosync_common.la -lpthread
+motetctl_SOURCES += tools/motetctl/sam.cpp tools/motetctl/sam.h tools/motetctl/sam_run.cpp tools/motetctl/sam_run.h libs/client/sam/api.cpp
+motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/client/libcmap.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
+# Flags of its own, so that the library's source is not shared with libtool's objects.
+motetctl_CXXFLAGS = $(AM_CXXFLAGS)
+dist_man8_MANS += docs/man/motetctl-sam.8
