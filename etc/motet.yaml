@@ -18,7 +18,7 @@ totem:
   # iba). [knet|udpu|udp|rdma|iba|udps]
   transport: knet
   # Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for
-  # AES-256-GCM. By default aes256 in motet.yaml, none in corosync.conf. udps always encrypts, whatever this
+  # AES-256-GCM. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this
   # says. [none|aes256|aes192|aes128]
   crypto_cipher: aes256
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.

@@ -15,11 +15,12 @@ noinst_LTLIBRARIES += membership/transport/sealed/libsealed.la
 membership_transport_sealed_libsealed_la_SOURCES = membership/transport/sealed/envelope.cpp membership/transport/sealed/envelope.h \
 	membership/transport/sealed/greeting.cpp membership/transport/sealed/greeting.h \
 	membership/transport/sealed/incarnation.cpp membership/transport/sealed/incarnation.h membership/transport/sealed/keyring.h \
-	membership/transport/sealed/protocol.h membership/transport/sealed/seal.cpp membership/transport/sealed/seal.h
+	membership/transport/sealed/protocol.h membership/transport/sealed/seal.cpp membership/transport/sealed/seal.h \
+	membership/transport/sealed/session.cpp membership/transport/sealed/session.h
 
 noinst_LTLIBRARIES += membership/transport/udps/libmotetudps.la
 membership_transport_udps_libmotetudps_la_SOURCES = membership/transport/udps/core.cpp membership/transport/udps/core.h \
-	membership/transport/udps/core_links.cpp membership/transport/udps/session.cpp membership/transport/udps/session.h \
+	membership/transport/udps/core_links.cpp membership/transport/udps/core_renewal.cpp \
 	membership/transport/udps/dual_transport.h membership/transport/udps/network.h membership/transport/udps/reassembly.cpp membership/transport/udps/reassembly.h \
 	membership/transport/udps/path.cpp membership/transport/udps/path.h membership/transport/udps/sockets.cpp membership/transport/udps/sockets.h \
 	membership/transport/udps/udps.cpp membership/transport/udps/udps.h membership/transport/udps/wire.cpp membership/transport/udps/wire.h

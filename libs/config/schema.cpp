@@ -59,7 +59,7 @@ constexpr Key kKeys[] = {
     {kTotem, "outdated_node", word, "stop stay", 0, 0, "stop", R, 0, "What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or stay, without quorum if its file would decide quorum differently, so that a reload can mend it."},
     {kTotem, "nodeid", u32, "", 1, kU32, "", N, kInert, "Id of the local node in old files without a nodelist."},
     {kTotem, "clear_node_high_bit", word, kYesNo, 0, 0, "no", S, kLenient, "Clears the top bit of node ids derived from addresses."},
-    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for AES-256-GCM. By default aes256 in motet.yaml, none in corosync.conf. udps always encrypts, whatever this says."},
+    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for AES-256-GCM. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this says."},
     {kTotem, "crypto_hash", word, "none md5 sha1 sha256 sha384 sha512", 0, 0, "", R, kKnetOnly, "Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf."},
     {kTotem, "crypto_model", word, "nss openssl", 0, 0, "nss", R, kKnetOnly, "Library that does the cryptography."},
     {kTotem, "secauth", word, kOnOff, 0, 0, "off", R, kLenient | kKnetOnly, "on is short for crypto_cipher aes256 and crypto_hash sha256."},

@@ -5,6 +5,13 @@ namespace motet::reader {
 void set_encryption_defaults(config::Snapshot& snapshot, bool yaml) {
     const std::string_view transport = snapshot.get_or("totem.transport", "knet");
     if (!yaml) {
+        // Clear text by default is Corosync's way, and Corosync has no rdma: there the file has to ask for it.
+        if ((transport == "rdma" || transport == "iba") && !snapshot.get("totem.crypto_cipher") &&
+            !snapshot.get("totem.secauth") && !snapshot.flag("allow_unencrypted", false)) {
+            snapshot.set("totem.crypto_cipher", "aes256");
+            if (!snapshot.get("totem.crypto_hash")) snapshot.set("totem.crypto_hash", "sha256");
+            return;
+        }
         // Nothing switches the encryption of udps off, so there is nothing to allow.
         if (!snapshot.get("allow_unencrypted") && transport != "udps") snapshot.set("allow_unencrypted", "yes");
         return;

@@ -41,8 +41,10 @@ Link::Link(LinkConfig config, const Keyring* keys, std::uint64_t incarnation, st
     slots_ = SendSlots(config_.fabric.send_slots, config_.fabric.send_depth);
     for (const LinkConfig::Node& node : config_.peers) {
         Peer peer{.id = node.id, .address = node.address, .query = Query(config_.self * 2654435761u + node.id)};
+        if (!plaintext()) peer.opener.emplace(*keys_, Opener::Windows::by_class);
         peers_.push_back(std::move(peer));
     }
+    if (!plaintext()) sealer_.emplace(*keys_, session_of(config_.self, incarnation_, fresh_salt(0)));
 }
 
 Link::~Link() {
@@ -52,9 +54,6 @@ Link::~Link() {
 std::span<const int> Link::descriptors() const { return open_ ? fabric_->descriptors() : std::span<const int>(); }
 
 Status Link::open(Instant now) {
-    for (unsigned slot = 0; slot < Keyring::kSlots; ++slot)
-        if (secret(slot) != nullptr && !seals_[slot])
-            if (const Status made = seal(seals_, slot, config_.self, incarnation_); !made) return made;
     Result<Opened> opened = fabric_->open(config_.fabric);
     if (!opened) return opened.error();
     opened_ = *opened;
@@ -160,9 +159,9 @@ void Link::act(Peer& peer, Query::Do what, Instant now) {
             break;
         case Query::Do::resolve_route: possible = fabric_->resolve_route(peer.ticket); break;
         case Query::Do::ask: {
-            fill_randomly(peer.nonce);
+            peer.nonce = fresh_nonce();
             const Greeting request{.answer = false, .plaintext = plaintext(), .cluster = cluster_, .from = config_.self,
-                                   .incarnation = incarnation_, .nonce = peer.nonce};
+                                   .incarnation = incarnation_, .nonce = peer.nonce, .salt = salt()};
             const bool other = peer.ask_with_other && secret(keys_->other()) != nullptr;
             const auto data = encode(kProtocol, request, {.to = peer.id, .link = config_.number}, secret(other ? keys_->other() : sending()));
             possible = data && fabric_->ask(peer.ticket, *data);
@@ -229,13 +228,9 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
     const Context context{.to = config_.self, .link = config_.number, .queue_pair = event.target.queue_pair};
     unsigned slot = 0;
     const auto answer = read(event.data, context, slot);
-    const bool good = answer && answer->answer && answer->cluster == cluster_ && answer->from == peer.id && answer->nonce == peer.nonce &&
+    const bool good = answer && answer->answer && answer->is_of(cluster_) && answer->from == peer.id && answer->nonce == peer.nonce &&
                       answer->incarnation != 0 && event.target.handle != kNoHandle;
-    Seals seals;
-    bool sealed = good;
-    for (slot = 0; sealed && slot < Keyring::kSlots; ++slot)
-        if (secret(slot) != nullptr) sealed = static_cast<bool>(seal(seals, slot, peer.id, answer->incarnation));
-    if (!sealed) {
+    if (!good) {
         drop(Drop::bad_query);
         if (event.target.handle != kNoHandle) fabric_->forget(event.target.handle);
         return act(peer, peer.query.on_failed(now, true), now);
@@ -249,7 +244,7 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
         peer.hears_group = false;
     }
     peer.incarnation = answer->incarnation;
-    peer.seals = std::move(seals);
+    if (!plaintext()) learn(peer, *answer);
     peer.refusal_said = peer.ask_with_other = false;
     act(peer, peer.query.on_answer(), now);
     probe_due_ = now;   // it shall hear us, too
@@ -263,14 +258,15 @@ void Link::on_asked(const Event& event, Instant now) {
         drop(Drop::bad_query);
         return fabric_->reject(event.asker);
     }
-    const Greeting answer{.answer = true, .plaintext = plaintext(), .cluster = cluster_, .from = config_.self, .incarnation = incarnation_,
-                          .nonce = request->nonce};
+    Greeting answer{.answer = true, .plaintext = plaintext(), .cluster = cluster_, .from = config_.self, .incarnation = incarnation_,
+                    .nonce = request->nonce, .salt = salt()};
+    if (!plaintext() && wants_position(request->nonce)) answer.position = sealer_->counter(config_.number);
     // Under the key of the question: the asker may not have a newer one yet.
     const auto data = encode(kProtocol, answer, {.to = peer->id, .link = config_.number, .queue_pair = opened_.queue_pair}, secret(slot));
     if (data) fabric_->accept(event.asker, *data);
     else fabric_->reject(event.asker);
     // What it says of itself proves nothing: a request can be replayed. It is a reason to ask.
-    if (request->incarnation != peer->incarnation) peer->query.on_changed(now);
+    if (request->incarnation != peer->incarnation || (!plaintext() && request->salt != peer->opener->session().salt)) peer->query.on_changed(now);
 }
 
 std::optional<Greeting> Link::read(ByteView greeting, const Context& context, unsigned& slot) const {
@@ -283,24 +279,39 @@ std::optional<Greeting> Link::read(ByteView greeting, const Context& context, un
 
 // --- keys
 
-Status Link::seal(Seals& seals, unsigned slot, NodeId node, std::uint64_t incarnation) const {
-    Result<Seal> made = Seal::make(*secret(slot), {node, incarnation, config_.number});
-    if (!made) return made.error();
-    seals[slot] = std::move(*made);
-    return Done{};
+void Link::learn(Peer& peer, const Greeting& answer) {
+    const bool news = peer.opener->learn(session_of(peer.id, answer.incarnation, answer.salt));
+    if ((std::exchange(peer.stale, false) || news) && answer.position) peer.opener->refuse_up_to(config_.number, *answer.position);
+    peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
+    peer.salts = answer.position.has_value();
+    // All get the same datagrams, so one peer without salts decides for all.
+    const bool unsalted = std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.incarnation != 0 && !p.salts; });
+    if (unsalted != sealer_->sends_unsalted())
+        MOTET_LOG(notice, "link %u: %s", config_.number,
+                  unsalted ? "a node of an older release is heard: keys have no salt and no epochs until it is upgraded" : "keys have a salt and epochs again");
+    sealer_->send_unsalted(unsalted);
 }
 
-Status Link::add_key(unsigned slot) {
-    Status made = seal(seals_, slot, config_.self, incarnation_);
-    for (Peer& peer : peers_)
-        if (made && peer.incarnation != 0) made = seal(peer.seals, slot, peer.id, peer.incarnation);
-    if (!made) drop_key(slot);
-    return made;
+// A machine that is restored with its memory goes on with counters that it has used already, and only a peer can tell.
+void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
+    const bool ahead = receipt.incarnation == incarnation_ && receipt.frames > sealer_->counter(config_.number);
+    if (!ahead && receipt.incarnation <= std::max(incarnation_, outrun_by_)) return;
+    MOTET_LOG(warning, "link %u: node %u has had datagrams of this node that it has not sent yet: was this machine restored from a snapshot? It goes on under new keys",
+              config_.number, peer.id);
+    outrun_by_ = std::max(outrun_by_, receipt.incarnation);
+    // Other peers may have had some more, and a key without salt stays the same: begin far behind all of it.
+    sealer_->skip(config_.number, receipt.frames + (std::uint64_t{1} << kEpochBits));
+    sealer_->renew(session_of(config_.self, incarnation_, fresh_salt(static_cast<std::uint64_t>(now.ns) * 31 + peer.opener->highest(config_.number))));
+    for (Peer& other : peers_) {
+        other.stale = true;
+        other.query.on_changed(now);
+    }
+    probe_due_ = now;
 }
 
 void Link::drop_key(unsigned slot) {
-    seals_[slot].reset();
-    for (Peer& peer : peers_) peer.seals[slot].reset();
+    sealer_->forget(slot);
+    for (Peer& peer : peers_) peer.opener->forget(slot);
 }
 
 // --- the group
@@ -428,7 +439,7 @@ std::string Link::describe() const {
     if (!open_) return text + "closed";
     const auto ready = std::count_if(peers_.begin(), peers_.end(), [](const Peer& p) { return p.target.handle != kNoHandle; });
     text += opened_.device + "/" + std::to_string(opened_.port) + (port_down_ ? " down" : " up") + ", mtu " + std::to_string(opened_.mtu) +
-            (uses_group() ? ", multicast" : ", fan-out") + (plaintext() ? ", unencrypted" : ", aes256-gcm") + ", " + std::to_string(ready) + " of " +
+            (uses_group() ? ", multicast" : ", fan-out") + (plaintext() ? ", unencrypted" : sealer_->sends_unsalted() ? ", aes256-gcm without salt" : ", aes256-gcm") + ", " + std::to_string(ready) + " of " +
             std::to_string(peers_.size()) + " peers known, reopened " + std::to_string(counters_.reopens) + " times";
     for (std::size_t i = 0; i < counters_.dropped.size(); ++i)
         if (counters_.dropped[i] != 0) text += std::string(", ") + name(static_cast<Drop>(i)) + " " + std::to_string(counters_.dropped[i]);

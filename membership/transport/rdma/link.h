@@ -62,7 +62,7 @@ public:
     static constexpr Duration kReopenFirst = milliseconds(500), kReopenMax = seconds(5);
     static constexpr unsigned kMissedMax = 3;                   // probe periods
 
-    // `keys` null: plaintext. They, and nothing else, are shared with other links; each change of them is followed by a call below.
+    // `keys` null: plaintext. They, and nothing else, are shared with other links; drop_key() is called when one goes.
     Link(LinkConfig config, const Keyring* keys, std::uint64_t incarnation, std::unique_ptr<Fabric> fabric);
     ~Link();
     Link(const Link&) = delete;
@@ -78,9 +78,7 @@ public:
     // True: the batch was full, or it is time to look again without sleeping; no descriptor tells of what comes until it is false.
     bool receive(Instant now, const std::function<void(ByteView frame)>& handler);
 
-    // A key has been installed in this slot: what is sealed with it is accepted. After an error it is not.
-    Status add_key(unsigned slot);
-    // It has gone from there.
+    // The key of this slot goes.
     void drop_key(unsigned slot);
     void set_probe_period(Duration period) { config_.probe_period = period; }
 
@@ -100,7 +98,6 @@ public:
     std::string describe() const;
 
 private:
-    using Seals = std::array<std::optional<Seal>, Keyring::kSlots>;   // by the slot of the key
     struct Peer {
         NodeId id;
         std::string address;
@@ -109,8 +106,11 @@ private:
         Nonce nonce{};
         Target target{};                        // the last one known: replaced when a newer one is proved
         std::uint64_t incarnation = 0;          // 0: none proved yet
-        Seals seals{};
-        std::array<ReplayWindow, 3> windows{};  // by class
+        std::uint64_t highest_incarnation = 0;
+        std::optional<Opener> opener{};         // none in plaintext
+        std::array<ReplayWindow, 3> windows{};  // in plaintext, by class
+        bool salts = false;                     // its answer has shown that it knows salts and receipts
+        bool stale = false;                     // its next answer says which datagrams are old, also of a known session
         Instant heard{}, heard_group{}, probed{}, changed{};
         bool alive = false, heard_ever = false, group_ever = false;
         bool hears_group = false;               // its last probe listed us
@@ -146,9 +146,11 @@ private:
     std::optional<Greeting> read(ByteView greeting, const Context& context, unsigned& slot) const;
     const Secret* secret(unsigned slot) const { return plaintext() ? nullptr : keys_->at(slot); }
     unsigned sending() const { return plaintext() ? 0 : keys_->sending(); }
-    Status seal(Seals& seals, unsigned slot, NodeId node, std::uint64_t incarnation) const;
+    Nonce salt() const { return plaintext() ? Nonce{} : sealer_->session().salt; }
+    void learn(Peer& peer, const Greeting& answer);
+    void on_receipt(Peer& peer, const Receipt& receipt, Instant now);
     bool accepts(std::uint8_t key_id) const;
-    bool open(Peer& peer, const Envelope& envelope, ByteView datagram);
+    std::optional<ByteView> open(Peer& peer, const Envelope& envelope, ByteView datagram);
     std::size_t overhead() const { return plaintext() ? kEnvelopeSize : kOverhead; }
     Peer* find(NodeId id);
     const Peer* find(NodeId id) const { return const_cast<Link*>(this)->find(id); }
@@ -158,8 +160,9 @@ private:
     const Keyring* keys_;
     const std::uint64_t incarnation_, cluster_;
     std::unique_ptr<Fabric> fabric_;
-    Seals seals_;                               // of what we send
-    std::uint64_t counter_ = 0;                 // never starts again within an incarnation
+    std::optional<Sealer> sealer_;              // of what we send; its one stream has the link's number
+    std::uint64_t counter_ = 0;                 // in plaintext
+    std::uint64_t outrun_by_ = 0;               // the highest later process of this node that a peer has told of
     std::vector<Peer> peers_;
     Opened opened_;
     bool open_ = false, port_down_ = false, broken_ = false, denied_said_ = false;

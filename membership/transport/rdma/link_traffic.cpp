@@ -61,13 +61,11 @@ bool Link::send(Class kind, NodeId to, std::span<const Target> targets, ByteView
         return false;
     }
     const std::span<std::uint8_t> buffer = fabric_->send_buffer(slot).first(length);
-    const auto envelope = buffer.first<kEnvelopeSize>();
-    ++counter_;
-    const std::uint8_t key_id = plaintext() ? 0 : secret(sending())->id();
-    encode(kProtocol, {.kind = kind, .key_id = key_id, .plaintext = plaintext(), .from = config_.self, .to = to, .incarnation = incarnation_, .counter = counter_},
-           envelope);
-    std::copy(payload.begin(), payload.end(), buffer.begin() + kEnvelopeSize);
-    if (!plaintext() && !seals_[sending()]->close(envelope, counter_, buffer.subspan(kEnvelopeSize, payload.size()), buffer.last<kTagSize>())) {
+    if (plaintext()) {
+        encode(kProtocol, {.kind = kind, .plaintext = true, .from = config_.self, .to = to, .incarnation = incarnation_, .counter = ++counter_},
+               buffer.first<kEnvelopeSize>());
+        std::copy(payload.begin(), payload.end(), buffer.begin() + kEnvelopeSize);
+    } else if (!sealer_->seal(config_.number, kind, to, std::span(&payload, 1), buffer)) {
         slots_.give_back();
         ++counters_.send_failures;
         return false;
@@ -172,24 +170,18 @@ void Link::on_datagram(ByteView datagram, std::uint32_t source, Instant now, con
     if (envelope->to != 0 && envelope->to != config_.self) return void(drop(Drop::other_destination));
     if (envelope->plaintext != plaintext()) return void(drop(Drop::plaintext));
     if (!accepts(envelope->key_id)) return void(drop(Drop::unknown_key));
-    if (envelope->incarnation != peer->incarnation || peer->incarnation == 0) {
+    if (peer->incarnation == 0 || !(plaintext() ? envelope->incarnation == peer->incarnation : peer->opener->bears(envelope->incarnation))) {
         drop(Drop::unknown_life);
         return peer->query.on_changed(now);
     }
-    ReplayWindow& window = peer->windows[static_cast<std::size_t>(envelope->kind) - 1];
-    if (window.seen(envelope->counter)) return void(drop(Drop::replayed));
-    ByteView payload = datagram.subspan(kEnvelopeSize);
-    if (!plaintext()) {
-        if (!open(*peer, *envelope, datagram)) return void(drop(Drop::forged));
-        payload = plain_;
-    }
-    window.mark(envelope->counter);
+    const std::optional<ByteView> payload = open(*peer, *envelope, datagram);
+    if (!payload) return;
     peer->heard = now;
     peer->heard_ever = true;
     // Its queue pair is a new one in the same life: its link was opened again, and datagrams to the old one vanish.
     if (source != peer->target.queue_pair) peer->query.on_changed(now);
-    if (envelope->kind == Class::probe) return on_probe(*peer, *envelope, payload, now);
-    handler(payload);
+    if (envelope->kind == Class::probe) return on_probe(*peer, *envelope, *payload, now);
+    handler(*payload);
 }
 
 bool Link::accepts(std::uint8_t key_id) const {
@@ -199,22 +191,30 @@ bool Link::accepts(std::uint8_t key_id) const {
     return false;
 }
 
-// Into plain_. Two keys may have one id: then each is tried.
-bool Link::open(Peer& peer, const Envelope& envelope, ByteView datagram) {
-    for (unsigned slot = 0; slot < Keyring::kSlots; ++slot)
-        if (peer.seals[slot] && secret(slot) != nullptr && secret(slot)->id() == envelope.key_id &&
-            peer.seals[slot]->open(datagram.first<kEnvelopeSize>(), envelope.counter, datagram.subspan(kEnvelopeSize), plain_))
-            return true;
-    return false;
+// Nothing: it is dropped, and counted.
+std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteView datagram) {
+    if (plaintext()) {
+        ReplayWindow& window = peer.windows[static_cast<std::size_t>(envelope.kind) - 1];
+        if (window.seen(envelope.counter)) return drop(Drop::replayed), std::nullopt;
+        window.mark(envelope.counter);
+        return datagram.subspan(kEnvelopeSize);
+    }
+    plain_.assign(datagram.begin(), datagram.end());
+    Opener::Refused why{};
+    const auto payload = peer.opener->open(config_.number, envelope, plain_, why);
+    if (!payload) drop(why == Opener::Refused::replayed ? Drop::replayed : Drop::forged);
+    return payload;
 }
 
-// Probe: MTU u32, number of node ids u32, ids of those whose group probes the sender hears.
+// Probe: MTU u32, number of node ids u32, ids of those whose group probes the sender hears; for one peer that knows them, a Receipt.
 void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Instant now) {
     Reader in(payload, kSwap);
     const std::uint32_t mtu = in.u32(), count = in.u32();
-    if (!in.ok() || count > kNodesMax || in.remaining() != count * sizeof(NodeId) || mtu < kMtuMin) return void(drop(Drop::malformed_probe));
+    const bool has_receipt = !plaintext() && envelope.to != 0 && in.remaining() == count * sizeof(NodeId) + Receipt::kSize;
+    if (!in.ok() || count > kNodesMax || (in.remaining() != count * sizeof(NodeId) && !has_receipt) || mtu < kMtuMin) return void(drop(Drop::malformed_probe));
     bool listed = false;
     for (std::uint32_t i = 0; i < count; ++i) listed |= in.u32() == config_.self;
+    if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) on_receipt(peer, *receipt, now);
     if (peer.mtu != mtu && mtu != opened_.mtu)
         MOTET_LOG(notice, "link %u: node %u takes datagrams of %u bytes, this node %u: the smaller counts", config_.number, peer.id, mtu, opened_.mtu);
     peer.mtu = mtu;
@@ -235,14 +235,21 @@ void Link::send_probes(Instant now) {
     w.u32(big(opened_.mtu));
     std::vector<NodeId> heard;
     // As many as fit into the smallest datagram: a cluster of more has no use for the exact answer.
-    const std::size_t fits = (frame_max() - 8) / sizeof(NodeId);
+    const std::size_t fits = (frame_max() - 8 - Receipt::kSize) / sizeof(NodeId);
     for (const Peer& peer : peers_)
         if (peer.group_ever && now - peer.heard_group <= config_.probe_period * kMissedMax && heard.size() < fits) heard.push_back(peer.id);
     w.u32(big(static_cast<std::uint32_t>(heard.size())));
     for (const NodeId id : heard) w.u32(big(id));
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);
-    for (const Peer& peer : peers_)
+    const std::size_t common = probe_.size();
+    for (const Peer& peer : peers_) {
+        probe_.resize(common);
+        if (peer.salts) {
+            const bool latest = peer.incarnation == peer.highest_incarnation;
+            w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = latest ? peer.opener->highest(config_.number) : 0}));
+        }
         if (peer.target.handle != kNoHandle) send(Class::probe, peer.id, std::span(&peer.target, 1), probe_);
+    }
     flush();
 }
 

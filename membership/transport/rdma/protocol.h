@@ -6,6 +6,7 @@
 #include "membership/transport/sealed/keyring.h"
 #include "membership/transport/sealed/protocol.h"
 #include "membership/transport/sealed/seal.h"
+#include "membership/transport/sealed/session.h"
 
 namespace motet::transport::rdma {
 
@@ -18,5 +19,13 @@ inline constexpr Protocol kProtocol{.magic = "MTRD",
                                     .key_info = "motet-rdma-1",
                                     .key_id_info = "motet-rdma-key-id-1",
                                     .greeting_info = "motet-rdma-greeting-1"};
+
+// A greeting names the number of the process, which is all that older releases look at. That of its salted session follows
+// from it and the salt, so one answer tells of both.
+inline Session session_of(NodeId node, std::uint64_t incarnation, const Nonce& salt) {
+    std::uint64_t step = 0;
+    for (std::size_t i = 0; i < 4; ++i) step = step << 8 | salt[i];
+    return {.node = node, .incarnation = incarnation + step + 1, .salt = salt, .unsalted = incarnation};
+}
 
 }  // namespace motet::transport::rdma

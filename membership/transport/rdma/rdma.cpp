@@ -106,13 +106,7 @@ public:
         if (!read) return read.error();
         Result<rdma::Secret> secret = rdma::Secret::make(rdma::kProtocol, read->bytes(), config_.cluster_name);
         if (!secret) return secret.error();
-        if (const Status installed = keys_->install(std::move(*secret)); !installed) return installed;
-        for (Watched& w : links_)
-            if (const Status added = w.link->add_key(keys_->other()); !added) {
-                (void)forget_old_key();
-                return added;
-            }
-        return Done{};
+        return keys_->install(std::move(*secret));
     }
     Status use_installed_key() override { return keys_ ? keys_->use_installed() : Transport::use_installed_key(); }
     Status forget_old_key() override {
@@ -194,8 +188,8 @@ Result<std::uint64_t> next_incarnation(const std::string& state_dir, NodeId self
 Result<std::uint64_t> prepare_rdma(const RdmaConfig& config) {
     rdma::load_drivers();
     if (config.encrypted) {
-        const std::uint8_t nothing = 0;
-        const Result<rdma::Secret> secret = rdma::Secret::make(rdma::kProtocol, ByteView(&nothing, 1), config.cluster_name);
+        const std::array<std::uint8_t, Key::kBytesMin> nothing{};   // a FIPS provider refuses short keys
+        const Result<rdma::Secret> secret = rdma::Secret::make(rdma::kProtocol, nothing, config.cluster_name);
         if (!secret) return secret.error();
         if (const auto seal = rdma::Seal::make(*secret, {}); !seal) return seal.error();
     }

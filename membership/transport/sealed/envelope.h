@@ -29,8 +29,8 @@ struct Envelope {
     std::uint8_t key_id = 0;
     bool plaintext = false;
     NodeId from = 0, to = 0;
-    std::uint64_t incarnation = 0;   // of the sender's process: strictly increasing over its lives
-    std::uint64_t counter = 0;       // +1 per datagram of this incarnation and link, all classes; never 0
+    std::uint64_t incarnation = 0;   // of the sender's session
+    std::uint64_t counter = 0;       // rises with each datagram of a stream, all classes; never 0
 };
 
 void encode(const Protocol& protocol, const Envelope& envelope, std::span<std::uint8_t, kEnvelopeSize> out);

@@ -6,7 +6,8 @@ namespace motet::transport::sealed {
 namespace {
 
 constexpr std::size_t kAuthenticatedSize = 60, kMacSize = 32;
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kVersion = 1, kWithPosition = 2;
+constexpr std::string_view kPositionWanted = "POS2";
 constexpr std::uint16_t kPlaintext = 1;
 constexpr bool kSwap = std::endian::native == std::endian::little;
 
@@ -19,19 +20,28 @@ bool mac_of(ByteView front, const Context& context, const Secret& secret, std::s
     w.u32(big(context.to));
     w.u8(context.link);
     w.u32(big(context.queue_pair));
-    return authenticate(secret, secret.protocol().greeting_info, message, out);
+    return secret.authenticate(message, out);
 }
 
 }  // namespace
+
+Nonce fresh_nonce() {
+    Nonce nonce;
+    fill_randomly(nonce);
+    std::copy(kPositionWanted.begin(), kPositionWanted.end(), nonce.begin());
+    return nonce;
+}
+
+bool wants_position(const Nonce& nonce) { return as_text(nonce).starts_with(kPositionWanted); }
 
 std::optional<std::array<std::uint8_t, kGreetingSize>> encode(const Protocol& protocol, const Greeting& g, const Context& context, const Secret* secret) {
     Bytes bytes;
     Writer w(bytes);
     w.bytes(as_bytes(g.answer ? protocol.answer : protocol.question));
-    w.u8(kVersion);
+    w.u8(g.position ? kWithPosition : kVersion);
     w.u8(secret == nullptr ? 0 : secret->id());
     w.u16(big(secret == nullptr ? kPlaintext : std::uint16_t{0}));
-    w.u64(big(g.cluster));
+    w.u64(big(g.position.value_or(g.cluster)));
     w.u32(big(g.from));
     w.u64(big(g.incarnation));
     w.bytes(g.nonce);
@@ -53,14 +63,15 @@ std::optional<Greeting> decode(const Protocol& protocol, ByteView data, const Co
     const std::uint8_t key_id = in.u8();
     const std::uint16_t flags = in.u16();
     g.plaintext = flags == kPlaintext;
-    g.cluster = in.u64();
+    if (version == kWithPosition && g.answer && secret != nullptr) g.position = in.u64();
+    else g.cluster = in.u64();
     g.from = in.u32();
     g.incarnation = in.u64();
     const ByteView nonce = in.bytes(g.nonce.size());
     std::copy(nonce.begin(), nonce.end(), g.nonce.begin());
     const ByteView salt = in.bytes(g.salt.size());
     std::copy(salt.begin(), salt.end(), g.salt.begin());
-    if ((!g.answer && magic != protocol.question) || version != kVersion || (flags & ~kPlaintext) != 0 || g.from == 0) return std::nullopt;
+    if ((!g.answer && magic != protocol.question) || (version != kVersion && !g.position) || (flags & ~kPlaintext) != 0 || g.from == 0) return std::nullopt;
     if (g.plaintext != (secret == nullptr) || key_id != (secret == nullptr ? 0 : secret->id())) return std::nullopt;
     if (secret != nullptr) {
         std::array<std::uint8_t, kMacSize> mac;

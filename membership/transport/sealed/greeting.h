@@ -21,8 +21,17 @@ struct Greeting {
     NodeId from = 0;
     std::uint64_t incarnation = 0;   // of `from`
     Nonce nonce{};                   // of the request; the answer repeats it
-    Nonce salt{};                    // goes into the keys of this life; zeros over RDMA
+    Nonce salt{};                    // goes into the keys of this session
+    // Of an authenticated answer to a nonce that wants it: the last counter of the sender's frames. It takes the place of
+    // `cluster`, on which the key depends anyway.
+    std::optional<std::uint64_t> position = std::nullopt;
+
+    bool is_of(std::uint64_t cluster_hash) const { return position || cluster == cluster_hash; }
 };
+
+// For a question. Its first four bytes say that the answer may have a position; to older releases they are as good as any.
+Nonce fresh_nonce();
+bool wants_position(const Nonce& nonce);
 
 // What the authentication covers besides the greeting: whom it is for, over which link, and in an answer the queue pair.
 struct Context {

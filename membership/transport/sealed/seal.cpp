@@ -5,9 +5,10 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/kdf.h>
-#include <openssl/rand.h>
+#include <sys/random.h>
 
 #include <bit>
+#include <cerrno>
 
 #include "libs/base/assert.h"
 
@@ -49,12 +50,16 @@ Result<Secret> Secret::make(const Protocol& protocol, ByteView cluster_key, std:
     // An empty salt is what HKDF replaces by zeros; OpenSSL wants it left out, and a name is never empty behind this.
     const std::string_view salt = cluster_name.empty() ? std::string_view("\0", 1) : cluster_name;
     if (!hkdf(EVP_KDF_HKDF_MODE_EXTRACT_ONLY, cluster_key, as_bytes(salt), secret.root_) ||
-        !secret.derive(as_bytes(protocol.key_id_info), std::span(&secret.id_, 1)))
+        !secret.derive(as_bytes(protocol.key_id_info), std::span(&secret.id_, 1)) ||
+        !secret.derive(as_bytes(protocol.greeting_info), secret.greetings_))
         return error("libcrypto offers no HKDF with SHA-256; install its default provider");
     return secret;
 }
 
-Secret::~Secret() { OPENSSL_cleanse(root_.data(), root_.size()); }
+Secret::~Secret() {
+    OPENSSL_cleanse(root_.data(), root_.size());
+    OPENSSL_cleanse(greetings_.data(), greetings_.size());
+}
 
 bool Secret::derive(ByteView info, std::span<std::uint8_t> out) const { return hkdf(EVP_KDF_HKDF_MODE_EXPAND_ONLY, root_, info, out); }
 
@@ -130,20 +135,20 @@ bool Seal::open(std::span<const std::uint8_t, kEnvelopeSize> envelope, std::uint
            EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_AEAD_SET_TAG, length(tag.size()), tag.data()) == 1 && EVP_DecryptFinal_ex(c, &none, &n) == 1;
 }
 
-bool authenticate(const Secret& secret, std::string_view purpose, ByteView message, std::span<std::uint8_t, 32> out) {
-    std::array<std::uint8_t, 32> key{};
+bool Secret::authenticate(ByteView message, std::span<std::uint8_t, 32> out) const {
     unsigned size = 0;
-    const bool done = secret.derive(as_bytes(purpose), key) &&
-                      HMAC(EVP_sha256(), key.data(), length(key.size()), message.data(), message.size(), out.data(), &size) != nullptr &&
-                      size == out.size();
-    OPENSSL_cleanse(key.data(), key.size());
-    return done;
+    return HMAC(EVP_sha256(), greetings_.data(), length(greetings_.size()), message.data(), message.size(), out.data(), &size) != nullptr &&
+           size == out.size();
 }
 
 bool equal_in_constant_time(ByteView a, ByteView b) { return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0; }
 
 void fill_randomly(std::span<std::uint8_t> out) {
-    MOTET_ASSERT(RAND_bytes(out.data(), length(out.size())) == 1, "the random generator does not work");
+    while (!out.empty()) {
+        const ssize_t got = getrandom(out.data(), out.size(), 0);
+        MOTET_ASSERT(got > 0 || errno == EINTR, "the random generator does not work");
+        if (got > 0) out = out.subspan(static_cast<std::size_t>(got));
+    }
 }
 
 std::uint64_t hash_of(std::string_view text) {

@@ -20,7 +20,7 @@ struct Sender {
     NodeId node = 0;
     std::uint64_t incarnation = 0;
     std::uint8_t link = 0;
-    ByteView more{};        // what else the key is to depend on; empty over RDMA
+    ByteView more{};        // what else the key is to depend on
 };
 
 // The cluster's key in the form everything is derived from. The bytes it was made of can be wiped afterwards.
@@ -33,6 +33,8 @@ public:
 
     // HKDF-SHA-256; false if the library fails.
     bool derive(ByteView info, std::span<std::uint8_t> out) const;
+    // HMAC-SHA-256 under the key of greetings; false if the library fails.
+    bool authenticate(ByteView message, std::span<std::uint8_t, 32> out) const;
     // Follows from the key and goes with each datagram: which key it is sealed with. Two keys may have the same one.
     std::uint8_t id() const { return id_; }
     const Protocol& protocol() const { return *protocol_; }
@@ -40,7 +42,7 @@ public:
 private:
     explicit Secret(const Protocol& protocol) : protocol_(&protocol) {}
     const Protocol* protocol_;
-    std::array<std::uint8_t, 32> root_{};
+    std::array<std::uint8_t, 32> root_{}, greetings_{};
     std::uint8_t id_ = 0;
 };
 
@@ -68,9 +70,8 @@ private:
     std::unique_ptr<evp_cipher_ctx_st, Free> seal_, open_;
 };
 
-// HMAC-SHA-256 under a key derived from the secret for `purpose`.
-bool authenticate(const Secret& secret, std::string_view purpose, ByteView message, std::span<std::uint8_t, 32> out);
 bool equal_in_constant_time(ByteView a, ByteView b);
+// From the kernel, which a hypervisor can tell of a restore; a generator in this process would be restored with it.
 void fill_randomly(std::span<std::uint8_t> out);
 // The first 8 bytes of its SHA-256.
 std::uint64_t hash_of(std::string_view text);

@@ -1,4 +1,5 @@
-// Frames: sealing and sending, opening and putting together. Greetings, pings and links are in core_links.cpp.
+// Frames: sealing and sending, opening and putting together. Greetings, pings and links are in core_links.cpp, new
+// sessions in core_renewal.cpp.
 #include "membership/transport/udps/core.h"
 
 #include <algorithm>
@@ -42,7 +43,7 @@ void Core::send_frame(ByteView frame, std::int32_t to) {
     for (std::size_t at = 0; at < frame.size(); at += piece, ++part.index) {
         const auto front = encode(part);
         const ByteView plain[] = {front, frame.subspan(at, std::min(piece, frame.size() - at))};
-        if (!seal(kFrames, sealed::Class::part, to, kBestLink, plain)) return;
+        if (!seal(kFrames, sealed::Class::part, to, kBestLink, plain, at != 0)) return;
     }
 }
 
@@ -56,12 +57,13 @@ void Core::queue(std::size_t size, std::int32_t to, std::uint8_t link) {
     used_ += size;
 }
 
-bool Core::seal(std::size_t stream, sealed::Class kind, std::int32_t to, std::uint8_t link,
-                std::span<const ByteView> plain) {
+bool Core::seal(std::size_t stream, sealed::Class kind, std::int32_t to, std::uint8_t link, std::span<const ByteView> plain,
+                bool follows) {
     std::size_t size = sealed::kOverhead;
     for (const ByteView piece : plain) size += piece.size();
     const std::span<std::uint8_t> out(room(size), size);
-    if (!sealer_.seal(stream, kind, to == kToAll ? 0 : peers_[static_cast<std::size_t>(to)]->id, plain, out)) return false;
+    if (!sealer_.seal(stream, kind, to == kToAll ? 0 : peers_[static_cast<std::size_t>(to)]->id, plain, out, follows))
+        return false;
     queue(size, to, link);
     ++sealed_;
     return true;
@@ -181,14 +183,14 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
     Peer& peer = *peers_[*found];
     if (!peer.links[arrived.link]) return drop(Drop::unknown_sender);
     if (envelope->plaintext) return refuse(peer, arrived.link);
-    if (envelope->incarnation != peer.opener.session().incarnation || envelope->incarnation == 0) {
+    if (!peer.opener.bears(envelope->incarnation)) {
         drop(Drop::unknown_session);
         return ask_soon(peer);
     }
     const bool ping = envelope->kind == sealed::Class::probe;
     Opener::Refused why{};
     const std::size_t size = arrived.bytes.size();
-    const auto payload = peer.opener.open(ping ? arrived.link : kFrames, *envelope, arrived.bytes, now_, why);
+    const auto payload = peer.opener.open(ping ? arrived.link : kFrames, *envelope, arrived.bytes, why);
     if (!payload) return why == Opener::Refused::replayed ? drop(Drop::replayed) : refuse(peer, arrived.link);
     ++opened_;
     if (ping) return on_ping(*found, arrived.link, *payload, size);

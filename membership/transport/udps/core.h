@@ -17,7 +17,7 @@
 #include "membership/transport/udps/network.h"
 #include "membership/transport/udps/path.h"
 #include "membership/transport/udps/reassembly.h"
-#include "membership/transport/udps/session.h"
+#include "membership/transport/udps/wire.h"
 
 namespace motet::transport::udps {
 
@@ -96,6 +96,7 @@ public:
     std::uint64_t sealed_datagrams() const { return sealed_; }
     std::uint64_t opened_datagrams() const { return opened_; }
     bool knows(NodeId peer) const;
+    const Session& session() const { return sealer_.session(); }
 
 private:
     static constexpr std::int32_t kToAll = -1;
@@ -108,8 +109,10 @@ private:
     static constexpr Duration kAskFirst = milliseconds(10), kAskMax = seconds(1), kAskAgain = milliseconds(20),
                               kNonceAge = seconds(1);
     static constexpr Duration kOldKeyOpens = milliseconds(200);
-    static constexpr unsigned kGreetingsMax = 64;  // of one peer looked at in kGreetingsPer
-    static constexpr Duration kGreetingsPer = milliseconds(50);
+    // Recorded questions of other sessions make links begin anew and joins be repeated: so often in so long a time.
+    static constexpr unsigned kWelcomesMax = 4;
+    static constexpr Duration kWelcomesPer = milliseconds(50);
+    static constexpr Duration kYoung = seconds(5);  // of a session: see core_renewal.cpp
 
     struct OneLink {
         Path path;
@@ -129,8 +132,11 @@ private:
         Instant nonce_at{};
         Duration pause = kAskFirst;
         Instant ask_due = kNever, asked{};
-        unsigned greetings = 0;
-        Instant greetings_since{};
+        unsigned welcomes = 0;
+        Instant welcomes_since{};
+        Instant learnt{}, heard{};  // its session; its last ping
+        std::uint64_t highest_incarnation = 0;
+        bool stale = false;     // its next answer says which frames are old, also of a session that is known
         std::uint8_t turn = 0;  // of mode rr
     };
     struct Waiting {
@@ -146,7 +152,8 @@ private:
     void drop_key();
     void flush();
     void send_frame(ByteView frame, std::int32_t to);
-    bool seal(std::size_t stream, sealed::Class kind, std::int32_t to, std::uint8_t link, std::span<const ByteView> plain);
+    bool seal(std::size_t stream, sealed::Class kind, std::int32_t to, std::uint8_t link, std::span<const ByteView> plain,
+              bool follows = false);
     std::uint8_t* room(std::size_t size);
     void queue(std::size_t size, std::int32_t to, std::uint8_t link);
     void add_bursts(std::size_t first, std::size_t last);
@@ -167,6 +174,10 @@ private:
     void on_ping(std::uint32_t peer, std::uint8_t link, ByteView payload, std::size_t size);
     void on_part(Peer& peer, const sealed::Envelope& envelope, ByteView payload, const Handler& handler);
     void send_joins(std::uint32_t peer);
+    static sealed::Receipt receipt_for(const Peer& peer, std::uint8_t link);
+    void on_receipt(const Peer& peer, std::uint8_t link, ByteView bytes);
+    void look_for_witness();
+    void renew(std::uint64_t above);
     std::optional<std::uint32_t> find(NodeId id) const;
     void drop(Drop why) { ++dropped_[static_cast<std::size_t>(why)]; }
     // Never in the past: how late on_time() comes is judged by it.
@@ -182,6 +193,7 @@ private:
     std::vector<std::unique_ptr<Peer>> peers_;  // ascending, as the ring goes round
     std::size_t behind_next_ = 0;               // the one after the next in the ring
     Instant now_{}, due_{}, looked_{};
+    Instant began_{}, unanswered_since_{};    // this session; peers are heard and no link is up
     std::size_t datagram_ = PathMtu::kUsual;  // what every path in use carries
     std::vector<std::uint8_t> arena_;
     std::size_t used_ = 0;

@@ -59,6 +59,7 @@ void Core::reconfigure(CoreConfig config, Instant now) {
 
 void Core::start(Instant now) {
     now_ = due_ = now;
+    if (began_ == Instant{}) began_ = now;
     for (const auto& peer : peers_)
         if (peer->opener.session().incarnation == 0) ask_soon(*peer);
     on_time(now);
@@ -100,6 +101,7 @@ void Core::on_time(Instant now) {
     if (now >= old_key_until_) drop_key();
     due_ = old_key_until_;
     for (std::uint32_t i = 0; i < peers_.size(); ++i) look_after(i);
+    look_for_witness();
     measure();
     flush();
 }
@@ -119,12 +121,14 @@ void Core::look_after(std::uint32_t index) {
 void Core::send_ping(std::uint32_t index, std::uint8_t link, const Path::Due& due) {
     const auto front = encode(Ping{.answer = false, .link = link, .size = due.size, .number = due.number});
     const std::size_t least = sealed::kOverhead + kPingSize;
-    const ByteView plain[] = {front, ByteView(kPadding).first(due.size > least ? due.size - least : 0)};
+    const auto receipt = sealed::encode(receipt_for(*peers_[index], link));
+    const ByteView padding = ByteView(kPadding).first(due.size > least ? due.size - least : 0);
+    const ByteView plain[] = {front, due.size == 0 ? ByteView(receipt) : padding};
     if (!seal(link, sealed::Class::probe, static_cast<std::int32_t>(index), link, plain)) return;
     OneLink& l = *peers_[index]->links[link];
     LinkState::Kind& kind = l.counts.kinds[due.size == 0 ? 1 : 3];
     ++kind.tx_packets;
-    kind.tx_bytes += std::max<std::size_t>(due.size, least);
+    kind.tx_bytes += least + plain[1].size();
     if (due.size == 0) return;
     flush();  // at once: a size that this machine refuses makes room for the next one
 }
@@ -146,6 +150,8 @@ void Core::on_ping(std::uint32_t index, std::uint8_t link, ByteView payload, std
         return;
     }
     ++l.counts.pings_received;
+    peers_[index]->heard = now_;
+    if (ping->size == 0) on_receipt(*peers_[index], link, payload.subspan(kPingSize));
     const auto answer = encode(Ping{.answer = true, .link = link, .size = ping->size, .number = ping->number});
     const ByteView plain = answer;
     if (!seal(link, sealed::Class::probe, static_cast<std::int32_t>(index), link, std::span(&plain, 1))) return;
@@ -193,7 +199,7 @@ void Core::ask(std::uint32_t index) {
     Peer& peer = *peers_[index];
     // An answer that was held back for long must not introduce a session that has ended since.
     if (now_ - peer.nonce_at >= kNonceAge) {
-        sealed::fill_randomly(peer.nonce);
+        peer.nonce = sealed::fresh_nonce();
         peer.nonce_at = now_;
     }
     peer.asked = now_;
@@ -226,17 +232,11 @@ void Core::on_greeting(const Arrived& arrived, bool answer) {
     if (!found || (config_.check_sources && arrived.peer != *found) || !peers_[*found]->links[arrived.link])
         return drop(Drop::unknown_sender);
     Peer& peer = *peers_[*found];
-    // To look at one costs some microseconds: a flood of them must not cost more.
-    if (now_ - peer.greetings_since >= kGreetingsPer) {
-        peer.greetings_since = now_;
-        peer.greetings = 0;
-    }
-    if (peer.greetings++ >= kGreetingsMax) return drop(Drop::replayed);
     for (unsigned slot = 0; slot < sealed::Keyring::kSlots; ++slot) {
         if (keys_.at(slot) == nullptr) continue;
         const auto greeting =
             sealed::decode(kProtocol, arrived.bytes, {.to = config_.self, .link = arrived.link}, keys_.at(slot));
-        if (!greeting || greeting->answer != answer || greeting->cluster != cluster_ || greeting->from != peer.id ||
+        if (!greeting || greeting->answer != answer || !greeting->is_of(cluster_) || greeting->from != peer.id ||
             greeting->incarnation == 0)
             continue;
         return answer ? on_answer(*found, *greeting) : on_question(arrived, *found, *greeting, slot);
@@ -246,12 +246,13 @@ void Core::on_greeting(const Arrived& arrived, bool answer) {
 
 void Core::on_question(const Arrived& arrived, std::uint32_t index, const sealed::Greeting& question, unsigned slot) {
     Peer& peer = *peers_[index];
-    const sealed::Greeting answer{.answer = true,
-                                  .cluster = cluster_,
-                                  .from = config_.self,
-                                  .incarnation = sealer_.session().incarnation,
-                                  .nonce = question.nonce,
-                                  .salt = sealer_.session().salt};
+    sealed::Greeting answer{.answer = true,
+                            .cluster = cluster_,
+                            .from = config_.self,
+                            .incarnation = sealer_.session().incarnation,
+                            .nonce = question.nonce,
+                            .salt = sealer_.session().salt};
+    if (sealed::wants_position(question.nonce)) answer.position = sealer_.counter(kFrames);
     // Under the key of the question: the asker may not have a newer one yet.
     const auto bytes = sealed::encode(kProtocol, answer, {.to = peer.id, .link = arrived.link}, keys_.at(slot));
     if (!bytes) return;
@@ -261,6 +262,11 @@ void Core::on_question(const Arrived& arrived, std::uint32_t index, const sealed
     const Session asker{.node = peer.id, .incarnation = question.incarnation, .salt = question.salt};
     if (asker != peer.opener.session()) ask_soon(peer);
     if (asker == peer.answered) return;
+    if (now_ - peer.welcomes_since >= kWelcomesPer) {
+        peer.welcomes_since = now_;
+        peer.welcomes = 0;
+    }
+    if (peer.welcomes++ >= kWelcomesMax) return;
     peer.knows_us = true;
     peer.answered = asker;
     if (peer.opener.session().incarnation != 0)
@@ -276,7 +282,11 @@ void Core::on_answer(std::uint32_t index, const sealed::Greeting& answer) {
     peer.asking = false;
     peer.ask_due = kNever;
     peer.nonce_at = {};
-    if (!peer.opener.learn({.node = peer.id, .incarnation = answer.incarnation, .salt = answer.salt})) return;
+    const bool news = peer.opener.learn({.node = peer.id, .incarnation = answer.incarnation, .salt = answer.salt});
+    if ((std::exchange(peer.stale, false) || news) && answer.position) peer.opener.refuse_up_to(kFrames, *answer.position);
+    if (!news) return;
+    peer.learnt = now_;
+    peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
     peer.reassembly.clear();
     if (!peer.knows_us) return;
     for (const auto& link : peer.links)

@@ -287,8 +287,7 @@ Status try_crypto(const sealed::Secret& secret) {
     if (const auto seal = sealed::Seal::make(secret, {}); !seal) return seal.error();
     std::array<std::uint8_t, 32> out{};
     sealed::fill_randomly(out);
-    if (!sealed::authenticate(secret, udps::kProtocol.greeting_info, out, out))
-        return error("libcrypto offers no HMAC with SHA-256; install its default provider");
+    if (!secret.authenticate(out, out)) return error("libcrypto offers no HMAC with SHA-256; install its default provider");
     return Done{};
 }
 

@@ -7,6 +7,7 @@
 
 #include "libs/base/bytes.h"
 #include "membership/transport/sealed/protocol.h"
+#include "membership/transport/sealed/session.h"
 
 namespace motet::transport::udps {
 
@@ -18,11 +19,18 @@ inline constexpr sealed::Protocol kProtocol{.magic = "MTUS",
                                             .key_id_info = "motet-udps-key-id-1",
                                             .greeting_info = "motet-udps-greeting-1"};
 
+using sealed::Opener;
+using sealed::Sealer;
+using sealed::Session;
+
 inline constexpr std::size_t kLinksMax = 8;
+// The stream of frames, over whatever links they go; those of pings have their link's number.
+inline constexpr std::size_t kFrames = kLinksMax;
+static_assert(kFrames < sealed::kStreams);
 inline constexpr std::size_t kDatagramMax = 65000;  // payload of UDP: what one segmented send may carry altogether
 inline constexpr std::size_t kFrameMax = 65536;     // of Totem
 
-// 0 answer (0 or 1)   1 link   2 size of the datagram   4 number   8 padding
+// 0 answer (0 or 1)   1 link   2 size of the datagram   4 number   8 padding, or in a small ping a sealed::Receipt
 struct Ping {
     bool answer = false;
     std::uint8_t link = 0;

@@ -68,6 +68,17 @@ TEST(Released, EverySettingThatWasAcceptedIs) {
     EXPECT_GT(tried, 800U);
 }
 
+TEST(Released, RdmaIsInClearOnlyWhereTheFileSaysSo) {
+    const auto in_clear = [](const std::string& key, const std::string& value) {
+        return testing::PrintToString(problems_of("corosync.conf", file_with("rdma", key, value)).lines())
+                   .find("UNENCRYPTED") != std::string::npos;
+    };
+    EXPECT_FALSE(in_clear("totem.keyfile", "/x"));
+    EXPECT_FALSE(in_clear("totem.token", "3000"));
+    EXPECT_TRUE(in_clear("totem.crypto_cipher", "none"));
+    EXPECT_TRUE(in_clear("allow_unencrypted", "yes"));
+}
+
 TEST(Released, DoubtfulFilesAreTakenWithAWarning) {
     unsigned tried = 0;
     for (const auto& entry : std::filesystem::directory_iterator(released())) {

@@ -24,7 +24,6 @@ struct Node {
 
     void install(const std::string& fresh) {
         ASSERT_TRUE(keys->install(secret(fresh)));
-        ASSERT_TRUE(link->add_key(keys->other()));
     }
     void use() { ASSERT_TRUE(keys->use_installed()); }
     void forget() {

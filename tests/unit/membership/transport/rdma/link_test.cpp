@@ -90,6 +90,93 @@ TEST_F(RdmaLink, ThreeNodesFindEachOtherAndTalk) {
     }
 }
 
+TEST_F(RdmaLink, TwoProcessesWithOneNumberHaveOtherKeys) {
+    std::vector<Bytes> texts;
+    for (int run = 0; run < 2; ++run) {
+        start(2);
+        say(1, "the same frame, under the same counter");
+        const Bytes& last = fabric(1).sent.back();
+        texts.emplace_back(last.begin() + 24, last.end() - kTagSize);
+        nodes_.clear();
+    }
+    EXPECT_EQ(Bytes(texts[0].begin(), texts[0].begin() + 8), Bytes(texts[1].begin(), texts[1].begin() + 8));
+    EXPECT_NE(texts[0], texts[1]);
+}
+
+TEST_F(RdmaLink, OldFramesDoNotPassAfterTheReceiversRestart) {
+    start(2);
+    say(1, "old");
+    const Bytes old = fabric(1).sent.back();
+    nodes_[2].heard.clear();
+    ASSERT_TRUE(make(config(2, 2), &keys_, 2000).link->open(now_));
+    pass(seconds(2));
+    fabric(2).deliver(old, fabric(1).queue_pair);
+    say(1, "new");
+    EXPECT_EQ(nodes_[2].heard, Frames{"new"});
+}
+
+// The test plays node 3 as a release without salts does: its answer has none, and its keys follow from its number alone.
+TEST_F(RdmaLink, WhileAnOlderNodeIsThereKeysHaveNoSalt) {
+    for (NodeId id = 1; id <= 2; ++id) ASSERT_TRUE(make(config(id, 3), &keys_).link->open(now_));
+    pass(seconds(1));
+    const auto opens_without_salt = [&] {
+        say(1, "hello");
+        EXPECT_EQ(std::exchange(nodes_[2].heard, {}), Frames{"hello"}) << "the change costs a newer peer nothing";
+        const ByteView last = fabric(1).sent.back();
+        Bytes plain;
+        const Envelope envelope = *decode(kProtocol, last);
+        return envelope.incarnation == 1000 && Seal::make(*keys_.at(0), {1, 1000, 0})->open(last.first<kEnvelopeSize>(), envelope.counter, last.subspan(kEnvelopeSize), plain);
+    };
+    EXPECT_FALSE(opens_without_salt());
+    {
+        FakeFabric older(switch_);
+        ASSERT_TRUE(older.open({.address = address(3), .receive_depth = 8, .send_depth = 8}));
+        for (int i = 0; i < 28; ++i) {
+            pass(milliseconds(250));
+            for (Event asked; older.next(asked);) {
+                const Greeting question = *decode(kProtocol, asked.data, {.to = 3}, keys_.at(0));
+                older.accept(asked.asker, *encode(kProtocol, {.answer = true, .cluster = hash_of("c"), .from = 3, .incarnation = 5, .nonce = question.nonce},
+                                                  {.to = question.from, .queue_pair = older.queue_pair}, keys_.at(0)));
+            }
+            settle();
+        }
+        EXPECT_TRUE(opens_without_salt());
+        Bytes datagram(kOverhead + 1, 'x');
+        const std::span<std::uint8_t> all(datagram);
+        encode(kProtocol, {.key_id = keys_.at(0)->id(), .from = 3, .to = 1, .incarnation = 5, .counter = std::uint64_t{1} << 30}, all.first<kEnvelopeSize>());
+        ASSERT_TRUE(Seal::make(*keys_.at(0), {3, 5, 0})->close(all.first<kEnvelopeSize>(), std::uint64_t{1} << 30, all.subspan(kEnvelopeSize, 1), all.last<kTagSize>()));
+        fabric(1).deliver(datagram, older.queue_pair);
+        settle();
+        EXPECT_EQ(nodes_[1].heard, Frames{"x"});
+    }
+    ASSERT_TRUE(make(config(3, 3), &keys_).link->open(now_));
+    pass(seconds(3));
+    EXPECT_FALSE(opens_without_salt());
+}
+
+// Node 2 has had what node 1 has yet to send, as after a restore.
+TEST_F(RdmaLink, ARestoredNodeIsBackWithinSecondsUnderNewKeys) {
+    start(2);
+    pass(seconds(2));
+    Seal seal = std::move(*Seal::make(*keys_.at(0), {1, 1000, 0}));
+    for (const Class kind : {Class::multicast, Class::probe}) {
+        Bytes datagram(kOverhead);
+        const std::span<std::uint8_t> all(datagram);
+        const std::uint64_t counter = 1'000'000 + static_cast<unsigned>(kind);
+        encode(kProtocol, {.kind = kind, .key_id = keys_.at(0)->id(), .from = 1, .incarnation = 1000, .counter = counter}, all.first<kEnvelopeSize>());
+        ASSERT_TRUE(seal.close(all.first<kEnvelopeSize>(), counter, std::span<std::uint8_t>(), all.last<kTagSize>()));
+        fabric(2).deliver(datagram, fabric(1).queue_pair);
+    }
+    settle();
+    nodes_[2].heard.clear();
+    say(1, "lost");
+    const std::uint64_t before = decode(kProtocol, fabric(1).sent.back())->incarnation;
+    pass(seconds(3));
+    say(1, "heard");
+    EXPECT_EQ(nodes_[2].heard, Frames{"heard"});
+    EXPECT_NE(decode(kProtocol, fabric(1).sent.back())->incarnation, before);
+}
+
 TEST_F(RdmaLink, NothingOnTheFabricShowsAFrame) {
     start(2);
     say(1, "a secret that is easy to find");
@@ -221,6 +308,7 @@ TEST_F(RdmaLink, ReplayedDatagramsAreDroppedAndCounted) {
 // Two dozen kinds of bad datagrams: each is counted under its reason, none delivered, nothing changed by them.
 TEST_F(RdmaLink, BadDatagramsOfEveryKindAreDroppedAndCounted) {
     start(3);
+    pass(seconds(1));
     say(1, "good");
     const Bytes good = fabric(1).sent.back();
     struct Bad {
@@ -255,7 +343,7 @@ TEST_F(RdmaLink, BadDatagramsOfEveryKindAreDroppedAndCounted) {
         {"another tag", Drop::forged, [](Bytes& b) { b.back() ^= 1, b[29] ^= 2; }},
         {"a truncated payload", Drop::forged, [](Bytes& b) { b.resize(49), b[29] ^= 4; }},
         {"another class, so another window", Drop::forged, [](Bytes& b) { b[5] = 2; }},
-        {"from another node's key", Drop::forged, [](Bytes& b) { b[11] = 3; }},
+        {"from another node's key", Drop::forged, [this](Bytes& b) { std::copy_n(fabric(3).sent.back().begin() + 16, 8, b.begin() + 16), b[11] = 3, b[29] = 1; }},
     };
     for (const Bad& bad : all) {
         Bytes datagram = good;

@@ -1,9 +1,11 @@
 // Pings, parts, keys of a session: each alone.
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "membership/transport/udps/path.h"
 #include "membership/transport/udps/reassembly.h"
-#include "membership/transport/udps/session.h"
+#include "membership/transport/udps/wire.h"
 
 namespace motet::transport::udps {
 namespace {
@@ -62,7 +64,7 @@ TEST(Reassembly, AreBoundedAndTheOldestGivesWay) {
 TEST(Session, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     const sealed::Keyring keys(secret());
     const Session session{.node = 1, .incarnation = 5, .salt = {1}};
-    const std::uint64_t edge = std::uint64_t{1} << kEpochBits;
+    const std::uint64_t edge = std::uint64_t{1} << sealed::kEpochBits;
     Sealer sealer(keys, session, edge - 3);
     Opener opener(keys);
     ASSERT_TRUE(opener.learn(session));
@@ -77,7 +79,7 @@ TEST(Session, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     const auto open = [&](std::size_t i) {
         Bytes copy = sent[i];
         const auto envelope = sealed::decode(kProtocol, copy);
-        const auto payload = opener.open(kFrames, *envelope, copy, Instant{1}, why);
+        const auto payload = opener.open(kFrames, *envelope, copy, why);
         return payload && payload->size() == 20 && (*payload)[0] == i;
     };
     for (const std::size_t i : {0u, 4u, 1u, 3u, 5u, 2u}) EXPECT_TRUE(open(i)) << i;
@@ -87,10 +89,51 @@ TEST(Session, KeysChangeAfterManyDatagramsAndOldOnesStillOpen) {
     Opener other(keys);
     other.learn({.node = 1, .incarnation = 5, .salt = {2}});
     Bytes copy = sent[0];
-    EXPECT_FALSE(other.open(kFrames, *sealed::decode(kProtocol, sent[0]), copy, Instant{1}, why));
+    EXPECT_FALSE(other.open(kFrames, *sealed::decode(kProtocol, sent[0]), copy, why));
     EXPECT_EQ(why, Opener::Refused::forged);
     copy = sent[0];
-    EXPECT_FALSE(opener.open(0, *sealed::decode(kProtocol, sent[0]), copy, Instant{1}, why));
+    EXPECT_FALSE(opener.open(0, *sealed::decode(kProtocol, sent[0]), copy, why));
+}
+
+TEST(Session, KeysChangeAfterManyBytesButNotWithinAFrame) {
+    const sealed::Keyring keys(secret());
+    const Session session{.node = 1, .incarnation = 5, .salt = {1}};
+    Sealer sealer(keys, session, 0, 10'000);
+    Opener opener(keys);
+    opener.learn(session);
+    std::map<std::uint64_t, std::size_t> bytes;  // by epoch
+    const Bytes plain(1000, 3);
+    const ByteView view = plain;
+    for (std::uint64_t i = 0, before = 0; i < 300; ++i) {
+        Bytes sent(plain.size() + sealed::kOverhead);
+        const bool follows = i % 3 != 0;
+        ASSERT_TRUE(sealer.seal(kFrames, sealed::Class::part, 0, std::span(&view, 1), sent, follows));
+        const sealed::Envelope envelope = *sealed::decode(kProtocol, sent);
+        EXPECT_TRUE(envelope.counter == before + 1 || (!follows && envelope.counter > before));
+        before = envelope.counter;
+        bytes[envelope.counter >> sealed::kEpochBits] += sent.size();
+        Opener::Refused why{};
+        ASSERT_TRUE(opener.open(kFrames, envelope, sent, why)) << i;
+    }
+    for (const auto& [epoch, sum] : bytes) EXPECT_LE(sum, 10'000 + 3 * 1048u) << epoch;
+}
+
+TEST(Session, ForgeriesDoNotKeepANewEpochOut) {
+    const sealed::Keyring keys(secret());
+    const Session session{.node = 1, .incarnation = 5, .salt = {1}};
+    Sealer sealer(keys, session, std::uint64_t{7} << sealed::kEpochBits);
+    Opener opener(keys);
+    opener.learn(session);
+    Bytes sent(sealed::kOverhead);
+    ASSERT_TRUE(sealer.seal(kFrames, sealed::Class::multicast, 0, {}, sent));
+    Opener::Refused why{};
+    for (std::uint64_t epoch = 1; epoch < 200; ++epoch) {
+        Bytes forged = sent;
+        sealed::Envelope envelope = *sealed::decode(kProtocol, sent);
+        envelope.counter = epoch << sealed::kEpochBits;
+        ASSERT_FALSE(opener.open(kFrames, envelope, forged, why));
+    }
+    EXPECT_TRUE(opener.open(kFrames, *sealed::decode(kProtocol, sent), sent, why));
 }
 
 TEST(Session, AnyChangedByteIsRefused) {
@@ -108,11 +151,9 @@ TEST(Session, AnyChangedByteIsRefused) {
         Bytes changed = sent;
         changed[i] ^= 1;
         const auto envelope = sealed::decode(kProtocol, changed);
-        EXPECT_FALSE(envelope &&
-                     opener.open(kFrames, *envelope, changed, Instant{} + seconds(static_cast<std::int64_t>(i)), why))
-            << i;
+        EXPECT_FALSE(envelope && opener.open(kFrames, *envelope, changed, why)) << i;
     }
-    EXPECT_TRUE(opener.open(kFrames, *sealed::decode(kProtocol, sent), sent, Instant{} + seconds(1000), why));
+    EXPECT_TRUE(opener.open(kFrames, *sealed::decode(kProtocol, sent), sent, why));
 }
 
 TEST(Path, IsDownOnlyAfterItsTimeoutAndNotForOurOwnPause) {

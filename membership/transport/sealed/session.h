@@ -1,0 +1,115 @@
+// The keys of one session of a node's process. What it sends is numbered in streams. Every stream has keys of its own, and
+// gets a new one after so many datagrams or bytes that AES-GCM stays far from its limits. Pure, but for libcrypto.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "membership/transport/sealed/greeting.h"
+#include "membership/transport/sealed/keyring.h"
+
+namespace motet::transport::sealed {
+
+inline constexpr std::size_t kStreams = 9;
+inline constexpr unsigned kEpochBits = 26;                            // datagrams under one key, as a power of two
+inline constexpr std::uint64_t kEpochBytes = std::uint64_t{1} << 36;  // and their bytes
+
+struct Session {
+    NodeId node = 0;
+    std::uint64_t incarnation = 0;  // 0: none known
+    Nonce salt{};                   // made by chance: a session is unique even if its number is not
+    // For peers over RDMA that know no salts: its datagrams may also bear this number, and then have a key without salt
+    // and epoch. 0: they may not.
+    std::uint64_t unsalted = 0;
+    bool operator==(const Session&) const = default;
+};
+
+// A restored machine may have the state of its generator restored too: `news` is something that it did not know before.
+Nonce fresh_salt(std::uint64_t news);
+
+struct Epoch {
+    static constexpr std::uint64_t kUnsalted = UINT64_MAX;
+    std::uint64_t number;
+    Seal seal;
+};
+
+// This node's own datagrams.
+class Sealer {
+public:
+    // `sent`: datagrams of each stream so far.
+    Sealer(const Keyring& keys, const Session& session, std::uint64_t sent = 0, std::uint64_t epoch_bytes = kEpochBytes);
+    // Writes a whole datagram: kOverhead more bytes than `plain` has. False if libcrypto fails: nothing may be sent then.
+    // `follows`: its counter must be the next after that of the one before.
+    bool seal(std::size_t stream, Class kind, NodeId to, std::span<const ByteView> plain, std::span<std::uint8_t> out,
+              bool follows = false);
+    void forget(unsigned slot);
+    const Session& session() const { return session_; }
+    std::uint64_t counter(std::size_t stream) const { return streams_[stream].counter; }
+
+    // New keys for all streams; the counters go on.
+    void renew(const Session& session);
+    // The next counter of the stream is beyond this one.
+    void skip(std::size_t stream, std::uint64_t counter);
+    void send_unsalted(bool on) { unsalted_ = on; }
+    bool sends_unsalted() const { return unsalted_; }
+
+private:
+    struct Stream {
+        std::uint64_t counter = 0;  // never goes back
+        std::uint64_t bytes = 0;    // of the counter's epoch
+        std::array<std::optional<Epoch>, Keyring::kSlots> keys;
+    };
+    const Keyring& keys_;
+    Session session_;
+    const std::uint64_t epoch_bytes_;
+    bool unsalted_ = false;
+    std::array<Stream, kStreams> streams_;
+};
+
+// What another node's present session has sent. A datagram that is not authentic costs at most one derivation and one
+// decryption for each key of the cluster, and leaves no trace: there is no budget that it could use up.
+class Opener {
+public:
+    enum class Refused : std::uint8_t { none, replayed, unknown_key, forged };
+    enum class Windows : std::uint8_t { one, by_class };  // of a stream; by_class: one class may overtake another by far
+
+    explicit Opener(const Keyring& keys, Windows windows = Windows::one) : keys_(&keys), windows_(windows) {}
+    // True: it is another session than before, and everything of that one is forgotten.
+    bool learn(const Session& session);
+    // What was sent up to this counter is too old, whether it has come or not.
+    void refuse_up_to(std::size_t stream, std::uint64_t counter);
+    const Session& session() const { return session_; }
+    bool bears(std::uint64_t incarnation) const {
+        return incarnation != 0 && (incarnation == session_.incarnation || incarnation == session_.unsalted);
+    }
+    std::uint64_t highest(std::size_t stream) const { return streams_[stream].highest; }
+    // In place. Nothing changes before the datagram has proved authentic. `why` is set if nothing comes back.
+    std::optional<ByteView> open(std::size_t stream, const Envelope& envelope, std::span<std::uint8_t> datagram,
+                                 Refused& why);
+    void forget(unsigned slot);
+
+private:
+    struct Stream {
+        std::array<ReplayWindow, 3> windows;
+        std::uint64_t floor = 0, highest = 0;
+        std::array<std::array<std::optional<Epoch>, 2>, Keyring::kSlots> keys;  // of even and of odd epochs
+    };
+    const Keyring* keys_;
+    Windows windows_;
+    Session session_;
+    std::array<Stream, kStreams> streams_;
+};
+
+// What a peer has had from this node, as it says in its pings. More than was sent: this node's memory has been put back.
+struct Receipt {
+    static constexpr std::size_t kSize = 32;
+    std::uint64_t incarnation = 0;        // the highest that it has known
+    std::uint64_t frames = 0, pings = 0;  // the highest counters under that one
+    std::uint64_t salt = 0;               // salt_mark() of that session, where the counters are of one session only
+};
+std::uint64_t salt_mark(const Session& session);
+std::array<std::uint8_t, Receipt::kSize> encode(const Receipt& receipt);
+std::optional<Receipt> decode_receipt(ByteView bytes);
+
+}  // namespace motet::transport::sealed
