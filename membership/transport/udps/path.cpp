@@ -52,7 +52,7 @@ std::uint32_t Path::send(Instant now, bool small) {
         waiting_since_ = now;
     }
     pings_ += small;
-    ++number_;
+    if (++number_ == 0) ++number_;
     sent_[number_ % sent_.size()] = {number_, small, now};
     return number_;
 }
@@ -120,10 +120,10 @@ void Path::on_answer(std::uint32_t number, std::size_t size, Instant now) {
     if (size != 0) mtu_.arrived(size);
     if (probe_size_ != 0 && size >= probe_size_) probe_size_ = 0;
     heard_after_ = std::max(heard_after_, sent.at);
-    if (number > answered_) {
+    if (number_ - number < number_ - answered_) {  // by their age, for the numbers wrap
         answered_ = number;
         waiting_ = false;
-        for (std::uint32_t later = number + 1; later <= number_ && !waiting_; ++later) {
+        for (std::uint32_t later = number + 1; later != number_ + 1 && !waiting_; ++later) {
             const Sent& next = sent_[later % sent_.size()];
             if (next.number != later || !next.small) continue;
             waiting_ = true;

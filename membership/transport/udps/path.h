@@ -47,7 +47,9 @@ public:
     static constexpr Duration kProbeWait = milliseconds(40);
     static constexpr unsigned kProbes = 3;  // lost ones before a size counts as too large
 
-    explicit Path(const Settings& settings) : settings_(settings), mtu_(settings.most) {}
+    // `pinged`: the number of the ping before the first.
+    explicit Path(const Settings& settings, std::uint32_t pinged = 0)
+        : settings_(settings), mtu_(settings.most), number_(pinged), answered_(pinged) {}
     void set(const Settings& settings) { settings_ = settings; }
 
     struct Due {

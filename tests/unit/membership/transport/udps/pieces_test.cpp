@@ -156,6 +156,17 @@ TEST(Session, AnyChangedByteIsRefused) {
     EXPECT_TRUE(opener.open(kFrames, *sealed::decode(kProtocol, sent), sent, why));
 }
 
+TEST(Path, StaysUpWhenItsNumbersWrap) {
+    Path path({}, UINT32_MAX - 20);
+    Instant now = Instant{} + seconds(10);
+    path.begin(now);
+    for (int i = 0; i < 100; ++i, now = now + milliseconds(750)) {
+        while (const auto ping = path.due(now)) path.on_answer(ping->number, ping->size, now);
+        ASSERT_TRUE(path.up() && !path.doubtful(now + milliseconds(700))) << i;
+    }
+    EXPECT_EQ(path.answers(), path.pings());
+}
+
 TEST(Path, IsDownOnlyAfterItsTimeoutAndNotForOurOwnPause) {
     Path path({});
     Instant now{};
