@@ -74,11 +74,39 @@ AM_CONDITIONAL([HAVE_GTEST], [test "x$have_gtest" = xyes])
 
 AC_PATH_PROG([PYTHON3], [python3], [python3])
 
-MOTET_CXXFLAGS="-std=c++20 -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fstack-protector-strong -fno-strict-aliasing"
+MOTET_CXXFLAGS="-std=c++20 -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fno-strict-aliasing"
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])],
     [AS_IF([test "x$enableval" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -Werror"])])
 AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [address and undefined-behaviour sanitizers])],
     [AS_IF([test "x$enableval" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined"])])
+
+dnl The hardening of the packages, as far as compiler and processor have it. Flags of the user come later and win.
+AC_DEFUN([MOTET_HARDEN], [
+    AC_MSG_CHECKING([whether the compilers take $2])
+    save_CFLAGS=$CFLAGS save_CXXFLAGS=$CXXFLAGS
+    CFLAGS="-Werror $2 $CFLAGS" CXXFLAGS="-Werror $2 $CXXFLAGS" takes=no
+    AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <string.h>
+        $3]])], [AC_LANG_PUSH([C++]) AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <string.h>
+        $3]])], [takes=yes]) AC_LANG_POP([C++])])
+    CFLAGS=$save_CFLAGS CXXFLAGS=$save_CXXFLAGS
+    AS_IF([test "$takes" = yes], [$1="$$1 $2"])
+    AC_MSG_RESULT([$takes])])
+HARDENING="-fstack-protector-strong -Wformat -Werror=format-security"
+MOTET_HARDEN([HARDENING], [-fstack-clash-protection])
+MOTET_HARDEN([HARDENING], [-fcf-protection])
+MOTET_HARDEN([HARDENING], [-mbranch-protection=standard])
+dnl Not where a level is chosen already, nor without optimisation, nor beside the sanitizers, which check the same calls.
+AS_CASE(["$CPPFLAGS $CXXFLAGS $MOTET_CXXFLAGS"], [*_FORTIFY_SOURCE*|*-fsanitize*], [],
+    [MOTET_HARDEN([HARDENING], [-D_FORTIFY_SOURCE=2], [
+#ifndef __OPTIMIZE__
+#error
+#endif])])
+dnl Libtool compiles for libraries with -fPIC instead, and passes -pie to programs only.
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#ifndef __PIE__
+#error
+#endif]])], [], [HARDENING="$HARDENING -fPIE -pie"])
+LDFLAGS="-Wl,-z,relro -Wl,-z,now $LDFLAGS"
+AC_SUBST([HARDENING])
 AC_SUBST([MOTET_CXXFLAGS])
 
 AC_CONFIG_HEADERS([build-aux/motet-config.h])

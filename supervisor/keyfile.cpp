@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "libs/base/log.h"
 #include "libs/base/sha256.h"
 #include "libs/config/totem_settings.h"
 #include "libs/ring/segment.h"
@@ -68,6 +70,34 @@ Result<UniqueFd> open_key(const config::Snapshot& snapshot, std::string_view inl
     if (sendfile(memory.get(), file.get(), &from, static_cast<std::size_t>(info.st_size)) != info.st_size)
         return error("%s: the cluster's key cannot be read in full: %s", path.c_str(), std::strerror(errno));
     return sealed(std::move(memory), path.c_str());
+}
+
+KeyLock lock_key(const UniqueFd& key) {
+    struct stat info{};
+    if (!key || fstat(key.get(), &info) != 0) return {};
+    const auto size = static_cast<std::size_t>(info.st_size);
+    void* const at = mmap(nullptr, size, PROT_READ, MAP_SHARED, key.get(), 0);
+    KeyLock lock;
+    if (at != MAP_FAILED) lock.reset(at, [size](void* pages) { munmap(pages, size); });
+    if (!lock || mlock(at, size) != 0 || mprotect(at, size, PROT_NONE) != 0 || madvise(at, size, MADV_DONTFORK) != 0 || madvise(at, size, MADV_DONTDUMP) != 0) {
+        MOTET_LOG(warning, "the cluster's key cannot be locked in memory and may be written to swap: %s. Raise the limit (LimitMEMLOCK=, ulimit -l)", std::strerror(errno));
+        return {};
+    }
+    return lock;
+}
+
+std::string key_exposure(const config::Snapshot& snapshot, const std::string& config_file) {
+    if (!config::derive(snapshot).needs_key()) return {};
+    const std::string path(snapshot.get_or(config::kKeyfile, config_file));
+    struct stat file{};
+    if (stat(path.c_str(), &file) != 0) return {};
+    std::string who;
+    if ((file.st_mode & S_IROTH) != 0) who = "every user";
+    else if ((file.st_mode & S_IRGRP) != 0 && getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0) who = "the users of its access control list";
+    else if ((file.st_mode & S_IRGRP) != 0 && file.st_gid != 0) who = "group " + std::to_string(file.st_gid);
+    else if (file.st_uid != 0 && file.st_uid != geteuid()) who = "user " + std::to_string(file.st_uid);
+    if (who.empty()) return {};
+    return who + " can read the cluster's key in " + path + "; give the file to root with mode 600, and make a new key if somebody may have read it";
 }
 
 namespace {

@@ -2,6 +2,8 @@
 // restarted membership gets is what the ring uses, whatever has happened to the file. This process has no copy of the key in its memory.
 #pragma once
 #include <cstdint>
+#include <memory>
+#include <string>
 
 #include "libs/base/result.h"
 #include "libs/base/unique_fd.h"
@@ -11,6 +13,13 @@ namespace motet::supervisor {
 
 // Read-only. Invalid, without an error, if the configuration needs no key. An error names the file, the reason and the remedy.
 Result<UniqueFd> open_key(const config::Snapshot& snapshot, std::string_view inline_key);
+
+// While what it returns lives, the copy is not written to swap. Its bytes are not readable in this process. A failure is a warning.
+using KeyLock = std::shared_ptr<void>;
+KeyLock lock_key(const UniqueFd& key);
+
+// Empty, or who else can read the key, and what to do about it: in the key file, or as totem.key in the configuration's file.
+std::string key_exposure(const config::Snapshot& snapshot, const std::string& config_file);
 
 // Whether two keys have the same bytes; two that are not there are the same too.
 bool same_key(const UniqueFd& a, const UniqueFd& b);

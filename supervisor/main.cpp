@@ -20,6 +20,7 @@
 #include "libs/config/totem_settings.h"
 #include "supervisor/as_corosync.h"
 #include "supervisor/audit.h"
+#include "supervisor/capabilities.h"
 #include "supervisor/daemon.h"
 #include "supervisor/events.h"
 #include "supervisor/logging.h"
@@ -52,6 +53,10 @@ void raise_open_files() {
 bool is_root_for_good() {
     return geteuid() == 0 && capng_get_caps_process() == 0 &&
            (capng_have_capability(CAPNG_EFFECTIVE, CAP_SETUID) == 0 || capng_have_capability(CAPNG_EFFECTIVE, CAP_SETGID) == 0);
+}
+
+void give_up_capabilities() {
+    if (const Status dropped = drop_unused_capabilities(); !dropped) MOTET_LOG(warning, "%s", dropped.error().text.c_str());
 }
 
 // motet-config says everything itself, and its exit codes are ours.
@@ -161,6 +166,7 @@ int take_over(const char* descriptor, char* const* arguments) {
     Result<TakeOver> before = TakeOver::load(file);
     close(file);
     if (!before) return fail(kExitStart, before.error());
+    give_up_capabilities();
     RuntimeDir runtime;
     Notify notify;
     Supervisor supervisor({.options = {}, .program = {}, .config_file = {}, .libexec = {}, .configuration = {}, .node_id = 0, .node_name = {}, .plan = {}, .arguments = arguments},
@@ -188,6 +194,7 @@ int start(int argc, char** argv) {
     umask(022);
     avoid_oom_killer();
     raise_open_files();
+    give_up_capabilities();
 
     const auto exit_code = [corosync](int code) { return corosync ? corosync_exit_code(code) : code == kExitRunsAlready ? int{kExitStart} : code; };
     if (is_root_for_good())

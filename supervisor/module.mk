@@ -1,6 +1,6 @@
 # motet, the supervisor. Its state machine and small parts are a library of their own so that the tests can have them.
 noinst_LTLIBRARIES += supervisor/libsupervisor.la
-supervisor_libsupervisor_la_SOURCES = supervisor/access.cpp supervisor/access.h supervisor/audit.cpp supervisor/audit.h supervisor/ledger.cpp supervisor/ledger.h supervisor/child.cpp supervisor/child.h \
+supervisor_libsupervisor_la_SOURCES = supervisor/access.cpp supervisor/access.h supervisor/audit.cpp supervisor/audit.h supervisor/ledger.cpp supervisor/ledger.h supervisor/capabilities.cpp supervisor/capabilities.h supervisor/child.cpp supervisor/child.h \
 	supervisor/clients.cpp supervisor/configuration.cpp supervisor/configuration.h supervisor/control.cpp supervisor/control.h \
 	supervisor/daemon.cpp supervisor/daemon.h supervisor/events.cpp supervisor/events.h supervisor/kernel_log.cpp supervisor/kernel_log.h supervisor/fdstore.cpp supervisor/fdstore.h supervisor/state_dir.cpp supervisor/state_dir.h supervisor/event_kinds.cpp supervisor/event_kinds.h supervisor/keyfile.cpp supervisor/keyfile.h \
 	supervisor/live.cpp supervisor/flight_data.cpp supervisor/log_files.cpp supervisor/log_files.h supervisor/logging.cpp supervisor/logging.h supervisor/as_corosync.cpp supervisor/as_corosync.h supervisor/metrics_socket.cpp supervisor/metrics_socket.h supervisor/notify.cpp supervisor/notify.h supervisor/options.cpp \

@@ -134,6 +134,7 @@ void Supervisor::on_reload() {
     const std::uint64_t flags = (rekeyed ? 1u : 0u) | (config::moved(running, fresh->snapshot) ? 2u : 0u);
     const std::uint32_t check = key_check(key_, *key);
     prepared_.emplace(Prepared{preparing_, std::move(*fresh), std::move(*key), rekeyed});
+    prepared_->key_lock = lock_key(prepared_->key);
     if (preparing_ == 0) return commit(0);
     answer_cfg(control::header_of(control::Type::prepared, preparing_, 1, flags, check), {});
 }
@@ -161,6 +162,7 @@ void Supervisor::commit(std::uint64_t number) {
     start_.configuration = std::move(prepared_->configuration);
     const bool rekeyed = prepared_->rekeyed;
     if (rekeyed) key_ = std::move(prepared_->key);
+    look_after_key();
     prepared_.reset();
     ++reloads_;
     last_reload_ = "done";
@@ -182,6 +184,11 @@ void Supervisor::commit(std::uint64_t number) {
     taking_ = number;
     // Where membership cannot be asked its successor answers, with its first ring.
     taking_due_ = now_ + (spread_configuration(number, false) ? kTakeMax : kTakeBySuccessorMax);
+}
+
+void Supervisor::look_after_key() {
+    key_lock_ = lock_key(key_);
+    if (const std::string exposed = key_exposure(start_.configuration.snapshot, start_.config_file); !exposed.empty()) MOTET_LOG(warning, "%s", exposed.c_str());
 }
 
 // What of the configuration is the supervisor's own.

@@ -71,6 +71,8 @@ Status Supervisor::resume(TakeOver& before) {
         return error("the state of the supervisor before is damaged");
     access_.configure(start_.configuration.snapshot);
     review_clients(access_);   // a predecessor may have known no roles
+    look_after_key();
+    if (prepared_) prepared_->key_lock = lock_key(prepared_->key);
     audit::open(start_.options.state_dir);
     (void)!chmod((runtime_.path() + "/control.sock").c_str(), kSocketMode);
     limits_ = ConnectionLimits::of(start_.configuration.snapshot);

@@ -66,6 +66,7 @@ std::string Supervisor::own_section() const {
     json.field("uptime_ms", (now_ - started_at_).ms()).field("node", start_.node_id).field("node_name", start_.node_name);
     json.field("config", start_.config_file).field("runtime_dir", runtime_.path()).field("state_dir", start_.options.state_dir);
     if (const auto ignored = ignored_file()) json.field("ignored_config", ignored->text);
+    if (const std::string exposed = key_exposure(start_.configuration.snapshot, start_.config_file); !exposed.empty()) json.field("key_exposed", exposed);
     json.field("stopping", state_.stopping()).field("refused_clients", refused_);
     json.open("unenforced", '[');
     for (const std::string& one : unenforced_) json.value(one);

@@ -79,6 +79,7 @@ Status Supervisor::open() {
     Result<UniqueFd> key = open_key(start_.configuration.snapshot, std::exchange(start_.configuration.key, {}));
     if (!key) return key.error();
     key_ = std::move(*key);
+    look_after_key();
     if (Status loop = open_loop(); !loop) return loop;
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         if (plan_[i].socket == nullptr) continue;

@@ -19,6 +19,7 @@
 #include "supervisor/control.h"
 #include "supervisor/fdstore.h"
 #include "supervisor/kernel_log.h"
+#include "supervisor/keyfile.h"
 #include "supervisor/notify.h"
 #include "supervisor/options.h"
 #include "supervisor/plan.h"
@@ -135,6 +136,7 @@ private:
     void refuse(std::uint64_t number, const std::string& why);
     void commit(std::uint64_t number);
     void put_into_force();
+    void look_after_key();
     // Keys that a client has changed: see live.cpp.
     void on_live_keys(ByteView body);
     // False: membership was not asked to confirm it.
@@ -165,6 +167,7 @@ private:
     std::vector<FdStore> clients_{plan_.size()};
     std::vector<UniqueFd> listening_{plan_.size()};
     UniqueFd administrator_socket_, signals_, key_;   // key_: invalid without encryption
+    KeyLock key_lock_;
     Access access_;
     ConnectionLimits limits_;
     StatusPage own_page_;
@@ -175,6 +178,7 @@ private:
         Configuration configuration;
         UniqueFd key;
         bool rekeyed = false;                     // another key, cipher or hash
+        KeyLock key_lock = {};
         void transfer(TakeOver& t) { t(number, configuration, key, rekeyed); }
     };
     std::uint64_t preparing_ = 0;                 // number of the run of motet-config

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 
-from harness import Checks, Cluster, wait_for
+from harness import Checks, Cluster, binary, wait_for
 from harness.confinement import KINDS, OWN, check_process, children, status_of
 
 NOBODY = 65534
@@ -24,6 +24,14 @@ def as_root(checks):
     with Cluster(1) as area:
         node = area.nodes[0]
         first = children(node)
+        own = status_of(node.daemon())
+        unused = sum(1 << number for number in (0, 13, 16, 17, 25, 27, 31))   # chown, net_raw, modules, raw I/O, time, mknod, setfcap
+        checks.that("the supervisor has dropped the capabilities that it does not use", not any(int(own[s], 16) & unused for s in ("CapPrm", "CapBnd")), own)
+        checks.that("and has locked its key in memory", int(own["VmLck"].split()[0]) > 0, own["VmLck"])
+        for name in ("motet", "motet-membership", "motetctl"):
+            elf = subprocess.run(["readelf", "-dlW", "--dyn-syms", binary(name)], capture_output=True, text=True).stdout
+            lacks = [mark for mark in ("BIND_NOW", "GNU_RELRO", " PIE", "__stack_chk_fail") if mark not in elf]
+            checks.that(f"{name} is built with the hardening of the packages", not lacks, lacks)
         uids = {}
         for name, pid in first.items():
             check_process(checks, name, pid, node.daemon(), True)

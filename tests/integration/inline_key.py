@@ -47,6 +47,7 @@ def main() -> None:
         text = file.read()
     area.write("motet.yaml", text.replace("transport: udps", f"transport: udps\n  key: {secret}"))
     os.unlink(area.network.key)
+    os.chmod(area.config, 0o644)
     with area:
         for node in area.nodes:
             node.start()
@@ -58,6 +59,13 @@ def main() -> None:
             checks.that(f"{name} does not know the key", not knows(pids[name], secret.encode()), pids)
         shown = one.run("corosync-cmapctl", "totem.")
         checks.that("cmap does not show it", "totem.cluster_name" in shown.stdout and secret not in shown.stdout, shown.stdout[-300:])
+        exposed = "every user can read the cluster's key"
+        checks.that("a file that others can read is warned of", exposed in one.log() and exposed in one.ctl("status").stdout, one.log())
+        os.chmod(area.config, 0o640)
+        os.chown(area.config, 0, 100)
+        checks.that("also if only a group can", "! group 100 can read" in one.ctl("status").stdout, one.ctl("status").stdout)
+        os.chmod(area.config, 0o600)
+        checks.that("until that is mended", "can read" not in one.ctl("status").stdout, one.ctl("status").stdout)
         reload_changes_nothing(checks, one, "with the first supervisor")
         assert one.process is not None
         one.process.send_signal(signal.SIGUSR2)

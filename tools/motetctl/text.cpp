@@ -62,6 +62,7 @@ std::vector<std::string> troubles(const Answer& answer, const Json& supervisor, 
         if (const std::string state = text_of(child, "state", "?"); state != "ready") out.push_back(text_of(child, "name", "?") + " is not ready: " + state);
     if (quorum.is_object() && !flag_of(quorum, "quorate", true)) out.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) out.push_back(ignored);
+    if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) out.push_back(exposed);
     if (membership.is_null()) return out;
     if (const std::string why = text_of(membership, "not_in_force"); !why.empty()) out.push_back("the last reload is not in force on this node: " + why);
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational") out.push_back("the ring is being formed (" + state + ")");
