@@ -345,6 +345,20 @@ TEST(SamCore, ARestoredCoreGoesOnWhereTheOldOneStopped) {
     }
 }
 
+TEST(SamCore, OnlyAnApplicationOfRootsStarvesTheWatchdog) {
+    for (const std::uint32_t uid : {0u, 1000u}) {
+        Rig rig;
+        wire::Enrol enrol = rig.enrol_of(1);
+        enrol.policy = 1 | 16;   // quit, cmap
+        rig.core.on_connect(1, 50, uid);
+        rig.say(1, wire::Request::enrol, enrol);
+        wire::Leave leave{enrol.now};
+        leave.now.state = static_cast<std::uint32_t>(wire::State::failed);
+        rig.say(1, wire::Request::leave, leave);
+        EXPECT_EQ(rig.core.any_failed_for_good(), uid == 0);
+    }
+}
+
 TEST(SamCore, LongListsComeInPages) {
     Rig rig;
     for (ConnId conn = 1; conn <= 250; ++conn) rig.enrol(conn, static_cast<std::uint8_t>(conn), static_cast<std::int32_t>(conn + 1000));
