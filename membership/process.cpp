@@ -629,6 +629,7 @@ void Process::publish_status() {
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);
     late_.write(*values_);
+    values_->u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) + (node_->totem().state() == totem::State::operational ? 0U : 1U));
     values_->u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
     values_->commit(now_.ns);
 }

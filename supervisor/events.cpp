@@ -10,6 +10,7 @@
 #include <memory>
 #include <string_view>
 
+#include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
 #include "supervisor/event_kinds.h"
 #include "supervisor/take_over.h"
@@ -71,12 +72,7 @@ void read_file(const std::string& path) {
         if (end > from + 1 && text[from] == '{' && text[end - 1] == '}') keep(text.substr(from, end - from));
 }
 
-std::string printable(std::string_view text) {
-    std::string out(text.substr(0, kTextMax));
-    for (char& c : out)
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-    return out;
-}
+std::string printable(std::string_view text) { return motet::printable(text.substr(0, kTextMax)); }
 
 std::string as_json(const Event& event) {
     timeval now{};

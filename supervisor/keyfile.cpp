@@ -14,6 +14,7 @@
 
 #include "libs/base/log.h"
 #include "libs/base/sha256.h"
+#include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
 #include "libs/ring/segment.h"
 
@@ -128,6 +129,11 @@ bool same_key(const UniqueFd& a, const UniqueFd& b) {
     if (!a || !b) return !a && !b;
     const Mapped x(a), y(b);
     return !x.bytes().empty() && x.bytes().size() == y.bytes().size() && std::memcmp(x.bytes().data(), y.bytes().data(), x.bytes().size()) == 0;
+}
+
+std::string fingerprint(const UniqueFd& key) {
+    const Mapped mapped(key);
+    return mapped.bytes().empty() ? "" : config::key_fingerprint(mapped.bytes());
 }
 
 std::uint32_t key_check(const UniqueFd& running, const UniqueFd& fresh) {

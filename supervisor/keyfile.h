@@ -24,6 +24,9 @@ std::string key_exposure(const config::Snapshot& snapshot, const std::string& co
 // Whether two keys have the same bytes; two that are not there are the same too.
 bool same_key(const UniqueFd& a, const UniqueFd& b);
 
+// config::key_fingerprint(); "" if there is no key.
+std::string fingerprint(const UniqueFd& key);
+
 // By which nodes of one ring tell whether they have the same new key: under the running key, which they share and nobody else has, so
 // that it tells others nothing. 0: there is no new key.
 std::uint32_t key_check(const UniqueFd& running, const UniqueFd& fresh);

@@ -19,6 +19,7 @@
 #include <set>
 #include <string>
 
+#include "libs/base/text.h"
 #include "supervisor/events.h"
 #include "supervisor/log_files.h"
 #include "supervisor/subsystems.h"
@@ -112,10 +113,7 @@ void write(std::uint32_t tag, int priority, bool to_recorder, const char* text) 
 // A child's text is a claim: it must not forge lines or drive a terminal.
 std::string printable(std::string_view text, std::size_t most) {
     while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.remove_suffix(1);
-    std::string out(text.substr(0, most));
-    for (char& c : out)
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-    return out;
+    return motet::printable(text.substr(0, most));
 }
 
 void set_format(int target) {

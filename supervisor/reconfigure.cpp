@@ -79,7 +79,9 @@ void Supervisor::on_hup() {
 
 // Who names a file with --config has chosen.
 std::optional<config::IgnoredFile> Supervisor::ignored_file() const {
-    return start_.options.config.empty() ? config::ignored_file(start_.config_file) : std::nullopt;
+    const auto ignored = start_.options.config.empty() ? config::ignored_file(start_.config_file) : std::nullopt;
+    two_files_ = ignored.has_value();
+    return ignored;
 }
 
 void Supervisor::prepare(std::uint64_t number) {
@@ -167,9 +169,12 @@ void Supervisor::commit(std::uint64_t number) {
     ++reloads_;
     last_reload_ = "done";
     const std::vector<config::Change> changed = config::changes(before, start_.configuration.snapshot);
-    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i) MOTET_LOG(notice, "reload: %s", config::describe(changed[i]).c_str());
-    if (changed.size() > kChangesShown) MOTET_LOG(notice, "reload: and %zu more changes", changed.size() - kChangesShown);
-    if (changed.empty()) MOTET_LOG(notice, "%s: nothing that can change while the node runs has changed", start_.config_file.c_str());
+    last_changes_.clear();
+    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i) last_changes_.push_back(config::describe(changed[i]));
+    if (changed.size() > kChangesShown) last_changes_.push_back("and " + std::to_string(changed.size() - kChangesShown) + " more changes");
+    if (rekeyed && key_) last_changes_.push_back("the key is now " + fingerprint(key_));
+    for (const std::string& change : last_changes_) MOTET_LOG(notice, "reload: %s", change.c_str());
+    if (last_changes_.empty()) MOTET_LOG(notice, "%s: nothing that can change while the node runs has changed", start_.config_file.c_str());
     std::string waiting;
     for (const std::string& key : config::waiting_for_restart(start_.configuration.snapshot)) waiting += (waiting.empty() ? "" : ", ") + key;
     if (!waiting.empty()) MOTET_LOG(warning, "restart motet to use the new value of: %s", waiting.c_str());

@@ -6,12 +6,15 @@
 
 #include "libs/base/json.h"
 #include "libs/base/log.h"
+#include "libs/base/text.h"
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
+#include "libs/config/totem_settings.h"
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
 #include "supervisor/audit.h"
 #include "supervisor/events.h"
+#include "supervisor/keyfile.h"
 #include "supervisor/logging.h"
 #include "supervisor/supervisor.h"
 
@@ -41,6 +44,8 @@ std::string Supervisor::answer(const std::string& request, const ControlServer::
     } else if (request == "events") {
         // A line each, for what stands in a file may be damaged.
         out = section("events", audit::merged_with(events::kept()), 0);
+    } else if (request == "configuration") {
+        out = section("file", start_.config_file, 0) + section("snapshot", as_text(start_.configuration.snapshot.encode()), 0);
     } else if (request == "ignored-config") {
         if (const auto ignored = ignored_file()) out = section("warning", ignored->text, 0);
     } else if (request == "flight-data") {
@@ -48,7 +53,7 @@ std::string Supervisor::answer(const std::string& request, const ControlServer::
         if (!path) return "error " + path.error().text + "\n";
         out = section("file", *path, 0);
     } else {
-        return "error unknown request; known are status, members, groups, quorum, events, values, ignored-config, flight-data\n";
+        return "error unknown request; known are status, members, groups, quorum, events, values, configuration, ignored-config, flight-data\n";
     }
     return out + "end\n";
 }
@@ -66,8 +71,13 @@ std::string Supervisor::own_section() const {
     json.field("uptime_ms", (now_ - started_at_).ms()).field("node", start_.node_id).field("node_name", start_.node_name);
     json.field("config", start_.config_file).field("runtime_dir", runtime_.path()).field("state_dir", start_.options.state_dir);
     if (const auto ignored = ignored_file()) json.field("ignored_config", ignored->text);
-    if (const std::string exposed = key_exposure(start_.configuration.snapshot, start_.config_file); !exposed.empty()) json.field("key_exposed", exposed);
-    json.field("stopping", state_.stopping()).field("refused_clients", refused_);
+    const std::string exposed = key_exposure(start_.configuration.snapshot, start_.config_file);
+    key_exposed_ = !exposed.empty();
+    if (key_exposed_) json.field("key_exposed", exposed);
+    json.field("key_file", start_.configuration.snapshot.get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(key_));
+    json.field("config_version", start_.configuration.snapshot.number_or("totem.config_version", 0)).open("last_changes", '[');
+    for (const std::string& change : last_changes_) json.value(change);
+    json.close().field("stopping", state_.stopping()).field("refused_clients", refused_);
     json.open("unenforced", '[');
     for (const std::string& one : unenforced_) json.value(one);
     for (std::size_t i = 0; i < plan_.size(); ++i)
@@ -93,6 +103,8 @@ std::string Supervisor::own_section() const {
 // Read by motet-confdb, which shows it under these names.
 void Supervisor::publish_values() {
     if (!values_) {
+        (void)ignored_file();
+        key_exposed_ = !key_exposure(start_.configuration.snapshot, start_.config_file).empty();
         if (!own_page_) {
             Result<StatusPage> page = StatusPage::create();
             if (!page) return;
@@ -106,6 +118,7 @@ void Supervisor::publish_values() {
     values_->u32("stats.supervisor.pid", static_cast<std::uint32_t>(getpid()));
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((now_ - started_at_).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", refused_);
+    values_->u32("stats.supervisor.troubles", (state_.stopping() ? 1U : 0U) + (two_files_ ? 1U : 0U) + (key_exposed_ ? 1U : 0U));
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         const std::string base = "stats.worker." + std::string(plan_[i].name) + ".";
         values_->u64(base + "restarts", state_.restarts(i));
@@ -128,9 +141,7 @@ std::string Supervisor::values_section(const char* process, const StatusPage& pa
     std::string body;
     for (const metrics::NamedValue& value : values->all) {
         if (!metrics::may_publish(&page == &own_page_ ? "motet" : process, value.name)) continue;
-        std::string shown = metrics::shown(value);
-        for (char& c : shown)
-            if (static_cast<unsigned char>(c) < 0x20) c = '?';
+        const std::string shown = printable(metrics::shown(value));
         body += std::to_string(static_cast<unsigned>(value.type)) + " " + value.name + " " + shown + "\n";
     }
     return section(process, body, std::max<std::int64_t>((loop::monotonic_now() - Instant{std::max<std::int64_t>(values->written_ns, 0)}).ms(), 0));

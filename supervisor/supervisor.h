@@ -170,6 +170,8 @@ private:
     KeyLock key_lock_;
     Access access_;
     ConnectionLimits limits_;
+    std::vector<std::string> last_changes_;   // of the last reload, as the log has them
+    mutable bool two_files_ = false, key_exposed_ = false;   // when the disk was last looked at, which is not done for each metric
     StatusPage own_page_;
     std::optional<metrics::ValueWriter> values_;
     std::optional<ConfigurationRun> reload_;

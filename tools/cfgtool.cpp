@@ -202,6 +202,8 @@ int reload() {
             std::fprintf(stderr, "%s\n", map.text("config.reload_error_message", "the log has the reason").c_str());
         return static_cast<int>(result);
     }
+    const motet::tools::ReloadReport report = motet::tools::report_of_reload();
+    std::fprintf(stderr, "%s%s", report.changes.c_str(), report.warnings.c_str());
     std::printf("Done\n");
     return kOk;
 }

@@ -7,9 +7,11 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "tools/motetctl/request.h"
+#include "tools/motetctl/fields.h"
 
 namespace motet::tools {
+
+constexpr std::chrono::milliseconds kPublished{300};   // by then every process has shown what a reload has done
 namespace {
 
 // A process publishes its page at least every second.
@@ -26,6 +28,26 @@ std::string runtime_dir() {
 std::string ignored_config() {
     const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "ignored-config", kAsk_ms);
     return answer && answer->contains("warning") ? answer->at("warning").body : std::string();
+}
+
+ReloadReport report_of_reload() {
+    using namespace motet::ctl;
+    std::this_thread::sleep_for(kPublished);
+    const Result<Answer> status = ask(runtime_dir(), "status", kConnectLimitMs);
+    if (!status) return {};
+    ReloadReport out;
+    const Json supervisor = section(*status, "supervisor"), quorum = section(*status, "quorum");
+    for (const Json& change : list_of(supervisor, "last_changes"))
+        if (change.is_string()) out.changes += "  " + printable(change.get<std::string>()) + "\n";
+    if (out.changes.empty() && supervisor.contains("last_changes"))
+        out.warnings += "Warning: nothing has changed; in force are " + text_of(supervisor, "config") + (text_of(supervisor, "key_file").empty() ? "" : " and the key " + text_of(supervisor, "key_file")) + "\n";
+    for (const Json& key : list_of(supervisor, "restart_needed_for"))
+        if (key.is_string()) out.warnings += "Warning: in force only after a restart: " + printable(key.get<std::string>()) + "\n";
+    for (const Json& member : list_of(section(*status, "membership"), "members"))
+        if (text_of(member, "state") != "joined")
+            out.warnings += "Warning: node " + text_of(member, "id") + " " + text_of(member, "name") + " is not in the ring and has not reloaded; it needs the same file (motetctl apply)\n";
+    if (!flag_of(quorum, "quorate", true)) out.warnings += "Warning: this node is not quorate now: " + text_of(quorum, "why") + "\n";
+    return out;
 }
 
 std::string who_is_silent(const std::string& runtime_dir, int limit_ms) {

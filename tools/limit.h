@@ -35,6 +35,12 @@ std::string runtime_dir();
 // What the supervisor says of a second configuration file beside the one in use; "" if there is none, or no answer.
 std::string ignored_config();
 
+// Of the reload that has just ended: what it has changed, and what to be warned of. Both are empty if motet does not answer.
+struct ReloadReport {
+    std::string changes, warnings;
+};
+ReloadReport report_of_reload();
+
 // "motet-cpg has been silent for 2 s", of all processes that are; "" if none is.
 std::string who_is_silent(const std::string& runtime_dir, int limit_ms);
 

@@ -1,6 +1,7 @@
 # What all tools share.
 noinst_LTLIBRARIES += tools/libtools.la
 tools_libtools_la_SOURCES = tools/limit.cpp tools/limit.h tools/motetctl/request.cpp tools/motetctl/request.h
+tools_libtools_la_LIBADD = libs/base/libbase.la
 sbin_PROGRAMS += corosync-keygen
 corosync_keygen_SOURCES = tools/corosync_keygen.cpp
 dist_man8_MANS += docs/man/corosync-keygen.8

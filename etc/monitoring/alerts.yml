@@ -3,6 +3,34 @@
 groups:
   - name: motet
     rules:
+      # Whatever its job is called: a target that has had Motet's metrics today. With the job "motet" also one that never had.
+      - alert: MotetDown
+        expr: up == 0 and on (job, instance) (up{job="motet"} or max_over_time(motet_process_up[1d]))
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "Motet on {{ $labels.instance }} does not answer"
+          description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
+
+      - alert: MotetQuorumDeviceDead
+        expr: motet_quorum_device_alive == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The quorum device of {{ $labels.instance }} does not answer"
+          description: "The next failure may cost quorum. Look at corosync-qdevice on the node."
+
+      - alert: MotetFilesDiffer
+        expr: motet_files_differing > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has other settings than a member of its ring"
+          description: "`motetctl status` names the key, and where to run `motetctl apply`."
+
       - alert: MotetNotQuorate
         expr: motet_quorum_quorate == 0
         for: 15s

@@ -4,30 +4,10 @@
 #include <utility>
 
 #include "libs/base/assert.h"
+#include "libs/base/text.h"
 
 namespace motet {
 namespace {
-
-struct Character {
-    std::uint32_t code = 0;
-    std::size_t length = 0;  // 0: the text does not begin with UTF-8
-};
-
-// RFC 3629: no overlong form, no surrogate, nothing above U+10FFFF.
-Character first_character(std::string_view text) {
-    constexpr std::uint32_t kLeast[] = {0, 0, 0x80, 0x800, 0x10000};
-    const auto lead = static_cast<std::uint8_t>(text[0]);
-    if (lead < 0x80) return {lead, 1};
-    const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-    if (lead < 0xc0 || lead >= 0xf8 || text.size() < length) return {};
-    std::uint32_t code = lead & (0x7fU >> length);
-    for (const char c : text.substr(1, length - 1)) {
-        if ((static_cast<std::uint8_t>(c) & 0xc0) != 0x80) return {};
-        code = code << 6 | (static_cast<std::uint8_t>(c) & 0x3fU);
-    }
-    if (code < kLeast[length] || code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) return {};
-    return {code, length};
-}
 
 std::string escaped(std::uint32_t byte) {
     constexpr std::string_view kDigits = "0123456789abcdef";

@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "libs/base/sha256.h"
+#include "libs/base/text.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::config {
@@ -33,6 +35,11 @@ std::string key_file_missing(const std::string& path, int failure) {
            (failure == ENOENT ? "copy it from another node, or, in a new cluster, make it with corosync-keygen -k " + path +
                                     " and copy it to all nodes"
                               : std::string("correct its owner and permissions"));
+}
+
+std::string key_fingerprint(ByteView key) {
+    const Digest digest = hmac_sha256(key, {as_bytes("motet key fingerprint")});
+    return hex(as_text(ByteView(digest).first(8)));
 }
 
 }  // namespace motet::config

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "libs/base/bytes.h"
+
 namespace motet::config {
 
 // "" for a good one. `path` is for the message only.
@@ -11,5 +13,8 @@ std::string key_file_fault(const std::string& path, const struct stat& file);
 
 // Of a file that cannot be opened for the reason `failure` (an errno).
 std::string key_file_missing(const std::string& path, int failure);
+
+// Sixteen digits by which people and programs tell keys apart; they give nothing of the key away.
+std::string key_fingerprint(ByteView key);
 
 }  // namespace motet::config

@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/base/text.h"
+
 namespace motet::metrics {
 namespace {
 
@@ -41,10 +43,9 @@ std::string metric_word(std::string_view word) {
 
 std::string escaped(std::string_view text) {
     std::string out;
-    for (const char c : text) {
+    for (const char c : printable_lines(text)) {
         if (c == '\\' || c == '"') out += '\\';
         if (c == '\n') out += "\\n";
-        else if (static_cast<unsigned char>(c) < 0x20) out += '?';
         else out += c;
     }
     return out;
@@ -117,6 +118,8 @@ constexpr std::array kStandards{
     Standard{"stats.worker.quorum.quorate", "motet_quorum_quorate"},
     Standard{"stats.worker.quorum.members", "motet_quorum_members"},
     Standard{"stats.worker.quorum.nodes_listed", "motet_quorum_nodes_listed"},
+    Standard{"stats.worker.quorum.device_alive", "motet_quorum_device_alive"},
+    Standard{"stats.worker.quorum.files_differing", "motet_files_differing"},
     Standard{"stats.worker.quorum.votes", "motet_quorum_votes"},
     Standard{"stats.worker.quorum.votes_expected", "motet_quorum_votes_expected"},
     Standard{"stats.worker.quorum.votes_needed", "motet_quorum_votes_needed"},
@@ -172,6 +175,7 @@ void OpenMetrics::sample(const std::string& name, const std::string& help, bool 
 }
 
 void OpenMetrics::add(std::string_view key, ValueType type, std::string_view value) {
+    health_.add(key, value);
     Labels labels;
     const std::string name = name_of(key, labels);
     std::string pattern;
@@ -199,13 +203,17 @@ void OpenMetrics::gauge(const std::string& name, const std::string& help, Labels
 
 void OpenMetrics::process(std::string_view process_name, std::int64_t age_ms) {
     constexpr std::int64_t kFreshMs = 3000;   // a process publishes at least once a second
+    health_.process(age_ms >= 0 && age_ms <= kFreshMs);
     gauge("motet_process_up", "1 while the process has published its values within 3 s.", {{"process", std::string(process_name)}},
           age_ms >= 0 && age_ms <= kFreshMs ? "1" : "0");
 }
 
 std::string OpenMetrics::text() const {
     std::string out;
-    for (const auto& [name, family] : families_) {
+    OpenMetrics all = *this;
+    if (health_.known())
+        all.gauge("motet_health", "As the exit status of motetctl health: 0 good, 1 warning, 2 critical.", {}, std::to_string(static_cast<int>(health_.health())));
+    for (const auto& [name, family] : all.families_) {
         out += "# TYPE " + name + (family.counter ? " counter" : " gauge") + "\n";
         if (const std::string_view unit = unit_of(name); !unit.empty()) out += "# UNIT " + name + " " + std::string(unit) + "\n";
         out += "# HELP " + name + " " + escaped(family.help) + "\n";

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/metrics/health.h"
 #include "libs/metrics/values.h"
 
 namespace motet::metrics {
@@ -32,6 +33,7 @@ private:
     };
     void sample(const std::string& name, const std::string& help, bool counter, const std::vector<std::pair<std::string, std::string>>& labels, std::string_view value);
     std::map<std::string, Family> families_;
+    HealthOfValues health_;
 };
 
 // The value of a NamedValue as decimal text; text as it is.

@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "libs/base/text.h"
+
 namespace motet::reader {
 
 void Problems::fail(const Place& at, const std::string& key, std::string text) {
@@ -40,10 +42,7 @@ void Problems::append(std::vector<std::string>& out, std::vector<Problem> proble
         if (!p.key.empty()) line += p.key + ": ";
         line += p.text;
         // A key or value of the file may stand in the text: nothing of it may start a new line.
-        for (char& c : line) {
-            if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-        }
-        out.push_back(std::move(line));
+        out.push_back(printable(line));
     }
 }
 

@@ -13,6 +13,7 @@ integration_tests = \
 	tests/integration/corosync_program.py \
 	tests/integration/crash.py \
 	tests/integration/create.py \
+	tests/integration/day_two.py \
 	tests/integration/dead_node.py \
 	tests/integration/deaths.py \
 	tests/integration/demo.sh \
@@ -78,6 +79,7 @@ EXTRA_DIST += \
 	tests/integration/clients/cmapctl_cases.sh \
 	tests/integration/clients/quorum_api.device.expected \
 	tests/integration/clients/quorum_api.votes.expected \
+	tests/integration/interrupted.py \
 	tests/integration/mixed_ring.py \
 	tests/integration/monitoring_rules.yml \
 	tests/integration/quorum_options.expected \
@@ -104,6 +106,7 @@ EXTRA_DIST += \
 	tests/integration/harness/sam.py \
 	tests/integration/harness/sbd.py \
 	tests/integration/harness/schema.py \
+	tests/integration/harness/site.py \
 	tests/integration/harness/traffic.py \
 	tests/integration/harness/verdict.py \
 	tests/integration/harness/witness.py

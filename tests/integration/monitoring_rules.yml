@@ -45,3 +45,43 @@ tests:
               description: "The ring goes on over the other links, if there are any. Look at the cable, the switch and the firewall of this link."
       - eval_time: 3m
         alertname: MotetProcessDown
+  - interval: 10s
+    input_series:
+      - series: 'up{job="cluster",instance="a"}'
+        values: '1x3 0x200'
+      - series: 'motet_process_up{job="cluster",instance="a",process="cpg"}'
+        values: '1x3 stale'
+      - series: 'up{job="motet",instance="restarted"}'
+        values: '1x3 0 1x200'
+      - series: 'up{job="printers",instance="c"}'
+        values: '0x200'
+      - series: 'motet_quorum_device_alive{instance="d"}'
+        values: '1x3 0x200'
+      - series: 'motet_files_differing{instance="e"}'
+        values: '0x3 1x200'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MotetDown
+      - eval_time: 30m
+        alertname: MotetDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cluster, instance: a}
+            exp_annotations:
+              summary: "Motet on a does not answer"
+              description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
+      - eval_time: 1m
+        alertname: MotetQuorumDeviceDead
+      - eval_time: 3m
+        alertname: MotetQuorumDeviceDead
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: d}
+            exp_annotations:
+              summary: "The quorum device of d does not answer"
+              description: "The next failure may cost quorum. Look at corosync-qdevice on the node."
+      - eval_time: 3m
+        alertname: MotetFilesDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: e}
+            exp_annotations:
+              summary: "e has other settings than a member of its ring"
+              description: "`motetctl status` names the key, and where to run `motetctl apply`."

@@ -11,6 +11,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
+  day_two   motetctl makes, grows, changes and shrinks a cluster over ssh, while Pacemaker's resource runs
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
   units     the unit tests, with the compiler and libraries of each of these; an hour
@@ -28,6 +29,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import cluster_tools
+import day_two
 import package
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import succeeds, tool, works_again
@@ -54,7 +56,7 @@ FRESH = """
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils)? +pcs +crmsh +systemd-standalone-sysusers
     +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
-ON_FRESH = {"package", "pcs", "crmsh"}
+ON_FRESH = {"package", "pcs", "crmsh", "day_two"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
 UPGRADED = {"d": "bookworm", "e": "bookworm"}
 PAIRS = {"bookworm": ("p", "q"), "trixie": ("r", "s"), "sid": ("t", "u")}
@@ -382,7 +384,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh")
+    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh,day_two")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -429,6 +431,10 @@ def main() -> int:
         if "pcs" in steps:
             cluster_tools.with_pcs(checks, root["fresh"], packages["trixie"], before)
 
+    def changed_cluster() -> None:
+        if "day_two" in steps:
+            day_two.check(checks, root["fresh"], packages["trixie"])
+
     def one_cluster() -> None:
         if "migrate" in steps:
             up(NODES, root)
@@ -452,6 +458,7 @@ def main() -> int:
     try:
         side_by_side(checks, one_cluster, another)
         side_by_side(checks, managed_cluster, single_machines)
+        side_by_side(checks, changed_cluster)
     finally:
         if not options.keep:
             with contextlib.suppress(RuntimeError):

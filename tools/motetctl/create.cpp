@@ -3,11 +3,7 @@
 #include "tools/motetctl/create.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <netdb.h>
-#include <sys/random.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,13 +16,14 @@
 #include "libs/config/address.h"
 #include "libs/config/host.h"
 #include "libs/config/new_cluster.h"
-#include "tools/motetctl/config.h"
+#include "tools/motetctl/change.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kFailed = 1, kUsage = 2;
-constexpr std::size_t kKeyBytes = 256;
 constexpr const char* kCreateHelp =
     "Usage: motetctl create [OPTION]... NODE...\n"
     "Writes motet.yaml and the cluster's key for a new cluster, and tells what to do next.\n"
@@ -35,6 +32,8 @@ constexpr const char* kCreateHelp =
     "  --transport NAME    udps, for Motet nodes (default), or knet, which Corosync nodes can join\n"
     "  --directory DIR     write the files there, for a cluster that this machine is no node of (default: " MOTET_SYSCONFDIR
     "/motet)\n"
+    "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
+    "  --dry-run           show what would be done\n"
     "  --replace           when the files are there already; the old ones are kept as *.old\n"
     "Example: motetctl create --name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3\n";
 
@@ -43,10 +42,12 @@ struct CreateOptions {
     std::string name = "motet", transport = "udps";
     std::string directory;  // where motet.yaml and authkey go; empty: motet's own
     bool replace = false;   // files that are there already
+    bool start = false;
+    Manner manner;
 };
 
 int complain(int code, const std::string& what) {
-    std::fprintf(stderr, "motetctl create: %s\n", what.c_str());
+    std::fprintf(stderr, "motetctl create: %s\n", printable_lines(what).c_str());
     return code;
 }
 
@@ -68,45 +69,6 @@ Result<std::string> look_up(const std::string& name) {
                  name.c_str());
 }
 
-Status write_file(const std::string& path, const void* data, std::size_t size, mode_t mode) {
-    (void)unlink(path.c_str());
-    const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
-    if (fd < 0) return error("%s: %s", path.c_str(), std::strerror(errno));
-    const bool good = fchmod(fd, mode) == 0 && write(fd, data, size) == static_cast<ssize_t>(size) && fsync(fd) == 0;
-    const int why = errno;
-    close(fd);
-    if (good) return Done{};
-    (void)unlink(path.c_str());
-    return error("%s: %s", path.c_str(), std::strerror(why));
-}
-
-Status write_key(const std::string& path) {
-    std::array<unsigned char, kKeyBytes> key{};
-    if (getrandom(key.data(), key.size(), 0) != static_cast<ssize_t>(key.size()))
-        return error("no random numbers: %s", std::strerror(errno));
-    Status written = write_file(path, key.data(), key.size(), 0400);
-    explicit_bzero(key.data(), key.size());
-    return written;
-}
-
-// What a start of motet would say of the file; its words go where ours do. `node` is one of this machine, which may have
-// several; empty: it has none.
-bool is_accepted(const std::string& reader, const std::string& file, const std::string& node) {
-    const pid_t pid = fork();
-    if (pid == 0) {
-        if (const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC); nowhere >= 0) dup2(nowhere, STDOUT_FILENO);
-        execl(reader.c_str(), reader.c_str(), "--check", "--config", file.c_str(), node.empty() ? nullptr : "--node",
-              node.c_str(), static_cast<char*>(nullptr));
-        std::fprintf(stderr, "motetctl create: %s: %s. Install all of Motet, or point MOTET_LIBEXECDIR at it.\n",
-                     reader.c_str(), std::strerror(errno));
-        _exit(kFailed);
-    }
-    int status = 0;
-    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return pid > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
-}
-
 bool has_address(const config::NewNode& node, const config::Host& host) {
     return std::any_of(node.addresses.begin(), node.addresses.end(), [&host](const std::string& text) {
         return std::any_of(host.addresses.begin(), host.addresses.end(), [&text](const std::string& own) {
@@ -119,15 +81,14 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
     std::string out = "Cluster " + cluster.name + ": " + std::to_string(cluster.nodes.size()) +
                       (cluster.nodes.size() == 1 ? " node" : " nodes") + ", transport " + cluster.transport +
-                      ", encrypted.\n  " + file + "\n  " + key + "   the cluster's key: whoever has it can join\n\n";
+                      ", encrypted.\n  " + printable(file) + "\n  " + printable(key) + "   the cluster's key: whoever has it can join\n\n";
     if (cluster.nodes.size() > 1) {
         out += here < cluster.nodes.size() ? "Copy both to the other nodes:\n" : "Copy both to every node:\n";
         for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
             const config::NewNode& node = cluster.nodes[i];
-            const bool ipv6 = node.addresses[0].find(':') != std::string::npos;
             if (i == here) continue;
-            out.append("  scp -p ").append(file).append(" ").append(key).append(" root@");
-            out.append(ipv6 ? "[" + node.addresses[0] + "]" : node.addresses[0]).append(":" MOTET_SYSCONFDIR "/motet/\n");
+            out.append("  scp -p ").append(quoted(file)).append(" ").append(quoted(key)).append(" ");
+            out.append(scp_target(node.addresses[0], MOTET_SYSCONFDIR "/motet/")).append("\n");
         }
         const std::size_t links = cluster.nodes[0].addresses.size();
         out += "Their firewalls must let UDP port 5405" +
@@ -137,17 +98,11 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
            ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n";
 }
 
-// `reader` is the path of motet-config, which has the last word on the file.
-int create(const CreateOptions& options, const std::string& reader) {
+int create(const CreateOptions& options, const Invocation& invocation) {
     config::NewCluster cluster{options.name, options.transport, {}};
     for (const std::string& text : options.nodes) {
-        Result<config::NewNode> node = config::parse_new_node(text);
-        if (!node) return complain(kUsage, node.error().text);
-        if (node->addresses.empty()) {
-            Result<std::string> address = look_up(node->name);
-            if (!address) return complain(kFailed, address.error().text);
-            node->addresses.push_back(std::move(*address));
-        }
+        Result<config::NewNode> node = node_with_address(text);
+        if (!node) return complain(config::parse_new_node(text) ? kFailed : kUsage, node.error().text);
         cluster.nodes.push_back(std::move(*node));
     }
     if (const std::string fault = config::fault_of(cluster); !fault.empty()) return complain(kUsage, fault);
@@ -162,6 +117,9 @@ int create(const CreateOptions& options, const std::string& reader) {
                                      ") has none of these addresses; run it on one of the nodes, or name a folder for the "
                                      "files with --directory");
 
+    const std::string text = config::motet_yaml(cluster);
+    if (options.start) return start_cluster(invocation, text, options.manner);
+    if (!elsewhere && under_proxmox()) return complain(kFailed, kUnderProxmox);
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
     for (const std::string& path : {file, key}) {
         if (options.replace || access(path.c_str(), F_OK) != 0) continue;
@@ -169,37 +127,38 @@ int create(const CreateOptions& options, const std::string& reader) {
         why.append(" is there already and may belong to a cluster; keep it, or say --replace, which keeps the old one as ");
         return complain(kFailed, why.append(path).append(".old"));
     }
-    if (mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST)
-        return complain(kFailed, directory + ": " + std::strerror(errno));
-
-    // Looked at in a folder of its own, where the key lies beside the file as it will.
-    std::string trial = directory + "/.new-XXXXXX";
-    if (mkdtemp(trial.data()) == nullptr) return complain(kFailed, directory + ": " + std::strerror(errno));
-    const std::string trial_file = trial + "/motet.yaml", trial_key = trial + "/authkey",
-                      text = config::motet_yaml(cluster);
-    Status made = write_key(trial_key);
-    if (made) made = write_file(trial_file, text.data(), text.size(), 0644);
-    int code = made ? kOk : complain(kFailed, made.error().text);
-    if (code == kOk && !is_accepted(reader, trial_file, own == cluster.nodes.end() ? "" : own->name)) code = kFailed;
-    for (const auto& [from, to] : {std::pair(trial_key, key), std::pair(trial_file, file)}) {
-        if (code != kOk) break;
-        const bool kept = !options.replace || rename(to.c_str(), (to + ".old").c_str()) == 0 || errno == ENOENT;
-        if (!kept || rename(from.c_str(), to.c_str()) != 0) code = complain(kFailed, to + ": " + std::strerror(errno));
-    }
-    (void)unlink(trial_file.c_str());
-    (void)unlink(trial_key.c_str());
-    (void)rmdir(trial.c_str());
-    if (code != kOk) return code;
+    // The key is not there yet, and other nodes may be meant: only the text is looked at.
+    if (const auto good = compile(text, file, static_cast<NodeId>(own == cluster.nodes.end() ? 1 : own - cluster.nodes.begin() + 1)); !good)
+        return complain(kFailed, good.error().text);
+    if (options.manner.dry_run) return std::fputs(text.c_str(), stdout) < 0 ? kFailed : kOk;
+    const Result<std::string> secret = new_key();
+    Status made = secret ? keep_key(key) : secret.error();
+    for (const std::string& path : {key, file})
+        if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT) made = Error{path + ": " + std::strerror(errno)};
+    if (made) made = replace_file(key, *secret, 0400);
+    if (made) made = replace_file(file, text, 0644);
+    if (!made) return complain(kFailed, made.error().text);
+    if (options.manner.json)
+        return std::puts(dumped({{"schema", kSchema}, {"command", "create"}, {"result", "done"}, {"file", file}, {"key_file", key}}).c_str()) < 0 ? kFailed : kOk;
     std::fputs(next_steps(cluster, directory, static_cast<std::size_t>(own - cluster.nodes.begin())).c_str(), stdout);
     return std::fflush(stdout) == 0 ? kOk : kFailed;
 }
 
 }  // namespace
 
+Result<config::NewNode> node_with_address(const std::string& word) {
+    Result<config::NewNode> node = config::parse_new_node(word);
+    if (!node || !node->addresses.empty()) return node;
+    Result<std::string> address = look_up(node->name);
+    if (!address) return address.error();
+    node->addresses.push_back(std::move(*address));
+    return node;
+}
+
 int run_create(const Invocation& invocation) {
     CreateOptions options;
     const Arguments given =
-        parse(invocation.words, {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"help"}});
+        parse(invocation.words, {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"start"}, {"dry-run"}, {"help"}});
     if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
     if (!given.refused.empty())
         return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
@@ -208,7 +167,10 @@ int run_create(const Invocation& invocation) {
     options.transport = given.value("transport", options.transport);
     options.directory = given.value("directory", options.directory);
     options.replace = given.has("replace");
-    if (!options.nodes.empty()) return create(options, reader_path());
+    options.start = given.has("start");
+    options.manner = {.dry_run = given.has("dry-run"), .force = options.replace, .json = invocation.json};
+    if (options.start && given.has("directory")) return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
+    if (!options.nodes.empty()) return create(options, invocation);
     std::fputs(kCreateHelp, stderr);
     return kUsage;
 }

@@ -1,12 +1,14 @@
 // Fields of the sections that motet's processes publish. Those may be broken: every field is optional, no control character
 // reaches the terminal.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "libs/base/text.h"
 #include "tools/motetctl/text.h"
 
 namespace motet::ctl {
@@ -24,11 +26,8 @@ inline Json section(const Answer& answer, const char* name) {
     return parsed;
 }
 
-inline std::string printable(std::string text) {
-    for (char& c : text)
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-    return text;
-}
+// In ASCII, as JSON itself would let the control characters above it through.
+inline std::string dumped(const Json& json, int indent = 2) { return json.dump(indent, ' ', true, Json::error_handler_t::replace); }
 
 inline std::string text_of(const Json& object, const char* key, const char* fallback = "") {
     if (!object.is_object() || !object.contains(key)) return fallback;
@@ -74,7 +73,8 @@ inline std::string counted(std::int64_t count, const char* what) {
 }
 
 inline std::string padded(std::string text, std::size_t width) {
-    if (text.size() < width) text.append(width - text.size(), ' ');
+    const auto shown = static_cast<std::size_t>(std::ranges::count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
+    if (shown < width) text.append(width - shown, ' ');
     return text + " ";
 }
 

@@ -49,7 +49,7 @@ Printed print_metrics(const Answer& answer, bool json) {
             from = end + 1;
         }
     }
-    if (json) return {nlohmann::ordered_json{{"schema", kSchema}, {"values", list}}.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n", true};
+    if (json) return {nlohmann::ordered_json{{"schema", kSchema}, {"values", list}}.dump(2, ' ', true, nlohmann::ordered_json::error_handler_t::replace) + "\n", true};
     return {text.text(), true};
 }
 

@@ -3,8 +3,10 @@ noinst_LTLIBRARIES += tools/libmotetctl.la
 tools_libmotetctl_la_SOURCES = tools/motetctl/text.cpp tools/motetctl/text.h \
 	tools/motetctl/metrics.cpp tools/motetctl/fields.h tools/motetctl/invocation.cpp tools/motetctl/invocation.h \
 	tools/motetctl/why.cpp tools/motetctl/why.h tools/motetctl/old_events.cpp tools/motetctl/old_events.h \
-	tools/motetctl/ask_others.cpp tools/motetctl/ask_others.h tools/motetctl/timing.cpp tools/motetctl/timing.h \
+	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/timing.cpp tools/motetctl/timing.h \
 	tools/motetctl/values.cpp tools/motetctl/values.h tools/motetctl/top.cpp tools/motetctl/top.h
+tools_libmotetctl_la_SOURCES += tools/motetctl/file_edit.cpp tools/motetctl/file_edit.h tools/motetctl/health.cpp tools/motetctl/health.h \
+	tools/motetctl/quorum_rule.cpp tools/motetctl/quorum_rule.h
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config.cpp tools/motetctl/config.h tools/motetctl/create.cpp tools/motetctl/create.h \
 	tools/motetctl/why_run.cpp tools/motetctl/screen.cpp tools/motetctl/lock.cpp tools/motetctl/lock.h \
@@ -14,6 +16,10 @@ motetctl_SOURCES += tools/motetctl/confdb.cpp tools/motetctl/confdb.h tools/mote
 motetctl_LDADD += libs/client/libconfdb.la libs/client/libcorosync_common.la -lpthread
 motetctl_SOURCES += tools/motetctl/sam.cpp tools/motetctl/sam.h tools/motetctl/sam_run.cpp tools/motetctl/sam_run.h libs/client/sam/api.cpp
 motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/client/libcmap.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
+motetctl_SOURCES += tools/motetctl/agent.cpp tools/motetctl/agent.h tools/motetctl/change.cpp tools/motetctl/change.h \
+	tools/motetctl/change_commands.cpp tools/motetctl/commands.cpp tools/motetctl/commands.h tools/motetctl/files.cpp tools/motetctl/files.h \
+	tools/motetctl/report.cpp tools/motetctl/site.cpp tools/motetctl/site.h
+motetctl_LDADD += libs/client/libcfg.la
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS)
 dist_man8_MANS += docs/man/motetctl-sam.8

@@ -79,6 +79,14 @@ Result<Answer> ask(const std::string& runtime_dir, const std::string& request, i
     return parse_answer(text);
 }
 
+bool is_down(const std::string& runtime_dir) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    (runtime_dir + "/control.sock").copy(address.sun_path, sizeof address.sun_path - 1);
+    const UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    return connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && (errno == ENOENT || errno == ECONNREFUSED);
+}
+
 Result<Answer> parse_answer(const std::string& text) {
     Answer out;
     std::string_view rest = text;

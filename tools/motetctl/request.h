@@ -19,6 +19,8 @@ using Answer = std::map<std::string, Section>;
 
 // An error is one line for the administrator.
 Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms);
+// No motet listens there, as opposed to one that does not answer or does not let this user in.
+bool is_down(const std::string& runtime_dir);
 // The answer's text taken apart; an error if it is cut or malformed.
 Result<Answer> parse_answer(const std::string& text);
 

@@ -128,7 +128,7 @@ int list(const Line& line) {
         if (head.more == 0) break;
     }
     if (line.json) {
-        std::printf("%s\n", Json{{"schema", 1}, {"applications", apps}}.dump(2, ' ', false, Json::error_handler_t::replace).c_str());
+        std::printf("%s\n", Json{{"schema", 1}, {"applications", apps}}.dump(2, ' ', true, Json::error_handler_t::replace).c_str());
         return kOk;
     }
     if (apps.empty()) return std::puts("no applications") < 0 ? kNoAnswer : kOk;
@@ -170,7 +170,7 @@ int about_one(const Line& line, wire::Request type) {
         if (!app.is_object()) return kNoAnswer;
         if (line.json) {
             Json out{{"schema", 1}, {"application", app}};
-            std::printf("%s\n", out.dump(2, ' ', false, Json::error_handler_t::replace).c_str());
+            std::printf("%s\n", out.dump(2, ' ', true, Json::error_handler_t::replace).c_str());
         } else {
             for (const auto& [key, value] : app.items()) std::printf("%-15s %s\n", key.c_str(), text_of(app, key.c_str()).c_str());
         }

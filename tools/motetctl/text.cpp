@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/health.h"
 
 namespace motet::ctl {
 namespace {
@@ -33,7 +34,7 @@ Printed as_json(Json body) {
     Json out;
     out["schema"] = kSchema;
     for (auto& [key, value] : body.items()) out[key] = value;
-    return {out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n", true};
+    return {dumped(out) + "\n", true};
 }
 
 std::string children_lines(const Json& supervisor) {
@@ -52,33 +53,6 @@ std::string children_lines(const Json& supervisor) {
     return out;
 }
 
-// What somebody should look at, the worst first; empty: all is well.
-std::vector<std::string> troubles(const Answer& answer, const Json& supervisor, const Json& membership, const Json& quorum) {
-    std::vector<std::string> out;
-    if (flag_of(supervisor, "stopping", false)) out.emplace_back("motet is stopping");
-    for (const auto& [name, body] : answer)
-        if (const std::string old = silence(name.c_str(), section(answer, name.c_str())); !old.empty()) out.push_back(old.substr(0, old.size() - 1));
-    for (const Json& child : list_of(supervisor, "children"))
-        if (const std::string state = text_of(child, "state", "?"); state != "ready") out.push_back(text_of(child, "name", "?") + " is not ready: " + state);
-    if (quorum.is_object() && !flag_of(quorum, "quorate", true)) out.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
-    if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) out.push_back(ignored);
-    if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) out.push_back(exposed);
-    if (membership.is_null()) return out;
-    if (const std::string why = text_of(membership, "not_in_force"); !why.empty()) out.push_back("the last reload is not in force on this node: " + why);
-    if (const std::string state = text_of(membership, "state", "unknown"); state != "operational") out.push_back("the ring is being formed (" + state + ")");
-    std::vector<std::int64_t> away;
-    for (const Json& member : list_of(membership, "members")) {
-        const std::string state = text_of(member, "state", "joined");
-        if (state == "joined") continue;
-        away.push_back(number_of(member, "id"));
-        out.push_back("node " + text_of(member, "id", "?") + " " + text_of(member, "name") + (state == "left" ? " has left the ring" : " has not been in the ring since this node started") + "; motetctl why");
-    }
-    for (const Json& link : list_of(membership, "links"))
-        if (!flag_of(link, "connected", true) && std::find(away.begin(), away.end(), number_of(link, "node")) == away.end())
-            out.push_back("link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") + " is down: " + text_of(link, "cause"));
-    return out;
-}
-
 }  // namespace
 
 Printed print_status(const Answer& answer, bool json) {
@@ -86,12 +60,13 @@ Printed print_status(const Answer& answer, bool json) {
     Json membership = section(answer, "membership");
     // The quorum service decides; what it has said stands where scripts look for it.
     if (!membership.is_null() && quorum.is_object() && quorum.contains("quorate")) membership["quorate"] = quorum["quorate"];
-    if (json) return as_json({{"supervisor", supervisor}, {"membership", membership}, {"cpg", cpg}});
+    const Diagnosis health = diagnose(answer);
+    if (json) return as_json({{"health", health.as_json()}, {"supervisor", supervisor}, {"membership", membership}, {"cpg", cpg}});
 
     std::string out;
     const std::string node_name = text_of(supervisor, "node_name"), cluster = text_of(membership, "cluster");
     out += line("Node", text_of(supervisor, "node", "?") + (node_name.empty() ? "" : " " + node_name) + (cluster.empty() ? "" : ", cluster " + cluster));
-    const std::vector<std::string> wrong = troubles(answer, supervisor, membership, quorum);
+    const std::vector<std::string>& wrong = health.troubles;
     out += line("Health", wrong.empty() ? "good" : "LOOK AT THIS:");
     for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += "  ! " + wrong[i] + "\n";
     if (wrong.size() > kTroublesShown) out += "  ! and " + std::to_string(wrong.size() - kTroublesShown) + " more\n";
@@ -104,6 +79,10 @@ Printed print_status(const Answer& answer, bool json) {
         out += line("Ring", ring_of(membership));
         out += line("Transport", text_of(membership, "transport", "unknown") + (flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED"));
         out += line("Sync", text_of(membership, "sync", "unknown"));
+        if (const std::string file = text_of(supervisor, "config"); !file.empty())
+            out += line("File", file + (number_of(supervisor, "config_version") == 0 ? "" : ", version " + text_of(supervisor, "config_version")));
+        if (const std::string key = text_of(supervisor, "key_fingerprint"), file = text_of(supervisor, "key_file"); !key.empty())
+            out += line("Key", (file.empty() ? "in the file" : file) + ", fingerprint " + key);
         out += "Members\n" + member_lines(membership, "  ");
     }
     out += children_lines(supervisor);
@@ -153,6 +132,7 @@ Printed print_links(const Answer& answer, bool json) {
                         {"encrypted", membership.value("encrypted", Json())}, {"links", links}, {"rejected", membership.value("rejected", Json::object())},
                         {"knet", membership.value("knet", Json::object())}, {"age_ms", membership["age_ms"]}, {"responding", membership["responding"]}});
     std::string out = silence("membership", membership);
+    if (list_of(membership, "members").size() == 1) return {out + "no links: this node is the only one\n", true};
     if (links.empty()) return {out + "transport " + text_of(membership, "transport", "unknown") + " does not watch links; udps, knet and rdma do\n", true};
     for (const Json& link : links) {
         const bool up = flag_of(link, "connected", false);
@@ -224,8 +204,12 @@ Printed print_quorum(const Answer& answer, bool json) {
     }
     out += "Nodes\n";
     const Json nodes = list_of(quorum, "nodes");
+    const Json listed = list_of(section(answer, "membership"), "members");
+    const auto removed = [&](const Json& node) {
+        return !listed.empty() && text_of(node, "state") != "member" && std::ranges::none_of(listed, [&](const Json& one) { return number_of(one, "id") == number_of(node, "id"); });
+    };
     for (const Json& node : nodes)
-        out += "  " + padded(text_of(node, "id", "?"), 5) + padded(counted(number_of(node, "votes"), "vote"), 9) + text_of(node, "state", "?") +
+        if (!removed(node)) out += "  " + padded(text_of(node, "id", "?"), 5) + padded(counted(number_of(node, "votes"), "vote"), 9) + text_of(node, "state", "?") +
                (number_of(node, "id", -1) == number_of(quorum, "node", -2) ? ", this node" : "") + "\n";
     if (nodes.empty())
         for (const Json& id : list_of(quorum, "members")) out += "  " + printable(id.dump()) + "\n";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 
 #include "tools/motetctl/old_events.h"
 
@@ -11,7 +12,8 @@ namespace {
 constexpr std::int64_t kSameChangeMs = 2000;                             // a departure and the ring that follows it
 constexpr std::int64_t kCauseBeforeMs = 60'000, kCauseAfterMs = 10'000;  // clocks of nodes differ a little
 constexpr std::int64_t kOwnBeforeMs = 10'000;                            // this node's own clock does not
-constexpr std::size_t kCausesMax = 4;                                    // lines of one node
+constexpr std::size_t kAbsencesMax = 20;
+constexpr std::size_t kCausesMax = 4;  // lines of one node
 
 struct Departure {
     std::int64_t node = 0;
@@ -34,7 +36,7 @@ std::vector<std::int64_t> numbers(const Json& event, const char* field) {
 }
 
 // The newest ring of the events, with who left for it.
-std::optional<RingChange> last_ring(const std::vector<Json>& events) {
+std::optional<RingChange> last_ring(std::span<const Json> events) {
     const auto is_view = [](const Json& event) { return text_of(event, "kind") == "view"; };
     const auto formed =
         std::find_if(events.rbegin(), events.rend(), [&](const Json& e) { return is_view(e) && e.contains("ring"); });
@@ -147,18 +149,108 @@ const Json* last_of(const std::vector<Json>& events, const char* kind) {
     return found == events.rend() ? nullptr : &*found;
 }
 
-std::string explain_quorum(const std::vector<History>& all) {
-    const Json* decision = last_of(all.front().events, "quorum");
-    if (decision == nullptr) return "Quorum: no change has been recorded here.\n";
-    const bool quorate = flag_of(*decision, "quorate", false);
+bool is_start(const Json& event) { return text_of(event, "kind") == "start" && text_of(event, "process") == "motet"; }
+
+// The event since which the decision has been what it is. A node starts without quorum, and a new worker repeats the
+// decision.
+const Json* last_decision(const std::vector<Json>& events) {
+    const Json* decision = nullptr;
+    for (const Json& event : events) {
+        const bool news = decision == nullptr || flag_of(event, "quorate", false) != flag_of(*decision, "quorate", false);
+        if (is_start(event) || (text_of(event, "kind") == "quorum" && news)) decision = &event;
+    }
+    return decision;
+}
+
+std::string explain_quorum(const std::vector<History>& all, const Present& present) {
+    if (present.down) {
+        const std::string last = all.front().events.empty()
+                                     ? ""
+                                     : causes(all.front(), number_of(all.front().events.back(), "time_ms"), kOwnBeforeMs);
+        return "Motet does not run here, so this node has no quorum." +
+               (last.empty() ? "\n" : " At the end it recorded:\n" + last);
+    }
+    const Json* decision = last_decision(all.front().events);
+    const bool quorate = flag_of(present.quorum, "quorate", decision != nullptr && flag_of(*decision, "quorate", false));
+    const std::string now = present.quorum.is_null() ? "" : "  Now: " + text_of(present.quorum, "why") + ".\n";
+    if (decision == nullptr || quorate != flag_of(*decision, "quorate", false))
+        return "Quorum: no change has been recorded here.\n" + now;
     const std::string reason = text_of(*decision, "reason");
     std::string out = std::string("This part of the cluster ") + (quorate ? "has been quorate" : "has NOT been quorate") +
-                      " since " + when(number_of(*decision, "time_ms")) + (reason.empty() ? "" : ", then with " + reason) +
+                      " since " + when(number_of(*decision, "time_ms")) +
+                      (is_start(*decision) ? ", when Motet started here"
+                       : reason.empty()    ? ""
+                                           : ", then with " + reason) +
                       ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
-        ring && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
+        ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
         out += "  It followed the change of the ring above.\n";
-    return out + "  What would change it: motetctl quorum.\n";
+    return out + now + "  What would change it: motetctl quorum.\n";
+}
+
+// A time in which a node was not in this node's ring, or this node did not run or had no quorum.
+struct Absence {
+    std::int64_t from_ms = 0, until_ms = -1;  // -1: it lasts
+    std::string what, why;
+};
+
+std::vector<Absence> absences(const std::vector<History>& all, const Names& names) {
+    const History& here = all.front();
+    constexpr std::int64_t kQuorum = -1;
+    std::vector<Absence> out;
+    std::map<std::int64_t, std::size_t> open;  // by node
+    const auto begin = [&](std::int64_t node, Absence absence) {
+        if (open.emplace(node, out.size()).second) out.push_back(std::move(absence));
+    };
+    const auto end = [&](std::int64_t node, std::int64_t time_ms) {
+        if (const auto found = open.extract(node)) out[found.mapped()].until_ms = time_ms;
+    };
+    for (std::size_t i = 0; i < here.events.size(); ++i) {
+        const Json& event = here.events[i];
+        const std::int64_t at = number_of(event, "time_ms");
+        const std::string kind = text_of(event, "kind");
+        if (is_start(event) && i > 0) {
+            const Json& last = here.events[i - 1];
+            const bool orderly = text_of(last, "kind") == "stop";
+            out.push_back({number_of(last, "time_ms"), at, orderly ? "Motet was down here" : "Motet was down here at most",
+                           orderly ? causes(here, number_of(last, "time_ms") - kCauseAfterMs, 0)
+                                   : "    It recorded no stop: it was killed, or the machine went down.\n"});
+        }
+        if (kind == "quorum" && flag_of(event, "quorate", false)) end(kQuorum, at);
+        if (kind == "quorum" && !flag_of(event, "quorate", false))
+            begin(kQuorum, {at, -1, "no quorum here", "    " + capital(text_of(event, "reason")) + ".\n"});
+        if (kind != "view" || !event.contains("ring")) continue;
+        const std::optional<RingChange> change = last_ring(std::span(here.events).first(i + 1));
+        if (!change) continue;
+        for (const Departure& one : change->left) {
+            std::string why = "  " + departure(here, one, *change, names);
+            if (history_of(all, one.node) != nullptr) why += about_node(all, one.node, at);
+            begin(one.node, {at, -1, called(one.node, names) + " was away", why});
+        }
+        for (const std::int64_t node : change->members) end(node, at);
+    }
+    std::ranges::stable_sort(out, {}, &Absence::from_ms);
+    return out;
+}
+
+std::string explain_hours(const std::vector<History>& all, const Names& names, const Present& present) {
+    const std::vector<Json>& events = all.front().events;
+    if (events.empty()) return {};
+    const std::int64_t since = (present.time_ms != 0 ? present.time_ms : number_of(events.back(), "time_ms")) -
+                               std::int64_t{present.hours} * 3'600'000;
+    std::vector<Absence> found = absences(all, names);
+    std::erase_if(found, [&](const Absence& one) { return (one.until_ms < 0 ? one.from_ms : one.until_ms) < since; });
+    const std::int64_t first = number_of(events.front(), "time_ms");
+    std::string out = first > since ? "Since " + when(first) + ", where the record begins"
+                                    : "In the last " + counted(present.hours, "hour");
+    out += found.empty() ? ": no member went missing.\n" : ":\n";
+    if (found.size() > kAbsencesMax)
+        out += "  " + std::to_string(found.size() - kAbsencesMax) + " earlier ones are in motetctl events.\n";
+    for (const Absence& one : std::span(found).last(std::min(found.size(), kAbsencesMax)))
+        out += "  " + when(one.from_ms) + "  " + one.what +
+               (one.until_ms < 0 ? ", with no end recorded" : " for " + duration(one.until_ms - one.from_ms)) + ".\n" +
+               one.why;
+    return out;
 }
 
 std::string explain_client(const std::vector<History>& all) {
@@ -186,9 +278,10 @@ std::vector<Json> events_of(const std::string& text) {
     return out;
 }
 
-std::string explain(const std::vector<History>& histories, const Names& names) {
+std::string explain(const std::vector<History>& histories, const Names& names, const Present& present) {
     if (histories.empty()) return {};
-    return explain_ring(histories, names) + explain_quorum(histories) + explain_client(histories);
+    return explain_ring(histories, names) + explain_quorum(histories, present) + explain_hours(histories, names, present) +
+           explain_client(histories);
 }
 
 }  // namespace motet::ctl

@@ -3,7 +3,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "tools/motetctl/ask_others.h"
+#include "libs/config/totem_settings.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
 #include "tools/motetctl/why.h"
 
 namespace motet::ctl {
@@ -11,8 +13,10 @@ namespace {
 
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
 constexpr const char* kHelp =
-    "Usage: motetctl why [--all] [FILE]...\n"
+    "Usage: motetctl why [--all] [--hours N] [FILE]...\n"
     "The last change of the ring and of quorum, and the last client that was disconnected, with their causes.\n"
+    "Then who was away lately, for how long and why. It works while Motet is down.\n"
+    "  --hours  how far that goes back (default: 24)\n"
     "  --all    asks the other nodes too, over ssh (without a password, as this user)\n"
     "  FILE     what `motetctl --json events` printed on another node\n";
 
@@ -32,38 +36,67 @@ void add(std::vector<History>& histories, const std::string& place, const std::s
 }
 
 void ask_members(std::vector<History>& histories, const Json& membership) {
-    std::vector<std::string> hosts;
-    std::vector<std::int64_t> nodes;
+    std::vector<Program> programs;
+    std::vector<History> asked;
     for (const Json& member : list_of(membership, "members")) {
-        if (number_of(member, "id") == number_of(membership, "node", -1)) continue;
-        hosts.push_back(text_of(member, "address"));
-        nodes.push_back(number_of(member, "id"));
+        const std::string host = text_of(member, "address");
+        if (number_of(member, "id") == histories.front().node || !is_host(host)) continue;
+        programs.push_back(over_ssh(host, "--json events"));
+        asked.push_back({.node = number_of(member, "id"), .place = host, .events = {}, .silent = true});
     }
-    const std::vector<Asked> answers = ask_others(hosts, "--json events");
+    const std::vector<Outcome> answers = run_all(programs, std::chrono::seconds(10));
     for (std::size_t i = 0; i < answers.size(); ++i) {
-        if (answers[i].problem.empty()) {
-            add(histories, answers[i].host, answers[i].output, nodes[i]);
+        if (answers[i].status == 0) {
+            add(histories, asked[i].place, answers[i].output, asked[i].node);
             continue;
         }
-        std::fprintf(stderr, "motetctl: node %lld (%s) was not asked: %s\n", static_cast<long long>(nodes[i]),
-                     answers[i].host.c_str(), answers[i].problem.c_str());
-        histories.push_back({.node = nodes[i], .place = answers[i].host, .events = {}, .silent = true});
+        std::fprintf(stderr, "motetctl: node %lld (%s) was not asked: %s\n", static_cast<long long>(asked[i].node),
+                     asked[i].place.c_str(), answers[i].complaint().c_str());
+        histories.push_back(asked[i]);
     }
+}
+
+// The nodes of the file, in the shape in which membership tells them.
+Json members_at_rest() {
+    Json members = Json::array();
+    const Result<std::string> text = read_file(config_at_rest());
+    if (const Result<config::Snapshot> config = text ? compile(*text, config_at_rest(), 0) : text.error())
+        for (const config::NodeSettings& node : config::derive(*config).nodes)
+            members.push_back(
+                {{"id", node.id}, {"name", node.name}, {"address", node.addresses.empty() ? "" : node.addresses[0]}});
+    return {{"members", members}};
 }
 
 }  // namespace
 
+Result<Answer> events_here(const Invocation& invocation) {
+    Result<Answer> answer = ask(invocation.runtime_dir, "events", invocation.limit_ms);
+    // Another node of this machine has the usual state directory.
+    const bool elsewhere = invocation.runtime_dir != MOTET_RUNDIR && secure_getenv("MOTET_STATE_DIR") == nullptr;
+    if (answer || elsewhere || !is_down(invocation.runtime_dir)) return answer;
+    const std::string path = state_dir_at_rest() + "/events.log";
+    const Result<std::string> older = read_file(path + ".old"), newer = read_file(path);
+    if (!newer) return Error{answer.error().text + " " + newer.error().text};
+    std::fprintf(stderr, "motetctl: motet does not run here; this is what %s holds\n", printable(path).c_str());
+    return Answer{{"events", {.body = (older ? *older + "\n" : "") + *newer, .age_ms = 0}}};
+}
+
 int run_why(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"all"}, {"help"}});
+    const Arguments given = parse(invocation.words, {{"all"}, {"hours", true}, {"help"}});
     if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
-    if (!given.refused.empty()) return std::fputs(kHelp, stderr), kUsage;
+    const std::string hours = given.value("hours", "24");
+    const bool number = !hours.empty() && hours.size() <= 5 && hours.find_first_not_of("0123456789") == std::string::npos;
+    if (!given.refused.empty() || !number) return std::fputs(kHelp, stderr), kUsage;
     const std::vector<std::string>& files = given.operands;
     std::vector<History> histories;
     Names names;
-    const Result<Answer> status = ask(invocation.runtime_dir, "members", invocation.limit_ms);
-    const Result<Answer> events = status ? ask(invocation.runtime_dir, "events", invocation.limit_ms) : status;
+    Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
+    const Result<Answer> events = status || files.empty() ? events_here(invocation) : status;
+    Present present{.time_ms = std::int64_t{std::time(nullptr)} * 1000, .hours = std::stoi(hours)};
     if (events) {
-        const Json membership = section(*status, "membership");
+        const Json membership = status ? section(*status, "membership") : members_at_rest();
+        present.down = !status;
+        if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
         for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
         const auto body = events->find("events");
         add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
@@ -81,7 +114,7 @@ int run_why(const Invocation& invocation) {
         }
         add(histories, name, text.str(), 0);
     }
-    const std::string out = explain(histories, names);
+    const std::string out = explain(histories, names, present);
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? kNothing : kOk;
 }
 

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "libs/base/json.h"
+#include "libs/base/text.h"
 #include "libs/wire/cfg.h"
 
 namespace motet::cfg {
@@ -155,9 +156,7 @@ void Core::kill(ConnId conn, std::uint64_t request, const client::KillRequest& w
 }
 
 void Core::on_kill(NodeId from, const wire::cfg::Kill& kill, Output& out) {
-    std::string reason(kill.reason.substr(0, kill.reason.find('\0')));
-    for (char& c : reason)
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
+    const std::string reason = printable(kill.reason.substr(0, kill.reason.find('\0')));
     if (kill.nodeid != self_) return out.say(Say::notice, "node " + std::to_string(kill.nodeid) + " was killed by node " + std::to_string(from) + ": " + reason);
     out.operate(Operation::die, 0, "killed by node " + std::to_string(from) + ": " + (reason.empty() ? "no reason given" : reason));
 }

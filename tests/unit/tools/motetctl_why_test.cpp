@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/motetctl/ask_others.h"
+#include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
 namespace {
@@ -86,6 +86,23 @@ TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
     EXPECT_FALSE(has(known, "exit code 0")) << known;
 }
 
+TEST(MotetctlWhy, TellsWhoWasAwayAfterAllAreBack) {
+    History w = here();
+    w.events.push_back(event(800'010, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
+    const std::string text = explain({w}, {{3, "gamma"}});
+    EXPECT_TRUE(has(text, "node 3 (gamma) was away for 5 min.\n    Node 3 (gamma) fell silent")) << text;
+    EXPECT_TRUE(has(explain({w}, {}, {.time_ms = 8'000'000, .hours = 1}), "In the last 1 hour: no member went missing."));
+}
+
+TEST(MotetctlWhy, QuorumDatesFromItsChangeAndEndsWithTheRun) {
+    History w = here();
+    w.events.push_back(event(600'000, "quorum", "quorum", "quorate: repeated by a new worker"));
+    EXPECT_FALSE(has(explain({w}), "repeated"));
+    EXPECT_FALSE(has(explain({w}, {}, {.down = true}), "has been quorate"));
+    w.events.push_back(event(700'000, "motet", "start", "motet 0.1.0 starts as node 1, configuration f"));
+    EXPECT_TRUE(has(explain({w}), "has NOT been quorate") && has(explain({w}), "It recorded no stop")) << explain({w});
+}
+
 TEST(MotetctlWhy, TellsOfADisconnectedClient) {
     History w = here();
     w.events.push_back(
@@ -108,9 +125,7 @@ TEST(MotetctlAskOthers, OnlyNamesAndAddressesReachSsh) {
     for (const char* good : {"192.0.2.1", "fd00::1", "fe80::1%eth0", "node-1.example.org"})
         EXPECT_TRUE(is_host(good)) << good;
     for (const char* bad : {"", "-oProxyCommand=x", "a b", "a;b", "$(a)", "a/b", "a\nb"}) EXPECT_FALSE(is_host(bad)) << bad;
-    const std::vector<Asked> answers = ask_others({"-oProxyCommand=touch x"}, "--json events");
-    ASSERT_EQ(answers.size(), 1U);
-    EXPECT_EQ(answers[0].problem, "neither an address nor a name");
+    EXPECT_NE(over_ssh("-x", "--json events").words[0], "ssh");
 }
 
 }  // namespace

@@ -1,0 +1,89 @@
+// What the commands that change a cluster decide without asking anybody: edits, the effect on quorum, and pasted words.
+#include <gtest/gtest.h>
+
+#include "libs/base/text.h"
+#include "tools/motetctl/file_edit.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/quorum_rule.h"
+
+namespace motet::ctl {
+namespace {
+
+std::string edited(const std::string& text) {
+    FileEdit edit(text);
+    EXPECT_EQ(edit.nodes(), 2U);
+    EXPECT_TRUE(edit.add_node({{"nodeid", "3"}, {"name", "c"}}) && edit.remove_node(0));
+    EXPECT_TRUE(edit.set("totem", "config_version", "8") && edit.set("totem", "token", "9") &&
+                edit.erase("quorum", "two_node"));
+    return edit.text();
+}
+
+TEST(FileEdit, KeepsCommentsAndManners) {
+    EXPECT_EQ(
+        edited("# top\r\ntotem: # here\r\n    interface:\r\n    - token: 1\r\n    config_version: 7  # "
+               "raise\r\n\r\nnodelist:\r\n"
+               "- nodeid: 1\r\n  # rack 4\r\n  name: a\r\n- {nodeid: 2, name: b}\r\n# votes\r\nquorum:\r\n  two_node: "
+               "1\r\n  provider: p"),
+        "# top\r\ntotem: # here\r\n    interface:\r\n    - token: 1\r\n    config_version: 8  # raise\r\n    token: "
+        "9\r\n\r\nnodelist:\r\n"
+        "  # rack 4\r\n- {nodeid: 2, name: b}\r\n- nodeid: 3\r\n  name: \"c\"\r\n# votes\r\nquorum:\r\n  provider: p\r\n");
+}
+
+TEST(FileEdit, SpeaksCorosyncsSyntax) {
+    EXPECT_EQ(edited("totem {\n\tinterface {\n\t\ttoken: 1\n\t}\n\t# {\n}\nnodelist {\n\tnode {\n\t\tnodeid: "
+                     "1\n\t}\n\tnode {\n\t\tnodeid: 2\n\t}\n}\n"
+                     "quorum {\ntwo_node: 1\n}\n"),
+              "totem {\n\tinterface {\n\t\ttoken: 1\n\t}\n\tconfig_version: 8\n\ttoken: 9\n\t# {\n}\nnodelist {\n\tnode "
+              "{\n\t\tnodeid: 2\n\t}\n"
+              "\tnode {\n\t\tnodeid: 3\n\t\tname: c\n\t}\n}\nquorum {\n}\n");
+}
+
+TEST(FileEdit, LeavesASectionOnOneLineAlone) {
+    const std::string text = "totem: {version: 2}\nnodelist: [{nodeid: 1}]\n";
+    FileEdit edit(text);
+    EXPECT_FALSE(edit.set("totem", "token", "1") || edit.add_node({}) || edit.remove_node(0) ||
+                 edit.set("quorum", "a", "b"));
+    EXPECT_EQ(edit.text(), text);
+}
+
+QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
+    config::Snapshot file;
+    file.set("quorum.provider", "corosync_votequorum");
+    file.set(key, value);
+    for (NodeId id = 1; id <= nodes; ++id)
+        file.set("nodelist.node." + std::to_string(id - 1) + ".nodeid", std::to_string(id));
+    return rule_of(file);
+}
+
+TEST(QuorumRule, RefusesWhatCostsQuorumOrAllowsTwo) {
+    const QuorumRule pair = rule(2, "quorum.two_node", "1"), device = rule(2, "quorum.device.model", "net");
+    EXPECT_EQ(danger_of({rule(3), rule(4), {1, 2, 3}, {}, {}}), "");
+    EXPECT_EQ(danger_of({rule(3), rule(4), {1, 2}, {}, {3}}),
+              "the change would cost quorum: 2 of 4 votes present, 3 needed");
+    EXPECT_EQ(danger_of({rule(3), pair, {1, 2, 3}, {3}, {}}), "");
+    EXPECT_NE(danger_of({rule(3), pair, {1, 3}, {3}, {2}}), "");
+    EXPECT_EQ(danger_of({pair, rule(1), {1}, {}, {2}}), "");
+    EXPECT_NE(danger_of({pair, device, {1}, {}, {2}}), "");
+    EXPECT_EQ(danger_of({device, device, {1}, {}, {2}, true}), "");
+    EXPECT_NE(danger_of({device, pair, {1}, {}, {2}, true}), "");
+    EXPECT_NE(danger_of({rule(3), rule(1), {}, {}, {2, 3}}), "");
+    EXPECT_EQ(danger_of({rule(3), rule(3), {}, {}, {2, 3}}), "");
+}
+
+TEST(Programs, AShellReadsAQuotedWordAsItWas) {
+    for (const std::string word :
+         {"", "plain/path", "my cluster", "it's", "$(x) `y` \"z\" \\ * ~ !", "b\xc3\xbcro", "a\nb\x1b'\\\xff"}) {
+        EXPECT_EQ(printable(quoted(word)), quoted(word));
+        EXPECT_EQ(run_one({{"bash", "-c", "printf %s " + quoted(word)}}, std::chrono::seconds(60)).output, word);
+    }
+}
+
+TEST(Text, Utf8StaysAndControlCharactersDoNot) {
+    EXPECT_EQ(printable("b\xc3\xbcro \xe2\x82\xac"), "b\xc3\xbcro \xe2\x82\xac");
+    EXPECT_EQ(printable("a\n\x1b\x7f\x9b\xc2\x9b\xe2\x80\xa8\xc3"), "a???????");
+    EXPECT_EQ(printable_lines("a\r\nb"), "a?\nb");
+    EXPECT_EQ(from_hex(hex(std::string("\0\xff", 2)) + "zz"), std::string("\0\xff", 2));
+}
+
+}  // namespace
+}  // namespace motet::ctl

@@ -1,0 +1,58 @@
+// The configuration and the key of this machine as files.
+#pragma once
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "libs/base/ids.h"
+#include "libs/base/result.h"
+#include "libs/config/snapshot.h"
+
+namespace motet::ctl {
+
+inline constexpr std::size_t kFileBytesMax = std::size_t{4} << 20;
+
+// Of a longer one the end.
+Result<std::string> read_file(const std::string& path, std::size_t most = kFileBytesMax);
+
+// Whoever reads it finds the old contents or the new, also after a power cut. A file that is there keeps its owner and
+// permissions, and a link stays a link; a new one gets `mode`.
+Status replace_file(const std::string& path, std::string_view contents, mode_t mode);
+
+// Keeps the key that is there beside it, under a name that no other key has.
+Status keep_key(const std::string& path);
+Result<std::string> new_key();
+
+// A folder that only this user can enter; it goes with all that is in it.
+class Scratch {
+public:
+    Scratch();
+    ~Scratch();
+    Scratch(const Scratch&) = delete;
+    Scratch& operator=(const Scratch&) = delete;
+    const std::string& path() const { return path_; }  // empty: it could not be made
+
+private:
+    std::string path_;
+};
+
+enum class Scrutiny : std::uint8_t { text, machine };  // the second also looks at key, addresses and log files here
+
+// What motet-config makes of `text` if it stood at `path`, for `node` (0: whichever this machine is). The error has its
+// lines.
+Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node,
+                                 Scrutiny scrutiny = Scrutiny::text);
+
+bool under_proxmox();
+inline constexpr const char* kUnderProxmox =
+    "Proxmox VE keeps this cluster's files itself: use pvecm (create, add, delnode), or edit /etc/pve/corosync.conf. "
+    "Nothing was changed";
+
+// Where they are when Motet does not run to tell: $MOTET_CONFIG and $MOTET_STATE_DIR, else the usual places.
+std::string config_at_rest();  // empty: there is none
+std::string place_for_config(bool yaml);
+std::string state_dir_at_rest();
+
+}  // namespace motet::ctl

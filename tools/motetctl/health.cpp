@@ -1,0 +1,100 @@
+#include "tools/motetctl/health.h"
+
+#include <array>
+
+namespace motet::ctl {
+namespace {
+
+// A link that has been up for this long has had the time to carry a join.
+constexpr std::int64_t kJoinMs = 5000;
+
+// Why a node is not in the ring, as far as its links show. No ring forms across different keys or node lists, so the nodes
+// cannot compare those.
+std::string about_absent(const Json& membership, const Json& member) {
+    const std::string node = "node " + text_of(member, "id", "?") + " " + text_of(member, "name");
+    const std::string remedy = "; run motetctl apply on a node with the right files";
+    bool silent = false, alone = true;
+    for (const Json& link : list_of(membership, "links")) {
+        const bool up = flag_of(link, "connected", false);
+        alone = alone && !up;
+        if (number_of(link, "node") != number_of(member, "id")) continue;
+        if (up && number_of(link, "changed_ms_ago") > kJoinMs)
+            return node + " answers but does not join the ring: its nodelist may differ from this node's" + remedy +
+                   ", or see motetctl why";
+        if (!up && text_of(link, "cause").find("authenticate") != std::string::npos)
+            return node + " has another key than this node, or other encryption" + remedy;
+        silent = silent || !up;
+    }
+    const bool never = text_of(member, "state") != "left";
+    // With udps a node that has the wrong key gets no answer at all, only packets of sessions that it cannot join.
+    if (never && silent && alone && text_of(membership, "transport").starts_with("udps") &&
+        number_of(membership.value("rejected", Json()), "unreachable_sender") > 0)
+        return node +
+               " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
+               "lacks it" +
+               remedy;
+    return node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why";
+}
+
+void add_of_ring(const Json& membership, std::vector<std::string>& out) {
+    if (const std::string why = text_of(membership, "not_in_force"); !why.empty())
+        out.push_back("the last reload is not in force on this node: " + why);
+    if (const std::string state = text_of(membership, "state", "unknown"); state != "operational")
+        out.push_back("the ring is being formed (" + state + ")");
+    std::vector<std::int64_t> away;
+    for (const Json& member : list_of(membership, "members")) {
+        if (text_of(member, "state", "joined") == "joined") continue;
+        away.push_back(number_of(member, "id"));
+        out.push_back(about_absent(membership, member));
+    }
+    for (const Json& link : list_of(membership, "links"))
+        if (!flag_of(link, "connected", true) && std::ranges::count(away, number_of(link, "node")) == 0)
+            out.push_back("link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
+                          " is down: " + text_of(link, "cause"));
+}
+
+}  // namespace
+
+Diagnosis diagnose(const Answer& answer) {
+    const Json supervisor = section(answer, "supervisor"), membership = section(answer, "membership"),
+               quorum = section(answer, "quorum");
+    Diagnosis out;
+    std::vector<std::string>& all = out.troubles;
+    for (const auto& [name, body] : answer)
+        if (!body.body.empty() && body.age_ms > kHangNoticeMs)
+            all.push_back(name + " has not answered for " + duration(body.age_ms) + "; what is shown of it is that old");
+    for (const Json& child : list_of(supervisor, "children"))
+        if (const std::string state = text_of(child, "state", "?"); state != "ready")
+            all.push_back(text_of(child, "name", "?") + " is not ready: " + state);
+    if (!flag_of(quorum, "quorate", true))
+        all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
+    const bool critical = !all.empty();
+
+    if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
+    for (const Json& trouble : list_of(quorum, "troubles"))
+        if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
+    if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
+    if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
+    if (!membership.is_null()) add_of_ring(membership, all);
+    out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
+    out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +
+                  text_of(quorum, "why", "no quorum service");
+    return out;
+}
+
+Json Diagnosis::as_json() const {
+    constexpr std::array kNames{"good", "warning", "critical", "unknown"};
+    return {
+        {"state", kNames.at(static_cast<std::size_t>(health))}, {"code", static_cast<int>(health)}, {"troubles", troubles}};
+}
+
+// A plug-in's performance data would begin at a "|".
+std::string Diagnosis::line() const {
+    constexpr std::array kNames{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+    std::string text = troubles.empty() ? summary : troubles[0];
+    if (troubles.size() > 1) text += " (and " + std::to_string(troubles.size() - 1) + " more: motetctl status)";
+    std::ranges::replace(text, '|', '?');
+    return std::string(kNames.at(static_cast<std::size_t>(health))) + ": " + printable(text);
+}
+
+}  // namespace motet::ctl
