@@ -21,6 +21,7 @@ COMMANDS = [
 def normal(p, pid, transport):
     """What two engines may differ in: process ids, the largest frame, and with udpu whose address Corosync calls its own."""
     def text(s):
+        s = re.sub(r"(?m)^Warning: nothing has changed.*\n", "", s)  # of a reload; Corosync does not tell
         s = re.sub(r"(^|\D)%d(\D|$)" % pid, r"\1PID\2", s)
         s = re.sub(r" +PID\t", "\tPID\t", s)
         s = re.sub(r"mtu: \d+", "mtu: N", s)
