@@ -19,7 +19,7 @@ enum class Also : std::uint8_t {
     owner,  // the service refuses all but the application's user and root
 };
 
-struct Rule {
+struct Rule {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order in which the table is read
     std::uint16_t type;
     std::string_view name;
     config::Role needs;

@@ -26,7 +26,8 @@ def main():
     with Machine(options.keep) as machine:
         status, output = machine.run(("./guest.sh", options.crypto, options.multicast, str(options.steady)), TIME_LIMIT + options.steady)
         print(output, end="")
-        checks.bad += sum(line.startswith("not ok - ") for line in output.splitlines())
+        failed = [line for line in output.splitlines() if line.startswith("not ok - ")]
+        checks.that("every check in the machine holds", not failed, failed)
         checks.that("the machine ran to its end", status == 0, f"status {status}")
         passages = [("steady", (1, 2, 3)), ("lossy", (1, 2, 3))] + ([("rotated", (1, 2, 3))] if options.crypto != "none" else [])
         for name, members in (*passages, ("cut", (1, 3)), ("killed", (1, 3)), ("carrier", (1, 2))):

@@ -100,6 +100,7 @@ if [ "$crypto" != none ]; then
         within 30 logged $turn "the old key is forgotten" || break
     done
     check "the key is replaced $turns times on every node" logged $turns "the old key is forgotten"
+    logged $turns "the old key is forgotten" || exit 1   # the files have a key that the ring has not: no node could come back
     finish rotated
     check "new keys cost no membership change" [ "$(views 1)" = "$before" ]
     check "and no datagram" [ "$(refused 1) $(refused 2) $(refused 3)" = "$refused_before" ]

@@ -47,7 +47,7 @@ class Machine:
         for name in ("guest.sh", "guest_bench.sh"):
             shutil.copy(os.path.join(HERE, name), where)
         os.makedirs(os.path.join(where, "lib"))
-        for name in ("libcpg.so.4", "libcorosync_common.so.4", "libconfdb.so.4", "libcmap.so.4"):
+        for name in ("libcpg.so.4", "libcorosync_common.so.4", "libconfdb.so.4", "libcmap.so.4", "libmotet-rsm.so.0"):
             shutil.copy(os.path.join(LIBRARIES, name), os.path.join(where, "lib"))
         for name in os.listdir(BUILD):
             path = os.path.join(BUILD, name)
