@@ -37,7 +37,8 @@ def health(site: Site, n: int, code: int, words: str = "") -> None:
         metric = re.findall(r"^motet_health (\d)$", site.ctl(n, "metrics").stdout, re.M)
         return [site.ctl(n, "health").returncode, site.report(n, "status")["health"]["code"], *map(int, metric), words in site.troubles(n)]
 
-    checks.that(f"health of {n} is {code} {words}", wait_for(f"health {code} {words} on {n}", lambda: seen() == [code, code, code, True], 30))
+    name = f"health of {n} is {code} {words}"
+    checks.that(name, wait_for(name, lambda: seen() == [code, code, code, True], 30))
 
 
 def grows(site: Site) -> None:
@@ -76,11 +77,16 @@ def misses_changes(site: Site) -> None:
     checks.that("four are alike with a new key", site.alike(1, 2, 3, 4) and site.key(4).read_bytes() != old)
 
     site.off(4)
-    does(site, 1, "node", "remove", "d")
+    does(site, 1, "node", "add", "e=10.9.0.5")
+    site.on(4)
+    for n in (1, 4):
+        health(site, n, 1 if n == 1 else 2, "nodelist may differ")
+    does(site, 1, "node", "remove", "e", "d")
+    site.wipe(5)
     site.off(3)
     refuses(site, 1, "would cost quorum", "node", "add", "e=10.9.0.5")
     does(site, 1, "node", "replace", "c", "e=10.9.0.5")
-    checks.that("a new name has a new id", site.ring(1) == [1, 2, 5] and site.alike(1, 2, 5), site.ring(1))
+    checks.that("a new name has a new id", site.ring(1) == [1, 2, 6] and site.alike(1, 2, 5), site.ring(1))
 
 
 def shrinks(site: Site) -> None:

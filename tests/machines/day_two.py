@@ -19,7 +19,8 @@ def prepare(root: Path, packages: Path) -> dict[str, str]:
     tool("up", FIRST, "--from", root)
     install(FIRST, packages, "pacemaker", "pacemaker-cli-utils")
     # What Pacemaker has learnt of the one-node cluster of the package would not fit.
-    run(FIRST, "systemctl kill -s KILL pacemaker; systemctl disable -q --now pacemaker; systemctl stop motet; rm -f /var/lib/pacemaker/cib/*")
+    run(FIRST, "systemctl kill -s KILL pacemaker; systemctl disable -q --now pacemaker")
+    run(FIRST, "systemctl stop motet; rm -f /var/lib/pacemaker/cib/*")
     run(FIRST, "ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys")
     run(FIRST, 'echo "10.77.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts; sync')
     tool("off", FIRST)
@@ -37,7 +38,7 @@ def works(checks: Checks, *nodes: str) -> None:
     """These are the cluster: one ring, one file, one key, all well, and Pacemaker has them."""
     for node in nodes:
         run(node, "systemctl enable -q --now pacemaker")
-    checks.soon("all are healthy", lambda: all(succeeds(node, "motetctl health") for node in nodes), 60, lambda: run(FIRST, "motetctl status"))
+    checks.soon("all are healthy", lambda: all(succeeds(node, "motetctl health") for node in nodes), 60, evidence(FIRST))
     files = {run(node, "cat /etc/motet/motet.yaml /etc/motet/authkey | sha256sum") for node in nodes}
     checks.that(f"{len(nodes)} nodes have the same files", len(files) == 1 and members(FIRST) == len(nodes), files)
     checks.soon("Pacemaker has them", lambda: all(online(FIRST, node) for node in nodes), 120, evidence(FIRST))

@@ -179,7 +179,14 @@ Status write_files(const Here& here, const Json& request) {
 Json put(const Here& here, const Json& request) {
     if (const Status written = write_files(here, request); !written) return refusal(written.error().text);
     if (!flag_of(request, "start", false)) return Json::object();
-    return service({{"systemctl", "enable", "motet"}, {"systemctl", "restart", "motet"}});
+    // An interrupted command may have started it a moment ago, and others may count on its vote by now.
+    const Result<config::Snapshot> wanted =
+        compile(bytes_of(request, "text"), here.file, static_cast<NodeId>(number_of(request, "node")));
+    const bool right = wanted && here.id == number_of(request, "node") &&
+                       config::shared_settings(here.in_force) == config::shared_settings(*wanted) &&
+                       text_of(here.supervisor, "key_fingerprint") == fingerprint_of(*wanted);
+    return service(
+        {{"systemctl", "enable", "motet"}, {"systemctl", here.running && !right ? "restart" : "start", "motet"}});
 }
 
 Json reload(const Invocation& invocation) {

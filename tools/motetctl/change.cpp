@@ -166,6 +166,7 @@ std::string Run::show() {
     QuorumStep step;
     NodeIds present = reference != nullptr && !change_.new_cluster ? reference->seen.ring : NodeIds{};
     const bool quorate = reference != nullptr && !change_.new_cluster && reference->seen.quorate;
+    step.new_key = change_.new_key;
     step.device = quorate && reference->seen.device;
     for (const Machine* one : site_.all())
         if (!one->seen.reached() && !present.contains(one->id)) step.missed.insert(one->id);
@@ -398,21 +399,22 @@ void Run::tell_rest() {
             waiting += (waiting.empty() ? "" : ", ") + key;
         if (!waiting.empty()) say("notes", "In force on " + one->called() + " after a restart: " + waiting);
     }
+    Machines gone, come;
     for (const Stage& stage : change_.stages) {
-        for (const Machine* one : stage.leaving) {
-            if (!one->seen.reached())
-                say("missed", "Not reached: " + one->called() + ". If it comes back, disable Motet there.");
-            if (!change_.key_fingerprint.empty())
-                say("notes", one->called() + " still has the cluster's key: motetctl key rotate");
-            const bool name_stays =
-                std::ranges::any_of(stage.coming, [&](const Machine* other) { return other->name == one->name; });
-            if (site_.here().pacemaker && !name_stays && !one->name.empty())
-                say("notes", "Pacemaker forgets it with: crm_node --force --remove " + quoted(one->name));
-        }
-        for (const Machine* one : stage.coming)
-            if (one->seen.pacemaker)
-                say("notes", "Pacemaker is yours to start on " + one->called() + ": systemctl enable --now pacemaker");
+        gone.insert(gone.end(), stage.leaving.begin(), stage.leaving.end());
+        come.insert(come.end(), stage.coming.begin(), stage.coming.end());
     }
+    for (const Machine* one : gone) {
+        if (!one->seen.reached())
+            say("missed", "Not reached: " + one->called() + ". If it comes back, disable Motet there.");
+        const bool name_stays = std::ranges::count(come, one->name, &Machine::name) != 0;
+        if (site_.here().pacemaker && !name_stays && !one->name.empty())
+            say("notes", "Pacemaker forgets it with: crm_node --force --remove " + quoted(one->name));
+    }
+    if (!gone.empty() && !change_.key_fingerprint.empty())
+        say("notes", "The cluster's key is still on " + names(gone) + ": motetctl key rotate");
+    come = those(come, [](const Machine& one) { return one.seen.pacemaker; });
+    if (!come.empty()) say("notes", "Pacemaker is yours to start on " + names(come) + ": systemctl enable --now pacemaker");
 }
 
 int Run::go() {

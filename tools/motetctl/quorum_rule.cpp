@@ -49,7 +49,7 @@ std::string danger_of(const QuorumStep& step) {
     // A device that both rules ask votes for one part only. Whoever waits for all does not get quorum beside a quorate
     // ring.
     const bool device = step.after.device == 0, held_back = step.before.waits_for_all && !step.ring.empty();
-    if (step.before != step.after && !step.missed.empty() && step.before.needed != 0 && !held_back &&
+    if ((step.before != step.after || step.new_key) && !step.missed.empty() && step.before.needed != 0 && !held_back &&
         step.before.votes_of(step.missed, device) >= step.before.needed)
         return "the nodes that were not reached could be quorate by their old file beside the others: " +
                step.before.count(step.missed, device);

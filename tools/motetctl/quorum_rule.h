@@ -33,6 +33,7 @@ struct QuorumStep {
     NodeIds stopped;      // before the new rule holds
     NodeIds missed;       // keep the old rule
     bool device = false;  // votes for the ring
+    bool new_key = false;
 };
 
 // Why the step must not be taken unforced; "" if it may.

@@ -48,7 +48,8 @@ case $1 in stop | restart)
         rm $home/pid
     fi
 esac
-if [ $1 = restart ]; then
+if [ $1 = restart ] || [ $1 = start ]; then
+    (set -C; : >$home/pid) 2>/dev/null || exit 0
     setsid motet --foreground --config $MOTET_CONFIG --runtime-dir $home/run --state-dir $home/state </dev/null >>$home/log 2>&1 &
     echo $! >$home/pid
     for i in $(seq 400); do motetctl quorum >/dev/null 2>&1 && break; sleep 0.05; done
@@ -70,7 +71,8 @@ class Site:
         self.dir.chmod(0o755)
         programs = self.dir / "bin"
         programs.mkdir()
-        wrappers = {name: f'#!/bin/sh\nexec {binary(name)} "$@"\n' for name in ("motet", "motetctl", "corosync-cfgtool", "corosync-blackbox")}
+        built = ("motet", "motetctl", "corosync-cfgtool", "corosync-blackbox")
+        wrappers = {name: f'#!/bin/sh\nexec {binary(name)} "$@"\n' for name in built}
         for name, text in {"on": ON, "ssh": SSH, "systemctl": SYSTEMCTL, "journalctl": "#!/bin/sh\n", **wrappers}.items():
             (programs / name).write_text(text)
             (programs / name).chmod(0o755)

@@ -68,6 +68,7 @@ TEST(QuorumRule, RefusesWhatCostsQuorumOrAllowsTwo) {
     EXPECT_NE(danger_of({device, pair, {1}, {}, {2}, true}), "");
     EXPECT_NE(danger_of({rule(3), rule(1), {}, {}, {2, 3}}), "");
     EXPECT_EQ(danger_of({rule(3), rule(3), {}, {}, {2, 3}}), "");
+    EXPECT_NE(danger_of({rule(3), rule(3), {}, {}, {2, 3}, false, true}), "");
 }
 
 TEST(Programs, AShellReadsAQuotedWordAsItWas) {
