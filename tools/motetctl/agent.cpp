@@ -29,7 +29,7 @@ constexpr std::chrono::seconds kServiceLimit{280};  // Pacemaker moves its resou
 Json refusal(const std::string& why) { return {{"error", why}}; }
 
 // This node as it is now.
-struct Here {
+struct Here {  // NOLINT(bugprone-exception-escape): moving Json throws nothing
     bool running = false;
     NodeId id = 0;
     Json supervisor, membership, quorum;

@@ -81,7 +81,8 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
     std::string out = "Cluster " + cluster.name + ": " + std::to_string(cluster.nodes.size()) +
                       (cluster.nodes.size() == 1 ? " node" : " nodes") + ", transport " + cluster.transport +
-                      ", encrypted.\n  " + printable(file) + "\n  " + printable(key) + "   the cluster's key: whoever has it can join\n\n";
+                      ", encrypted.\n  " + printable(file) + "\n  " + printable(key) +
+                      "   the cluster's key: whoever has it can join\n\n";
     if (cluster.nodes.size() > 1) {
         out += here < cluster.nodes.size() ? "Copy both to the other nodes:\n" : "Copy both to every node:\n";
         for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
@@ -128,18 +129,26 @@ int create(const CreateOptions& options, const Invocation& invocation) {
         return complain(kFailed, why.append(path).append(".old"));
     }
     // The key is not there yet, and other nodes may be meant: only the text is looked at.
-    if (const auto good = compile(text, file, static_cast<NodeId>(own == cluster.nodes.end() ? 1 : own - cluster.nodes.begin() + 1)); !good)
+    if (const auto good =
+            compile(text, file, static_cast<NodeId>(own == cluster.nodes.end() ? 1 : own - cluster.nodes.begin() + 1));
+        !good)
         return complain(kFailed, good.error().text);
     if (options.manner.dry_run) return std::fputs(text.c_str(), stdout) < 0 ? kFailed : kOk;
     const Result<std::string> secret = new_key();
     Status made = secret ? keep_key(key) : secret.error();
     for (const std::string& path : {key, file})
-        if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT) made = Error{path + ": " + std::strerror(errno)};
+        if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT)
+            made = Error{path + ": " + std::strerror(errno)};
     if (made) made = replace_file(key, *secret, 0400);
     if (made) made = replace_file(file, text, 0644);
     if (!made) return complain(kFailed, made.error().text);
     if (options.manner.json)
-        return std::puts(dumped({{"schema", kSchema}, {"command", "create"}, {"result", "done"}, {"file", file}, {"key_file", key}}).c_str()) < 0 ? kFailed : kOk;
+        return std::puts(
+                   dumped(
+                       {{"schema", kSchema}, {"command", "create"}, {"result", "done"}, {"file", file}, {"key_file", key}})
+                       .c_str()) < 0
+                   ? kFailed
+                   : kOk;
     std::fputs(next_steps(cluster, directory, static_cast<std::size_t>(own - cluster.nodes.begin())).c_str(), stdout);
     return std::fflush(stdout) == 0 ? kOk : kFailed;
 }
@@ -158,7 +167,8 @@ Result<config::NewNode> node_with_address(const std::string& word) {
 int run_create(const Invocation& invocation) {
     CreateOptions options;
     const Arguments given =
-        parse(invocation.words, {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"start"}, {"dry-run"}, {"help"}});
+        parse(invocation.words,
+              {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"start"}, {"dry-run"}, {"help"}});
     if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
     if (!given.refused.empty())
         return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
@@ -169,7 +179,8 @@ int run_create(const Invocation& invocation) {
     options.replace = given.has("replace");
     options.start = given.has("start");
     options.manner = {.dry_run = given.has("dry-run"), .force = options.replace, .json = invocation.json};
-    if (options.start && given.has("directory")) return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
+    if (options.start && given.has("directory"))
+        return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
     if (!options.nodes.empty()) return create(options, invocation);
     std::fputs(kCreateHelp, stderr);
     return kUsage;

@@ -27,7 +27,9 @@ inline Json section(const Answer& answer, const char* name) {
 }
 
 // In ASCII, as JSON itself would let the control characters above it through.
-inline std::string dumped(const Json& json, int indent = 2) { return json.dump(indent, ' ', true, Json::error_handler_t::replace); }
+inline std::string dumped(const Json& json, int indent = 2) {
+    return json.dump(indent, ' ', true, Json::error_handler_t::replace);
+}
 
 inline std::string text_of(const Json& object, const char* key, const char* fallback = "") {
     if (!object.is_object() || !object.contains(key)) return fallback;

@@ -12,27 +12,27 @@ constexpr std::int64_t kJoinMs = 5000;
 // cannot compare those.
 std::string about_absent(const Json& membership, const Json& member) {
     const std::string node = "node " + text_of(member, "id", "?") + " " + text_of(member, "name");
-    const std::string remedy = "; run motetctl apply on a node with the right files";
+    const auto differs = [&node](const char* how) {
+        return node + how + "; run motetctl apply on a node with the right files";
+    };
     bool silent = false, alone = true;
     for (const Json& link : list_of(membership, "links")) {
         const bool up = flag_of(link, "connected", false);
         alone = alone && !up;
         if (number_of(link, "node") != number_of(member, "id")) continue;
         if (up && number_of(link, "changed_ms_ago") > kJoinMs)
-            return node + " answers but does not join the ring: its nodelist may differ from this node's" + remedy +
-                   ", or see motetctl why";
+            return differs(" answers but does not join the ring: unless its links are bad, its nodelist may differ");
         if (!up && text_of(link, "cause").find("authenticate") != std::string::npos)
-            return node + " has another key than this node, or other encryption" + remedy;
+            return differs(" has another key than this node, or other encryption");
         silent = silent || !up;
     }
     const bool never = text_of(member, "state") != "left";
     // With udps a node that has the wrong key gets no answer at all, only packets of sessions that it cannot join.
     if (never && silent && alone && text_of(membership, "transport").starts_with("udps") &&
         number_of(membership.value("rejected", Json()), "unreachable_sender") > 0)
-        return node +
-               " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
-               "lacks it" +
-               remedy;
+        return differs(
+            " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
+            "lacks it");
     return node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why";
 }
 

@@ -58,7 +58,7 @@ public:
     // runs.
     Machine* reference();
 
-    struct Request {
+    struct Request {  // NOLINT(bugprone-exception-escape): moving Json throws nothing
         Machine* machine;
         Json what;
     };
