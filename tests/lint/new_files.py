@@ -4,6 +4,7 @@
 new_files.py [--fix] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
+CLANG_TIDY names another clang-tidy than that in PATH.
 """
 
 from __future__ import annotations
@@ -16,7 +17,9 @@ import subprocess
 import sys
 
 FIRST_RELEASE = "397fc09137c08d174dd256c38664e561c5158cdd"
-FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
+TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
+FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
+FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
 DEFINED = ("MOTET_VERSION", "MOTET_LIBEXECDIR", "MOTET_SYSCONFDIR", "MOTET_RUNDIR", "MOTET_STATEDIR")
 FLAGS += [f'-D{name}="/{name.lower()}"' for name in DEFINED]
 
@@ -42,8 +45,11 @@ def run(command: list[str]) -> tuple[int, str]:
 
 
 def tidy(name: str, headers: str) -> tuple[int, str]:
-    flags = ["-std=gnu11", *FLAGS[1:]] if name.endswith(".c") else FLAGS
-    status, text = run(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={headers}", name, "--", *flags])
+    flags = ["-std=gnu2x", *FLAGS[1:]] if name.endswith(".c") else FLAGS
+    options = ["--quiet", "--warnings-as-errors=*", f"--header-filter={headers}"]
+    if name.startswith("tests/"):
+        options.append("--checks=-clang-analyzer-*")  # it follows every way through GoogleTest's macros, for minutes a file
+    status, text = run([TIDY, *options, name, "--", *flags])
     return status, "" if status == 0 else text
 
 
@@ -54,7 +60,7 @@ def main(arguments: list[str]) -> int:
         print("lint: the history of this tree is not complete, so new files are not known")
         return 0
     names = [n for n in names if os.path.isfile(n)]
-    sources = [n for n in names if n.endswith((".cpp", ".c")) and not n.startswith("tests/")]  # it takes seconds for each
+    sources = [n for n in names if n.endswith((".cpp", ".c"))]
     formatted = [n for n in names if n.endswith((".cpp", ".c", ".h"))]
     scripts = [n for n in names if is_python(n)]
     jobs: list[tuple[str, list[str]]] = []
@@ -62,15 +68,17 @@ def main(arguments: list[str]) -> int:
         jobs.append(("clang-format", ["clang-format", *(["-i"] if fix else ["--dry-run", "--Werror"]), *formatted]))
     if scripts:
         jobs.append(("flake8", ["flake8", "--max-line-length=140", "--extend-ignore=E203,W503,E402,E704", *scripts]))
-        mypy = ["mypy", "--disallow-untyped-defs", "--ignore-missing-imports", "--follow-imports=skip", "--scripts-are-modules"]
-        jobs += [("mypy", [*mypy, "--cache-dir=/dev/null", name]) for name in scripts]
-    missing = sorted({tool for tool, _ in jobs + ([("clang-tidy", [])] if sources else []) if shutil.which(tool) is None})
+    mypy = ["mypy", "--disallow-untyped-defs", "--ignore-missing-imports", "--follow-imports=skip", "--scripts-are-modules"]
+    # Tests need no annotations; the harness, which they all call, has them.
+    typed = [n for n in scripts if not n.startswith("tests/") or n.startswith("tests/integration/harness/")]
+    jobs += [("mypy", [*mypy, "--cache-dir=/dev/null", name]) for name in typed]
+    missing = sorted({tool for tool, _ in jobs + ([(TIDY, [])] if sources else []) if shutil.which(tool) is None})
     bad = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = [(tool, pool.submit(run, command)) for tool, command in jobs if tool not in missing]
-        if "clang-tidy" not in missing:
+        if TIDY not in missing:
             headers = "^(./)?(" + "|".join(re.escape(n) for n in formatted if n.endswith(".h")) + ")$"
-            results += [("clang-tidy", pool.submit(tidy, name, headers)) for name in sources]
+            results += [(TIDY, pool.submit(tidy, name, headers)) for name in sources]
         for _, result in results:
             status, text = result.result()
             bad += status != 0

@@ -84,6 +84,7 @@ void take(Running& running, Outcome& outcome) {
 
 void run_together(std::span<const Program> programs, std::span<Outcome> outcomes, std::chrono::seconds limit) {
     std::vector<Running> running;
+    running.reserve(programs.size());
     for (std::size_t i = 0; i < programs.size(); ++i) running.push_back(start(programs[i], outcomes[i]));
     const auto until = std::chrono::steady_clock::now() + limit;
     const std::string late = "no answer within " + std::to_string(limit.count()) + " s";

@@ -180,6 +180,7 @@ TEST(MissedChange, AfterAllHaveMetNoTwoPartsAreQuorate) {
     for (unsigned seed = 0; seed < 400; ++seed) {
         std::mt19937 draw(seed);
         std::vector<config::Snapshot> files;
+        files.reserve(3);
         for (int i = 0; i < 3; ++i)
             files.push_back(file_of(
                 4, {{"totem.config_version", std::to_string(draw() % 2)},
