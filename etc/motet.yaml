@@ -98,12 +98,13 @@ totem:
   #heartbeat_failures_allowed: 0
   # Longest expected delay of the network; used by the heartbeat. [ms, 30 or more]
   #max_network_delay: 50
-  # Messages all nodes together may send in one rotation of the token. Unset, with max_messages unset: up to
-  # eight times as many in a ring of Motet nodes only. [1 to 16382 messages]
+  # Messages all nodes together may send in one rotation of the token. Unset, with max_messages unset: in a
+  # ring of Motet nodes only, as much as the network is measured to carry. [1 to 16382 messages]
   #window_size: 50
   # Messages one node may send at one visit of the token. [1 to 16382 messages]
   #max_messages: 17
-  # Visits of the token before a missing message is asked for. [visits, 1 or more]
+  # Visits of the token before a missing message is asked for. Unset: 2 in a ring of Motet nodes only.
+  # [visits, 1 or more]
   #miss_count_const: 5
   # Time between two measurements of the path's largest packet. [s]
   #knet_pmtud_interval: 30

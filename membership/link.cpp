@@ -203,6 +203,14 @@ void Link::give_space(ring::Consumer& from) {
     from.space_served();
 }
 
+void Link::admit(std::size_t bytes) {
+    ring::Word& word = delivery_.page()->admitted;
+    const std::uint64_t before = word.load(std::memory_order_relaxed);
+    if (bytes == before) return;
+    word.store(bytes, std::memory_order_release);
+    if (bytes == 0) give_space(consumer_);    // otherwise it looks when the next message is delivered
+}
+
 void Link::wake() {
     if (sleeps_) send_token();
 }

@@ -67,6 +67,8 @@ public:
     // Makes deliveries visible to a worker that is awake. True: something moved. wake() is for one that sleeps.
     bool publish();
     void wake();
+    // The worker is to keep no more than so many bytes waiting for their numbers; 0: as many as it likes.
+    void admit(std::size_t bytes);
     // Before the process sleeps. False: there is work after all.
     // `for_submissions`: the worker is to wake us when it submits.
     bool arm(bool for_submissions);

@@ -1,12 +1,14 @@
-noinst_LTLIBRARIES += membership/transport/udp/libaddress.la
-membership_transport_udp_libaddress_la_SOURCES = membership/transport/udp/address.cpp membership/transport/udp/address.h \
-	membership/transport/key.cpp membership/transport/key.h membership/transport/knet/guard.cpp membership/transport/knet/guard.h \
-	membership/transport/knet/watch.cpp membership/transport/knet/watch.h
+noinst_LTLIBRARIES += membership/transport/common/libcommon.la
+membership_transport_common_libcommon_la_SOURCES = membership/transport/common/address.cpp membership/transport/common/address.h \
+	membership/transport/key.cpp membership/transport/key.h membership/transport/common/guard.cpp membership/transport/common/guard.h \
+	membership/transport/common/watch.cpp membership/transport/common/watch.h membership/transport/common/segments.cpp \
+	membership/transport/common/segments.h membership/transport/configs.h
 if HAVE_KNET
 noinst_LTLIBRARIES += membership/transport/knet/libmotetknet.la
 membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/handle.cpp membership/transport/knet/handle.h \
 	membership/transport/knet/knet.cpp membership/transport/knet/knet.h membership/transport/knet/notes.cpp membership/transport/knet/notes.h \
-	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h
+	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h \
+	membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h
 knet_objects = membership/transport/knet/libmotetknet.la $(KNET_LIBS)
 endif
 
@@ -48,7 +50,7 @@ motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp mem
 	membership/memory.cpp membership/memory.h membership/ring_file.cpp membership/ring_file.h membership/settings.cpp membership/settings.h \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h
-motet_membership_LDADD = $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/udp/libaddress.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
+motet_membership_LDADD = $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/feed/libfeed.la libs/ring/libring.la libs/config/libconfig.la libs/control/libcontrol.la \
 	libs/metrics/libmetrics.la libs/sandbox/libsandbox.la libs/loop/libloop.la libs/wire/libwire.la libs/base/libbase.la $(SECCOMP_LIBS) $(CAPNG_LIBS)
 include membership/links.mk

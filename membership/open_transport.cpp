@@ -1,6 +1,8 @@
-// Which transport the configuration names: opened with the privileges that are still there, and changed while the node runs.
+// Which transport the configuration names: opened with the privileges that are still there, and changed while the node
+// runs.
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -75,12 +77,18 @@ Status Process::open_transport() {
         }
         transport::KnetConfig knet = knet_config(settings_);
         knet.start_threads = [this](const std::function<void()>& start) {
-            return sandbox::start_threads(options_.become, start);
+            return sandbox::start_threads(options_.become, [&start] {
+                // libknet's threads inherit the class. In SCHED_BATCH they do not preempt the ring when it wakes them, and
+                // so find all frames of a token's visit at once (docs/decisions/006).
+                const sched_param no_priority{};
+                if (sched_getscheduler(0) == SCHED_OTHER) (void)!sched_setscheduler(0, SCHED_BATCH, &no_priority);
+                start();
+            });
         };
         opened = transport::open_knet(knet, std::move(key), unenforced_);
         if (next && *opened)
-            opened = std::unique_ptr<transport::Transport>(
-                std::make_unique<transport::DualTransport>(std::move(**opened), std::move(next)));
+            opened = std::unique_ptr<transport::Transport>(std::make_unique<transport::DualTransport>(
+                std::move(**opened), std::move(next), transport_configs(settings_, options_.state_dir)));
 #else
         return error(
             "totem.transport: knet is not in this build; build with libknet, or use udpu or udp with allow_unencrypted: "
@@ -98,41 +106,11 @@ Status Process::open_transport() {
 }
 
 Status Process::reconfigure_transport(const config::TotemSettings& settings) {
-    if (settings.transport == config::Transport::udps) {
-        Status done = transport::reconfigure_udps(*transport_, udps_config(settings, options_.state_dir), key_);
-        if (key_ >= 0) ::close(std::exchange(key_, -1));
-        return done;
-    }
-#ifdef HAVE_KNET
     if (settings.next_udps != settings_.next_udps)
         return error("totem.transport_next cannot change while the node runs; restart motet to use it");
-    if (auto* const dual = dynamic_cast<transport::DualTransport*>(transport_.get())) {
-        Status done = transport::reconfigure_knet(dual->before(), knet_config(settings), key_);
-        if (done) {
-            done = transport::reconfigure_udps(dual->next(), udps_config(settings, options_.state_dir), key_);
-            if (!done) {
-                if (key_ >= 0) (void)dual->before().forget_old_key();
-                (void)transport::reconfigure_knet(dual->before(), knet_config(settings_), -1);
-            }
-        }
-        dual->look();
-        if (key_ >= 0) ::close(std::exchange(key_, -1));
-        return done;
-    }
-    if (settings.transport == config::Transport::knet) {
-        Status done = transport::reconfigure_knet(*transport_, knet_config(settings), key_);
-        if (key_ >= 0) ::close(std::exchange(key_, -1));
-        return done;
-    }
-#endif
-#ifdef HAVE_RDMA
-    if (settings.transport == config::Transport::rdma) {
-        Status done = transport::reconfigure_rdma(*transport_, rdma_config(settings, options_.state_dir), key_);
-        if (key_ >= 0) ::close(std::exchange(key_, -1));
-        return done;
-    }
-#endif
-    return transport::reconfigure_udp(*transport_, udp_config(settings));
+    Status done = transport_->reconfigure(transport_configs(settings, options_.state_dir), key_);
+    if (key_ >= 0) ::close(std::exchange(key_, -1));
+    return done;
 }
 
 }  // namespace motet

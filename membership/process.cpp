@@ -159,7 +159,7 @@ Process::Ended Process::start(control::Message& message) {
     if (const auto services = config::foreign_services(*snapshot))
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
-    if (const std::size_t most = transport_->frame_max(); most != 0) node_->limit_frames(most);
+    limit_frames();
     return {-1, {}};
 }
 
@@ -299,6 +299,7 @@ bool Process::round() {
             socket_ready_ = true;
         }
     }
+    if (transport_->take_rerouted()) node_->repeat_token(now_);
     const bool nobody_waited = node_->totem().token_rests_here();
     if (node_->deadline() <= now_) {
         node_->on_time(now_);
@@ -323,7 +324,11 @@ bool Process::round() {
 // A worker that is awake takes its deliveries while the frames are still leaving.
 bool Process::publish() {
     bool moved = false;
-    for (auto& [number, link] : links_) moved |= link->publish();
+    const std::size_t admitted = node_->totem().admission(now_);
+    for (auto& [number, link] : links_) {
+        moved |= link->publish();
+        link->admit(admitted);
+    }
     return moved;
 }
 
@@ -621,10 +626,16 @@ void Process::log_events() {
     }
 }
 
+void Process::limit_frames() {
+    const std::size_t most = transport_->frame_max();
+    node_->limit_frames(most != 0 ? most : SIZE_MAX, transport_->packet_max());
+}
+
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
+    if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls)) transport_->stalled();
     transport_->on_time(now_);
-    if (const std::size_t most = transport_->frame_max(); most != 0) node_->limit_frames(most);
+    limit_frames();
     status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_), now_.ns);
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);

@@ -80,6 +80,7 @@ private:
     bool report_broken_links();
     bool forward_operations();
     void take_config(control::Message& message);
+    void limit_frames();
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
     void change_keys();
@@ -96,6 +97,7 @@ private:
     std::unique_ptr<loop::Poller> poller_;
     config::TotemSettings settings_;
     std::unique_ptr<transport::Transport> transport_;
+    std::uint64_t stalls_told_ = 0;
     std::unique_ptr<RingFile> ring_file_;
     std::unique_ptr<node::Node> node_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker

@@ -9,7 +9,7 @@
 
 #include "libs/base/log.h"
 #include "membership/process.h"
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 
 namespace motet {
 // In order, as far as the supervisor's socket takes them; the rest stays with its link.

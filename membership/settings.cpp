@@ -21,6 +21,7 @@ node::Config node_config(const config::TotemSettings& s) {
     c.totem.window_size = s.window_size;
     c.totem.max_messages = s.max_messages;
     c.totem.adaptive_window = s.adaptive_window;
+    c.totem.quick_requests = s.quick_requests;
     c.totem.quick_rest = s.quick_rest;
     c.totem.netmtu = s.netmtu;
     c.totem.cancel_token_hold_on_retransmit = s.cancel_token_hold_on_retransmit;
@@ -132,5 +133,16 @@ transport::RdmaConfig rdma_config(const config::TotemSettings& s, const std::str
     return c;
 }
 #endif
+
+transport::Configs transport_configs(const config::TotemSettings& s, const std::string& state_dir) {
+    transport::Configs all{.udp = udp_config(s), .udps = udps_config(s, state_dir)};
+#ifdef HAVE_KNET
+    all.knet = knet_config(s);
+#endif
+#ifdef HAVE_RDMA
+    all.rdma = rdma_config(s, state_dir);
+#endif
+    return all;
+}
 
 }  // namespace motet

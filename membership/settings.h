@@ -2,14 +2,7 @@
 #pragma once
 #include "libs/config/totem_settings.h"
 #include "membership/node/node.h"
-#ifdef HAVE_KNET
-#include "membership/transport/knet/knet.h"
-#endif
-#ifdef HAVE_RDMA
-#include "membership/transport/rdma/rdma.h"
-#endif
-#include "membership/transport/udp/udp.h"
-#include "membership/transport/udps/udps.h"
+#include "membership/transport/configs.h"
 
 namespace motet {
 
@@ -23,5 +16,6 @@ transport::KnetConfig knet_config(const config::TotemSettings& settings);
 #ifdef HAVE_RDMA
 transport::RdmaConfig rdma_config(const config::TotemSettings& settings, const std::string& state_dir);
 #endif
+transport::Configs transport_configs(const config::TotemSettings& settings, const std::string& state_dir);
 
 }  // namespace motet

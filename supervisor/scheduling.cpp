@@ -115,7 +115,8 @@ void set_realtime(pid_t process, int priority) {
     int n = 0;
     for (const dirent* entry = readdir(threads); entry != nullptr && n < kThreadsMax; entry = readdir(threads))
         if (const int thread = std::atoi(entry->d_name); thread > 0) {
-            (void)!sched_setscheduler(thread, priority > 0 ? SCHED_RR : SCHED_OTHER, &param);
+            const int ordinary = thread == process ? SCHED_OTHER : SCHED_BATCH;   // as libknet's threads were started
+            (void)!sched_setscheduler(thread, priority > 0 ? SCHED_RR : ordinary, &param);
             ++n;
         }
     closedir(threads);

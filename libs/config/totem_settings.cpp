@@ -289,6 +289,7 @@ TotemSettings derive(const Snapshot& in) {
     out.quick_rest = set_or32(in, "totem.seqno_unchanged_const", 0) == 0;
     out.miss_count_const = set_or32(in, "totem.miss_count_const", 5);
     out.window_size = set_or32(in, "totem.window_size", 50, kWindowBound);
+    out.quick_requests = set_or32(in, "totem.miss_count_const", 0) == 0;
     out.adaptive_window = set_or32(in, "totem.window_size", 0) == 0 && set_or32(in, "totem.max_messages", 0) == 0;
     out.max_messages = set_or32(in, "totem.max_messages", 17, kWindowBound);
     out.netmtu = set_or32(in, "totem.netmtu", out.transport == Transport::udpu || out.transport == Transport::udp ? 1500 : 65536);

@@ -180,7 +180,10 @@ void Server::on_ready(const loop::Ready& ready, Instant now) {
     const std::uint64_t slot = ready.tag & ~kTag;
     Client* client = slot < slots_.size() ? slots_[slot] : nullptr;
     if (client == nullptr || client->closing) return;
+    // One that has rested goes first, as a new flow does in fair queueing: it may have a single request behind another's flood.
+    const bool rested = !client->active;
     activate(*client);
+    if (rested) std::rotate(active_.begin(), active_.end() - 1, active_.end());
     if (ready.readable && !ready.hung_up) drain_tokens(*client, now);
     if (ready.hung_up && !client->hung_up) {
         client->hung_up = true;

@@ -70,7 +70,9 @@ struct alignas(64) SegmentPage {
     Word numbered, operated;
     // 0x238 the quorum worker, for membership: what its clients can read (wire::QuorumState)
     Word quorum;
-    unsigned char rest[kPage - 0x240];
+    // 0x240 membership, for a worker: bytes behind `numbered` beyond which it takes no request; 0: no bound
+    Word admitted;
+    unsigned char rest[kPage - 0x248];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);

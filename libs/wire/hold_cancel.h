@@ -9,6 +9,8 @@
 namespace motet::wire {
 
 inline constexpr std::size_t kHoldCancelSize = 25;
+// In Header::encapsulated: the token should have come, so every member is to send its last one again.
+inline constexpr std::uint8_t kOverdue = 0x4f;
 
 struct HoldCancel {
     Header header{.type = FrameType::hold_cancel};

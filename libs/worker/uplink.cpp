@@ -16,9 +16,10 @@ bool already_there(std::uint64_t& submitted, std::uint64_t pushed) { return subm
 }  // namespace
 
 // The ring holds the longest message in parts (16 MiB) beside what may be under way when it is submitted.
-Uplink::Uplink(ring::Producer ring, ring::Producer sync_ring)
+Uplink::Uplink(ring::Producer ring, ring::Producer sync_ring, const ring::SegmentPage* membership)
     : ring_(std::move(ring)),
       sync_ring_(std::move(sync_ring)),
+      membership_(membership),
       request_room_(std::min<std::size_t>(kRequestRoom, ring_.capacity() / 4)),
       under_way_max_(ring_.capacity() / 16 * 3) {
     ring_.keep_room(request_room_ + ring_.capacity() / 16);
@@ -86,7 +87,14 @@ void Uplink::syncing(bool on) {
     if (!on) submitted_while_syncing_ = 0;
 }
 
-bool Uplink::has_room() {
+bool Uplink::admits() {
+    const std::uint64_t admitted = membership_ != nullptr ? membership_->admitted.load(std::memory_order_acquire) : 0;
+    if (admitted == 0 || !ring_.holds_more_than(admitted)) return true;
+    // SAFE messages stay in the ring for some rotations after they were sent.
+    return ring_.head() - membership_->numbered.load(std::memory_order_relaxed) <= admitted;
+}
+
+bool Uplink::has_capacity() {
     return !holding() && waiting_.empty() && !ring_.holds_more_than(under_way_max_) && ring_.free_bytes() >= request_room_;
 }
 
@@ -177,7 +185,7 @@ bool Uplink::flush(std::deque<Waiting>& queue) {
 
 bool Uplink::critical() {
     const std::uint64_t used = ring_.used_bytes();
-    critical_ = !has_room() || used > under_way_max_ / 4 * (critical_ ? 2 : 3);
+    critical_ = !has_capacity() || used > under_way_max_ / 4 * (critical_ ? 2 : 3);
     return critical_;
 }
 

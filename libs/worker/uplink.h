@@ -18,7 +18,7 @@ public:
     // What a single request may put off: a message in parts of 16 MiB, framed; and what closing clients cause.
     static constexpr std::size_t kWaitingMax = 96u << 20;
 
-    Uplink(ring::Producer ring, ring::Producer sync_ring);
+    Uplink(ring::Producer ring, ring::Producer sync_ring, const ring::SegmentPage* membership = nullptr);
 
     // During a synchronisation membership keeps application messages instead of sending them. So that this stays bounded
     // however often the ring changes, no more than this is handed to it until one synchronisation completes.
@@ -26,8 +26,8 @@ public:
     void syncing(bool on);
     bool holding() const { return syncing_ && submitted_while_syncing_ > kWhileSyncingMax; }
 
-    // Room for what any request may cause, no more under way than is good for anybody's latency, and not holding.
-    bool has_room();
+    // The next request can be taken. What membership does not admit yet stays in each client's own ring, so that clients take turns.
+    bool has_room() { return admits() && has_capacity(); }
     bool anything_waits() const { return !waiting_.empty() || !waiting_sync_.empty(); }
     void submit(const feed::SubmitHeader& header, std::span<const ByteView> pieces);
     void sync(feed::Submit kind, std::uint32_t service, std::uint64_t round, std::span<const ByteView> pieces);
@@ -67,7 +67,7 @@ public:
     bool worth_publishing() const { return ring_.worth_publishing(); }
     // True: nothing moves before a token arrives.
     bool want_space();
-    // Without room for requests or more than three quarters full, until it is less than half full again.
+    // Without capacity for requests or more than three quarters full, until it is less than half full again.
     bool critical();
     // A ring lacks memory: nobody will tell when to go on.
     bool starved() const { return ring_.starved() || sync_ring_.starved(); }
@@ -82,12 +82,16 @@ private:
         feed::Submit kind{};
         Bytes bytes;
     };
+    bool admits();
+    // Room for what any request may cause, a bound on what is under way, and not holding.
+    bool has_capacity();
     bool push(feed::Submit kind, const feed::SubmitHeader& header, std::span<const ByteView> pieces);
     void wait(std::deque<Waiting>& queue, feed::Submit kind, const feed::SubmitHeader& header,
               std::span<const ByteView> pieces);
     bool flush(std::deque<Waiting>& queue);
 
     ring::Producer ring_, sync_ring_;
+    const ring::SegmentPage* membership_;
     std::size_t request_room_, under_way_max_;
     std::deque<Waiting> waiting_, waiting_sync_;
     // Submissions so far, of applications and of synchronisations: caused, and put into the ring.

@@ -34,7 +34,7 @@ Worker::Worker(const Program& program, loop::Poller& poller, Started started)
       delivery_(started_.submit.page(), started_.delivery.page(),
                 static_cast<std::uint32_t>(started_.delivery.capacity() / 2), started_.delivery.capacity()),
       uplink_(ring::Producer(started_.submit.page(), started_.delivery.page()),
-              ring::Producer(started_.submit.second(), started_.delivery.second())),
+              ring::Producer(started_.submit.second(), started_.delivery.second()), started_.delivery.page()),
       clients_(poller, *this, {.backlog_per_client = started_.settings.config.number_or("ipc.client_backlog_bytes", ipc::Limits().backlog_per_client)},
                started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
       guard_(name_, started_.settings.config, [this](std::uint16_t type, ByteView payload) { return engine_->target_of(type, payload); }, record),
@@ -242,7 +242,7 @@ void Worker::sleep() {
     // that says "critical" must not outlive the reason.
     // Holding, only the end of the synchronisation helps.
     if ((blocked || uplink_.was_critical()) && (!uplink_.holding() || uplink_.anything_waits())) {
-        if (!uplink_.want_space() || uplink_.flush() || uplink_.has_room() == blocked || !uplink_.critical()) return;
+        if (!uplink_.want_space() || uplink_.flush() || uplink_.has_room() == blocked || (!blocked && !uplink_.critical())) return;
     }
     if (!clients_.prepare_sleep(blocked) || (!holding && !delivery_.arm())) return;
 

@@ -129,6 +129,13 @@ void Node::on_time(Instant now) {
     after_step(now);
 }
 
+void Node::repeat_token(Instant now) {
+    now_ = now;
+    totem_.repeat_token(now, *this);
+    follow_totem();
+    after_step(now);
+}
+
 Instant Node::deadline() const {
     const Instant held = held_.service == kNobody ? kNever : held_until();
     return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), held > now_ ? held : kNever}) : kNever;

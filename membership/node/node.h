@@ -122,7 +122,8 @@ public:
     Submitted submit_sync(ServiceSet own, sync::Round round, ByteView body, Instant now);
     void sync_done(std::uint32_t service, sync::Round round, Instant now);
     // Frames sent from now on have at most so many bytes, and never more than the configuration says.
-    void limit_frames(std::size_t bytes) { totem_.limit_frames(bytes); }
+    void limit_frames(std::size_t bytes, std::size_t packet) { totem_.limit_frames(bytes, packet); }
+    void repeat_token(Instant now);
     std::size_t room() const;
 
     // Why this node has left its ring of its own accord since the last call, for the log; mostly empty.

@@ -77,7 +77,9 @@ void Core::enter_commit(wire::CommitToken& token) {
     ring_seq_seen_ = std::max(ring_seq_seen_, ring_.seq);
     state_ = State::commit;
     flow_.reset();
-    quick_ = false;
+    congestion_.reset(token.members.size());
+    rotation_timer_ = {};
+    among_motet_ = false;
     restart(Timer::token, config_.token);
     send_commit_token(token, next_);
 }

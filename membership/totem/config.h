@@ -26,9 +26,10 @@ struct Config {
     std::uint32_t seqno_unchanged_const = 30;
     bool quick_rest = false;                // in a ring of Motet nodes only: kQuickRest rotations, and at whoever sent last
     std::uint32_t miss_count_const = 5;     // token visits
+    bool quick_requests = false;            // in a ring of Motet nodes only, 2 in its place
     std::uint32_t window_size = 50;         // mcasts per rotation, whole ring
     std::uint32_t max_messages = 17;        // mcasts per token visit
-    bool adaptive_window = false;           // in a ring of Motet nodes only, up to 8 times the two above
+    bool adaptive_window = false;           // in a ring of Motet nodes only, congestion control in place of the two above
     std::uint32_t netmtu = 1500;            // bytes; frame body is netmtu - 90
     bool cancel_token_hold_on_retransmit = false;
     bool block_unlisted = true;             // drop frames whose system_from is not in `nodes`

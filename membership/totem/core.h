@@ -1,6 +1,6 @@
 // The state behind Totem; docs/totem.md explains the states and the fields of the token. One file per state holds what is done in it: ring.cpp
 // (the token of an operational or recovering ring), gather.cpp, commit.cpp, recovery.cpp; delivery.cpp stores and
-// delivers; totem.cpp dispatches.
+// delivers; retransmit.cpp repairs losses; totem.cpp dispatches.
 #pragma once
 #include <cstdint>
 #include <span>
@@ -13,10 +13,12 @@
 #include "libs/wire/mcast.h"
 #include "libs/wire/token.h"
 #include "membership/totem/assembly.h"
+#include "membership/totem/congestion.h"
 #include "membership/totem/flow.h"
 #include "membership/totem/frame_pool.h"
 #include "membership/totem/node_set.h"
 #include "membership/totem/packing.h"
+#include "membership/totem/rotation_timer.h"
 #include "membership/totem/sort_queue.h"
 #include "membership/totem/timers.h"
 #include "membership/totem/totem.h"
@@ -48,7 +50,9 @@ public:
     void invite(NodeId node, Instant now, Output& out);
     void leave(Output& out);
     void reconfigure(const Config& config);
-    void limit_frames(std::size_t bytes);
+    void limit_frames(std::size_t bytes, std::size_t packet = 0);
+    std::size_t admission(Instant now) const;
+    void repeat_token(Instant now, Output& out);
     State state() const { return state_; }
     RingId ring() const { return operational_ring_; }
     std::span<const NodeId> members() const { return memb_; }
@@ -92,11 +96,26 @@ private:
     void resume_visit();
     bool may_keep(std::uint32_t sent) const;
     bool keep_token();
-    bool quick() const { return quick_ && config_.quick_rest && state_ == State::operational && memb_.size() > 1; }
+    bool quick() const { return repairs() && config_.quick_rest; }
+    bool paced() const { return among_motet_ && config_.adaptive_window && state_ == State::operational; }
+    std::uint32_t allowance(const wire::Token& token, std::uint32_t backlog);
+    std::size_t byte_room() const { return paced() ? congestion_.room() : SIZE_MAX; }
+    std::size_t frame_body_max() const;
     void send_merge_detect();
     void encode_merge_detect();
     void token_lost();
     bool representative() const { return !memb_now().empty() && memb_now().front() == config_.self; }
+
+    // retransmit.cpp
+    bool repairs() const { return among_motet_ && state_ == State::operational && memb_.size() > 1; }
+    std::uint32_t miss_count() const;
+    std::uint32_t answer_requests(wire::Token& token, SortQueue& store, std::uint32_t allowed);
+    std::uint32_t request_missing(wire::Token& token, SortQueue& store);
+    bool needs_token() const;
+    void token_left();
+    void await_token();
+    void token_overdue();
+    void send_hold_cancel(bool overdue);
 
     // delivery.cpp
     void on_mcast(ByteView frame);
@@ -184,6 +203,7 @@ private:
     Config config_;
     const std::uint32_t ring_start_;
     std::size_t body_max_;             // M: most bytes of a plain frame's body
+    std::size_t packet_ = 0;           // the longest frame that travels in one packet; 0: not known
     const std::size_t queue_bytes_;    // Q frames of M bytes
     std::vector<NodeId> listed_;       // configured nodes, sorted
 
@@ -230,7 +250,8 @@ private:
     bool discard_token_ = true, originated_ = false;
     bool held_ = false;                 // the ring is idle
     bool holding_ = false;              // and this node has not sent the token on
-    bool quick_ = false;                // all members are Motet and rest the token after kQuickRest rotations
+    bool among_motet_ = false;          // this ring is synchronised, and all its members are Motet
+    bool unconfirmed_ = false;          // when the token left, somebody may have lacked a frame
     bool motet_ring_ = false;           // all members of the last synchronised ring are Motet
     Instant token_from_{};              // for the statistics: from when on the token is waited for, a rest left out
     Instant last_visit_{};
@@ -245,6 +266,8 @@ private:
     std::uint32_t last_token_seq_, last_seq_ = 0, unchanged_ = 0;
     std::uint32_t last_aru_ = 0, aru_count_ = 0;
     Flow flow_;
+    Congestion congestion_;
+    RotationTimer rotation_timer_;
 
     // Recovery.
     bool saved_ = false;                // old_ring_, o_aru_ and o_high_ are the snapshot of the old ring

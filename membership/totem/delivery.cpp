@@ -30,7 +30,9 @@ void Core::on_mcast(ByteView bytes) {
         ++(wire::seq_lt(mcast->seq, store.base()) ? counters_.dropped_duplicate : counters_.dropped_out_of_window);
         return;
     }
-    if (store.find(mcast->seq) != nullptr) {
+    const bool known = store.find(mcast->seq) != nullptr;
+    congestion_.received(mcast->system_from, bytes.size(), known || store.misses(mcast->seq) >= miss_count(), now_);
+    if (known) {
         ++counters_.dropped_duplicate;
         return;
     }
@@ -113,9 +115,7 @@ void Core::apply(Verdict verdict) {
         for (Sender& each : senders_) each.normal.reset();
         normal_queue_.restart();
     }
-    flow_.widen(config_.adaptive_window && verdict == Verdict::synchronised_restart);
-    motet_ring_ = verdict == Verdict::synchronised_restart;
-    quick_ = config_.quick_rest && verdict == Verdict::synchronised_restart;
+    motet_ring_ = among_motet_ = verdict == Verdict::synchronised_restart;
     if (!normal_queue_.empty()) release_hold();
 }
 

@@ -165,8 +165,7 @@ void Core::enter_operational() {
     }
     wta_send_ = wta_receive_ = true;
     // The last barrier of the old ring may just have been delivered, here only: its verdict is not the new ring's.
-    quick_ = false;
-    flow_.widen(false);
+    among_motet_ = false;
     // Not before the last message of the old ring: one of a node that left may have waited for it.
     std::erase_if(senders_, [this](const Sender& sender) { return !contains(trans_, sender.node); });
     out_->regular(ring_, memb_, joined);

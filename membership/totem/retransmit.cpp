@@ -1,41 +1,88 @@
-// Messages that somebody misses. Requests wait some visits because on many networks the token overtakes the messages it counts.
-#include "membership/totem/retransmit.h"
-
+// Repair of losses: frames that somebody misses, and among Motet nodes the token and the hold cancel.
 #include <algorithm>
+
+#include "libs/wire/hold_cancel.h"
+#include "membership/totem/core.h"
 
 namespace motet::totem {
 
-std::uint32_t answer_requests(wire::Token& token, RingId ring, SortQueue& store, std::uint32_t allowed, Output& out) {
+// Requests wait some visits because on many networks the token overtakes the frames it counts; one rotation is enough for that.
+std::uint32_t Core::miss_count() const {
+    return repairs() && config_.quick_requests ? 2 : config_.miss_count_const;
+}
+
+std::uint32_t Core::answer_requests(wire::Token& token, SortQueue& store, std::uint32_t allowed) {
     std::uint32_t sent = 0;
-    for (std::size_t i = 0; i < token.retransmit.size() && sent < allowed;) {
+    for (std::size_t i = 0; i < token.retransmit.size() && sent < allowed && byte_room() > 0;) {
         const wire::RetransmitItem& item = token.retransmit[i];
-        const Frame* frame = item.ring == ring ? store.find(item.seq) : nullptr;
+        const Frame* frame = item.ring == ring_ ? store.find(item.seq) : nullptr;
         if (frame == nullptr || !store.answers(item.seq)) {
             ++i;  // another member may have it
             continue;
         }
-        out.multicast(frame->bytes());
+        congestion_.sent(frame->size, true, now_);
+        out_->multicast(frame->bytes());
         token.retransmit.erase(i);
         ++sent;
     }
     return sent;
 }
 
-std::uint32_t request_missing(wire::Token& token, RingId ring, SortQueue& store, std::uint32_t aru, std::uint32_t miss_count) {
+std::uint32_t Core::request_missing(wire::Token& token, SortQueue& store) {
     std::uint32_t added = 0;
-    const auto listed = [&](std::uint32_t seq) {
+    const auto asked_for = [&](std::uint32_t seq) {
         return std::any_of(token.retransmit.begin(), token.retransmit.end(),
                            [seq](const wire::RetransmitItem& item) { return item.seq == seq; });
     };
-    if (!wire::seq_lt(aru, token.seq)) return 0;
-    for (std::uint32_t seq = aru + 1; seq != token.seq + 1; ++seq) {
+    if (!wire::seq_lt(my_aru_, token.seq)) return 0;
+    for (std::uint32_t seq = my_aru_ + 1; seq != token.seq + 1; ++seq) {
         if (token.retransmit.full() || !store.covers(seq)) break;
         if (store.find(seq) != nullptr) continue;
-        if (store.count_miss(seq) < miss_count || listed(seq)) continue;
-        token.retransmit.push({ring, seq});
+        if (store.count_miss(seq) < miss_count() || asked_for(seq)) continue;
+        token.retransmit.push({ring_, seq});
         ++added;
     }
     return added;
+}
+
+bool Core::needs_token() const { return unconfirmed_ || !normal_queue_.empty() || my_aru_ != high_seq_ || safe_pending(); }
+
+void Core::token_left() {
+    rotation_timer_.left(now_, unconfirmed_ || !held_);
+    await_token();
+}
+
+// A node that needs nothing of a token that may rest sets no timer, so an idle ring stays idle.
+void Core::await_token() {
+    if (repairs() && (!held_ || needs_token())) restart(Timer::repair, std::min(rotation_timer_.timeout(), config_.token_retransmit));
+}
+
+// Nobody knows on which hop it was lost, or whether a cancel was. So all are asked.
+void Core::token_overdue() {
+    if (!repairs() || holding_) return;
+    if (needs_token()) return send_hold_cancel(true);
+    doubt_over();
+}
+
+void Core::send_hold_cancel(bool overdue) {
+    wire::HoldCancel cancel;
+    cancel.header.nodeid = config_.self;
+    cancel.header.encapsulated = overdue ? wire::kOverdue : 0;
+    cancel.ring = ring_;
+    scratch_.clear();
+    wire::encode_hold_cancel(cancel, scratch_);
+    ++counters_.token_hold_cancels;
+    multicast_and_loop_back(scratch_);
+    await_token();
+}
+
+void Core::repeat_token(Instant now, Output& out) {
+    begin(now, out);
+    if (!repairs() || holding_) return;
+    rotation_timer_.may_rest();
+    ++counters_.tokens_retransmitted;
+    send_kept_token();
+    if (needs_token()) send_hold_cancel(true);
 }
 
 }  // namespace motet::totem

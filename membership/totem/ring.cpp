@@ -2,10 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libs/wire/hold_cancel.h"
 #include "libs/wire/merge_detect.h"
 #include "membership/totem/core.h"
-#include "membership/totem/retransmit.h"
 
 namespace motet::totem {
 
@@ -25,8 +23,9 @@ void Core::on_token(ByteView frame) {
         ++counters_.dropped_foreign_ring;
         return;
     }
-    count_idle(token.seq);
-    if (wire::seq_lte(token.token_seq, last_token_seq_)) {
+    const bool duplicate = wire::seq_lte(token.token_seq, last_token_seq_);
+    if (!duplicate || !repairs()) count_idle(token.seq);
+    if (duplicate) {
         ++counters_.dropped_duplicate;
         return;
     }
@@ -34,6 +33,8 @@ void Core::on_token(ByteView frame) {
     counters_.token_received_at = now_;
     if (state_ == State::operational && now_ >= token_from_) counters_.token_waits.note(now_ - token_from_);
     holding_ = false;
+    stop(Timer::repair);
+    congestion_.begin_visit(now_, rotation_timer_.returned(now_), config_.token);
     const std::uint32_t aru_before = last_aru_;
     last_aru_ = token.aru;
     const bool recovering = state_ == State::recovery;
@@ -45,12 +46,10 @@ void Core::on_token(ByteView frame) {
     const SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
     const std::uint32_t backlog = recovering ? to_resend() : queue.backlog();
     counters_.token_backlog += backlog;
-    std::uint32_t allowed = flow_.allowed(config_, token, backlog);
-    const std::uint32_t may_send = allowed;
-    const bool requests = !token.retransmit.empty();
-    const bool missed = requests || token.aru != token.seq;     // another member may have answered already
-    const std::uint32_t repeated = answer_requests(token, ring_, store, allowed, *out_);
-    const std::uint32_t asked = request_missing(token, ring_, store, my_aru_, config_.miss_count_const);
+    std::uint32_t allowed = allowance(token, backlog);
+    const bool missed = !token.retransmit.empty() || token.aru != token.seq;     // another member may have answered already
+    const std::uint32_t repeated = answer_requests(token, store, allowed);
+    const std::uint32_t asked = request_missing(token, store);
     counters_.mcast_retransmitted += repeated;
     counters_.retransmit_requests += asked;
     allowed -= repeated;
@@ -75,19 +74,19 @@ void Core::on_token(ByteView frame) {
     }
     advance_aru(store);
     flow_.account(token, repeated + sent);
-    flow_.adapt(requests || asked > 0, sent == may_send && sent > 0);
     keeps_for_ = missed || asked > 0 ? kSoleKeeps / 2 : std::min(keeps_for_ * 2, kSoleKeepsMost);
     set_aru(token);
     if (fails_to_receive(token, aru_before)) return;
     last_token_seq_ = token.token_seq;
     ++token.token_seq;
     if (recovering) track_recovery(token);
+    unconfirmed_ = repeated + sent > 0 || token.aru != token.seq;
     pass_on(token, forward);
     if (keeps) keep_token();
     if (state_ == State::operational) deliver_ready();
 }
 
-// Also for a token that is dropped as a duplicate: representative and members count alike.
+// Corosync counts a duplicate too, so beside it we do. Among Motet nodes repeats are common, and reach only some members.
 void Core::count_idle(std::uint32_t seq) {
     if (seq == last_seq_) {
         if (!timers_.running(Timer::merge)) restart(Timer::merge, config_.merge);
@@ -122,8 +121,9 @@ void Core::count_idle(std::uint32_t seq) {
 
 // The token should have come again: it may have come to rest.
 void Core::doubt_over() {
-    if (!quick() || holding_) return;
+    if (!repairs() || holding_) return;
     held_ = true;
+    if (!unconfirmed_) rotation_timer_.may_rest();
     const SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
     if (!queue.empty()) release_hold();
 }
@@ -143,9 +143,15 @@ void Core::free_stable(std::uint32_t aru, std::uint32_t aru_before) {
     regular_.free_up_to(to);
 }
 
+// Frames that this visit may send.
+std::uint32_t Core::allowance(const wire::Token& token, std::uint32_t backlog) {
+    const std::uint32_t fixed = flow_.allowed(config_, token, backlog);
+    return paced() ? Congestion::kFramesMax : fixed;
+}
+
 // The windows of all members must be able to hold what is sent, and the numbers must be free to give.
 bool Core::may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t allowed) const {
-    const std::uint32_t margin = allowed + flow_.window(config_);
+    const std::uint32_t margin = allowed + config_.window_size;
     const std::uint32_t slots = state_ == State::recovery || margin >= kUnstableMax ? SortQueue::kSlots : kUnstableMax;
     return !wire::seq_lt(store.released() + slots - margin, seq) && !wire::seq_lt(seq, high_seq_);
 }
@@ -153,9 +159,10 @@ bool Core::may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t a
 std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
     SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
     std::uint32_t sent = 0;
-    for (; sent < allowed && !queue.empty(); ++sent) {
-        FramePtr frame = pool_.take(wire::kMcastHeaderSize + queue.next_body_max());
-        const SendQueue::Cut cut = queue.cut(frame->writable().subspan(wire::kMcastHeaderSize));
+    for (; sent < allowed && !queue.empty() && byte_room() > 0; ++sent) {
+        const std::size_t body = std::min(queue.next_body_max(), frame_body_max());
+        FramePtr frame = pool_.take(wire::kMcastHeaderSize + body);
+        const SendQueue::Cut cut = queue.cut(frame->writable().subspan(wire::kMcastHeaderSize, body));
         wire::Mcast mcast;
         mcast.header.nodeid = mcast.system_from = config_.self;
         mcast.seq = ++token.seq;
@@ -171,6 +178,7 @@ std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
         for (std::size_t i = 0; i < cut.done.size(); ++i)
             if (cut.done[i].owner != 0 && (i + 1 == cut.done.size() || cut.done[i + 1].owner != cut.done[i].owner)) out_->numbered(cut.done[i]);
         frame->size = static_cast<std::uint32_t>(wire::kMcastHeaderSize + cut.size);
+        congestion_.sent(frame->size, false, now_);
         out_->multicast(regular_.insert(std::move(frame)).bytes());
         ++counters_.mcast_sent;
         high_seq_ = token.seq;
@@ -190,6 +198,7 @@ void Core::set_aru(wire::Token& token) const {
 // A node accuses only itself: it has held the ring's aru down for too long.
 bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) {
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
+    if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++counters_.stalls;
     if (aru_count_ <= config_.fail_recv_const || token.aru_addr != config_.self) return false;
     ++counters_.fail_to_receive;
     failed_to_recv_ = true;
@@ -205,6 +214,7 @@ void Core::pass_on(wire::Token& token, bool forward) {
     wire::encode_token(token, kept_token_);
     if (forward) {
         send_kept_token();
+        token_left();
     } else {
         holding_ = true;
         holds_until_ = now_ + config_.hold;
@@ -224,6 +234,7 @@ void Core::send_kept_token() {
     if (std::exchange(holding_, false)) {
         counters_.token_kept = counters_.token_kept + (now_ - counters_.token_received_at);
         token_from_ = now_;
+        token_left();
     }
     ++(state_ == State::commit ? counters_.commits_sent : counters_.tokens_sent);
     out_->unicast(next_, kept_token_);
@@ -238,13 +249,7 @@ void Core::release_hold() {
         unchanged_ = 0;
         return timers_.start(Timer::hold, Instant{now_.ns - microseconds(1).ns}, Duration{});     // due now
     }
-    wire::HoldCancel cancel;
-    cancel.header.nodeid = config_.self;
-    cancel.ring = ring_;
-    scratch_.clear();
-    wire::encode_hold_cancel(cancel, scratch_);
-    ++counters_.token_hold_cancels;
-    multicast_and_loop_back(scratch_);
+    send_hold_cancel(false);
 }
 
 // The token leaves that was held here, with what was submitted meanwhile: to the others a long visit, no more.
@@ -253,7 +258,7 @@ void Core::resume_visit() {
     auto token = wire::decode_token(kept_token_);
     bool keeps = false;
     if (token && !queue.empty()) {
-        std::uint32_t allowed = flow_.allowed(config_, *token, queue.backlog());
+        std::uint32_t allowed = allowance(*token, queue.backlog());
         if (!may_number(regular_, token->seq, allowed)) allowed = 0;
         const std::uint32_t sent = send_new(*token, allowed);
         advance_aru(regular_);
@@ -261,6 +266,7 @@ void Core::resume_visit() {
         set_aru(*token);
         kept_token_.clear();
         wire::encode_token(*token, kept_token_);
+        unconfirmed_ |= sent > 0;
         keeps = sent > 0 && may_keep(sent);
     }
     if (!keeps || !keep_token()) {

@@ -50,6 +50,8 @@ public:
         return ++slots_[seq % kSlots].misses;
     }
 
+    std::uint32_t misses(std::uint32_t seq) const { return slots_[seq % kSlots].misses; }
+
     // Whether this node sends the frame again, now that somebody asks for it. Who asks once more may not hear this node, so the
     // more often it has answered, the more requests it leaves to other members.
     bool answers(std::uint32_t seq) {

@@ -15,6 +15,8 @@ constexpr std::size_t kQueueBytes = 4u << 20;  // of each send queue, in whole f
 // The normal queue rests during a synchronisation but must go on taking what stands in a worker's ring before its
 // synchronisation messages: a full ring (8 MiB), what the worker may still add, and its longest unit.
 constexpr std::size_t kQueueWhileSyncing = kQueueBytes + (32u << 20);
+constexpr std::size_t kAdmittedLeast = 32u << 10;
+constexpr std::size_t kFrameLeast = 1400;      // bytes; the end of a visit's budget cuts no frame shorter
 constexpr std::size_t kNetmtuMin = 256;        // bytes; below, the frame's own headers leave no room to speak of
 
 std::size_t body_max(std::size_t netmtu) {
@@ -59,10 +61,24 @@ Core::Core(const Config& config, std::uint64_t stored_ring_sequence, std::uint32
     recovery_.reset(ring_start + 1);
 }
 
-void Core::limit_frames(std::size_t bytes) {
+void Core::limit_frames(std::size_t bytes, std::size_t packet) {
+    packet_ = packet;
     body_max_ = body_max(std::min<std::size_t>(bytes, config_.netmtu));
     normal_queue_.set_body_max(body_max_);
     sync_queue_.set_body_max(body_max_);
+}
+
+// While the token is overdue the workers are not held up: clients have other requests than messages.
+std::size_t Core::admission(Instant now) const {
+    if (!paced() || memb_.size() == 1 || now - counters_.token_received_at > config_.token / 2) return 0;
+    return std::max(2 * congestion_.budget(), kAdmittedLeast);
+}
+
+// Beside Corosync frames stay long: it limits their number, and not their bytes.
+std::size_t Core::frame_body_max() const {
+    std::size_t most = among_motet_ && packet_ != 0 ? congestion_.frame_max(packet_) : SIZE_MAX;
+    most = std::min(most, std::max(byte_room(), kFrameLeast));
+    return std::min(body_max_, body_max(most));
 }
 
 void Core::reconfigure(const Config& config) {
@@ -74,8 +90,6 @@ void Core::reconfigure(const Config& config) {
     listed_ = config.nodes;
     listed_.push_back(config_.self);
     std::sort(listed_.begin(), listed_.end());
-    // Wider windows come with the next ring, when all members are known to have them; narrower ones at once.
-    if (!config_.adaptive_window) flow_.widen(false);
 }
 
 void Core::begin(Instant now, Output& out) {
@@ -141,6 +155,7 @@ void Core::run(Timer timer) {
             else if (holding_) send_kept_token();
             return;
         case Timer::rest: return doubt_over();
+        case Timer::repair: return token_overdue();
         case Timer::merge: return send_merge_detect();
         case Timer::join:
             delay_join();
@@ -179,6 +194,12 @@ void Core::on_hold_cancel(ByteView frame) {
     }
     ++counters_.hold_cancels_received;
     unchanged_ = passes_ = sole_for_ = 0;
+    if (cancel->header.encapsulated == wire::kOverdue && repairs() && !holding_) {
+        rotation_timer_.repeated();
+        ++counters_.tokens_retransmitted;
+        send_kept_token();
+        return await_token();   // one node's word is enough for all that wait
+    }
     // Once sent, the token is on its way; a second copy would only be dropped by the others.
     if (!holding_ || state_ == State::gather || state_ == State::commit) return;
     if (quick()) return resume_visit();
@@ -235,7 +256,9 @@ void Totem::step_aside(Instant now, Output& out) { core_->step_aside(now, out); 
 void Totem::invite(NodeId node, Instant now, Output& out) { core_->invite(node, now, out); }
 void Totem::leave(Output& out) { core_->leave(out); }
 void Totem::reconfigure(const Config& config) { core_->reconfigure(config); }
-void Totem::limit_frames(std::size_t bytes) { core_->limit_frames(bytes); }
+void Totem::limit_frames(std::size_t bytes, std::size_t packet) { core_->limit_frames(bytes, packet); }
+std::size_t Totem::admission(Instant now) const { return core_->admission(now); }
+void Totem::repeat_token(Instant now, Output& out) { core_->repeat_token(now, out); }
 State Totem::state() const { return core_->state(); }
 RingId Totem::ring() const { return core_->ring(); }
 std::span<const NodeId> Totem::members() const { return core_->members(); }

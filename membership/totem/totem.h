@@ -35,6 +35,8 @@ struct Submission {
     Tag tag{};                                  // told back by Output::numbered() and own_next()
 };
 
+inline constexpr std::uint32_t kStallVisits = 64;
+
 // Totals since start; a reader may copy it at any time between calls.
 struct Counters {
     std::uint64_t mcast_sent = 0, mcast_received = 0, mcast_retransmitted = 0, retransmit_requests = 0;
@@ -43,6 +45,7 @@ struct Counters {
     std::uint64_t gather_entered = 0, commit_entered = 0, recovery_entered = 0, operational_entered = 0;
     std::uint64_t consensus_timeouts = 0, messages_delivered = 0, messages_submitted = 0, fragments_dropped = 0;
     std::uint64_t fail_to_receive = 0;
+    std::uint64_t stalls = 0;                // runs of kStallVisits visits in which a frame was asked for in vain
     std::uint64_t tokens_sent = 0, commits_sent = 0, merge_detects_sent = 0, hold_cancels_received = 0;
     std::uint64_t token_losses_in[4] = {};   // by State
     Instant token_received_at{};             // the last one that counted
@@ -96,7 +99,12 @@ public:
     void reconfigure(const Config& config);
 
     // Frames of at most so many bytes from now on, whatever the configuration allows beyond; with `bytes` below 256, of 256.
-    void limit_frames(std::size_t bytes);
+    // `packet`: the longest frame that the transport need not cut; 0: it is not known, and losses do not shorten frames.
+    void limit_frames(std::size_t bytes, std::size_t packet = 0);
+    // Bytes that are worth waiting here: more would only stand before other clients' messages. 0: no bound.
+    std::size_t admission(Instant now) const;
+    // The transport has changed to another link: the last token may have been lost on the old one.
+    void repeat_token(Instant now, Output& out);
 
     State state() const;
     RingId ring() const;                        // of the last operational ring

@@ -11,7 +11,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
-#include "membership/transport/udp/address.h"
+#include "membership/transport/common/address.h"
 
 namespace motet::transport {
 
@@ -85,6 +85,8 @@ struct Crypto {
     bool on() const { return cipher != "none" || hash != "none"; }
 };
 
+struct Configs;     // configs.h
+
 class Transport {
 public:
     virtual ~Transport() = default;
@@ -104,6 +106,16 @@ public:
     virtual std::string describe() const = 0;
     // Longest frame that every node can be sent, as known now; 0: as configured. May change between two calls of on_time().
     virtual std::size_t frame_max() const { return 0; }
+    // Longest frame that travels in one packet; 0: every frame does, or it is not known.
+    virtual std::size_t packet_max() const { return 0; }
+    // Some frame is sent again and again, and does not arrive.
+    virtual void stalled() {}
+    // Whether frames for some node have gone over to another link since the last call.
+    virtual bool take_rerouted() { return false; }
+
+    // Other nodes, addresses and timers while it runs; descriptors() may be others afterwards. If `key` is a descriptor, or cipher or
+    // hash have changed, also install_key(). After an error everything is as it was, as far as the kernel allows.
+    virtual Status reconfigure(const Configs& wanted, int key) = 0;
 
     // About four times a second: looks after links, log lines and reports. Bounded, does not wait.
     virtual void on_time(Instant) {}

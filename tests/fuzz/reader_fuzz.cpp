@@ -38,7 +38,7 @@ class NoListener final : public confdb::Listener {
 
 std::string take_file(std::string_view& text) {
     const std::size_t end = std::min(text.find('\x01'), text.size());
-    const std::string file(text.substr(0, end));
+    std::string file(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     return file;
 }

@@ -29,7 +29,7 @@ struct Memory_ {
     std::size_t bytes;
     std::uint8_t* at;
 };
-constexpr std::size_t kSmall = 4096, kLarge = 256 * 1024;
+constexpr std::size_t kSmall = 4096, kLarge = std::size_t{256} << 10;
 
 // Reads each byte, as a service does.
 std::uint8_t sum(ByteView bytes) {
@@ -42,7 +42,7 @@ volatile std::uint8_t sink;
 std::uint64_t near(Draw& draw, std::uint64_t position) {
     switch (draw.below(8)) {
         case 0: return draw.number();
-        case 1: return position - 16 * draw.u8();
+        case 1: return position - std::uint64_t{16} * draw.u8();
         case 2: return position + draw.u8();
         default: return position + 16 * std::uint64_t{draw.u8()};
     }
@@ -67,8 +67,8 @@ void hostile(Draw& draw) {
             case 2: theirs->arm.store(draw.number()), theirs->space_arm.store(draw.number()); break;
             case 3:
             case 4: {  // a record where the consumer looks next, or anywhere
-                const std::uint64_t at =
-                    (draw.one_in(4) ? 16 * draw.u16() : consumer.tail()) & (capacity - 1) & ~std::uint64_t{15};
+                const std::uint64_t at = (draw.one_in(4) ? std::uint64_t{16} * draw.u16() : consumer.tail()) &
+                                         (capacity - 1) & ~std::uint64_t{15};
                 const RecordHeader header{static_cast<std::uint32_t>(draw.one_in(4) ? draw.number() : draw.u8()),
                                           static_cast<std::uint16_t>(draw.one_in(4) ? kPad : draw.u8()), draw.u8(),
                                           draw.u8(), draw.u8()};

@@ -46,7 +46,7 @@ def outputs(kinds, transport, tools):
         for name, program in tools.items():
             found[name] = {}
             for command in COMMANDS:
-                p = c.run(1, binary(command[0]), *command[1:])
+                p = c.run(1, program(command[0]), *command[1:])
                 p.args = command
                 found[name][command] = normal(p, pids[0] if pids else -1, transport)
         return found

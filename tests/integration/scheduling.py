@@ -76,6 +76,13 @@ def when_it_waits(checks):
         checks.that("its successor is real-time from the start", scheduled(successor)[0] == {os.SCHED_RR}, scheduled(successor))
 
 
+def threads_of_libknet(checks):
+    with Cluster(1, transport="knet") as cluster:
+        membership = cluster.nodes[0].pids()["motet-membership"]
+        found = scheduled(membership)[0], os.sched_getscheduler(membership)
+        checks.that("libknet's threads do not preempt the ring's", found == ({os.SCHED_OTHER, os.SCHED_BATCH}, os.SCHED_OTHER), found)
+
+
 def main():
     checks = Checks()
     if os.geteuid() != 0:
@@ -86,6 +93,7 @@ def main():
     as_configured(checks, "system:\n  sched_rr: yes\n  priority: 7\n", "with sched_rr yes it is real-time, with the priority given", (realtime, -10, 7))
     as_configured(checks, "system:\n  sched_rr: no\n  priority: -3\n", "with sched_rr no it has the nice value given", (other, -3, 0))
     the_rest(checks)
+    threads_of_libknet(checks)
     when_it_waits(checks)
     checks.end()
 

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""A path that drops large packets without a word: the ring forms with small ones, everything arrives, and the log names the size."""
-import re
+"""A path that drops large packets without a word: the ring forms with small ones, everything arrives, and the log says so."""
 
 from harness import Checks, Cluster, load, need_namespaces, wait_for
 from harness.traffic import check_complete, check_order
@@ -19,14 +18,13 @@ def main() -> None:
         for node in (1, 2):
             cluster.sh("start", node)
         checks.that("the ring forms", cluster.wait_members(2, (1, 2), 30), cluster.log_tails())
-        done = [member.finish() for member in load(cluster, "small", 3)]
+        # The first limit, 1280 bytes, is still too large. Only long messages show that, once libknet has taken it up.
+        members = load(cluster, "small", 12)
+        said = "packets of 576 bytes are used"
+        wait_for("the size in the log", lambda: said in cluster.log(1) + cluster.log(2), 30)
+        done = [member.finish() for member in members]
         check_order(checks, "messages", done)
         check_complete(checks, "messages", done)
-        named = re.compile(r"drops packets above (\d+) bytes without a word")
-        wait_for("the size in the log", lambda: named.search(cluster.log(1)) or named.search(cluster.log(2)), 30)
-        sizes = [int(found.group(1)) for n in (1, 2) if (found := named.search(cluster.log(n)))]
-        # A virtual port takes some bytes more than its MTU.
-        checks.that("the log names the size", sizes and all(PATH_MTU - 40 <= size <= PATH_MTU + 20 for size in sizes), sizes)
     checks.end()
 
 

@@ -304,6 +304,9 @@ private:
 
 }  // namespace
 
-Plan draw_plan(std::uint64_t seed) { return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw(); }
+Plan draw_plan(std::uint64_t seed) {
+    if (seed % 50 == 0) return draw_load(seed);
+    return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw();
+}
 
 }  // namespace motet::sim

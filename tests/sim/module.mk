@@ -4,7 +4,7 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/history.cpp tests/sim/history.h tests/sim/keys.cpp tests/sim/keys.h tests/sim/mutator.h tests/sim/network.cpp tests/sim/network.h \
 	tests/sim/observer.cpp tests/sim/observer.h tests/sim/plan.cpp tests/sim/plan.h tests/sim/prng.h tests/sim/queue.h \
 	tests/sim/run.cpp tests/sim/run.h tests/sim/worker.cpp tests/sim/worker.h tests/sim/world.cpp tests/sim/world.h \
-	tests/sim/world_end.cpp tests/sim/world_node.cpp tests/sim/draw_lasting.cpp tests/sim/promises.cpp tests/sim/promises.h \
+	tests/sim/world_end.cpp tests/sim/world_node.cpp tests/sim/draw_lasting.cpp tests/sim/draw_load.cpp tests/sim/promises.cpp tests/sim/promises.h \
 	tests/sim/quorum_worker.cpp tests/sim/quorum_worker.h
 tests_sim_libs = membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
 	libs/wire/libwire.la libs/base/libbase.la

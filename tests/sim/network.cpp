@@ -5,7 +5,7 @@ namespace motet::sim {
 
 Network::Network(const Plan& plan, EventQueue& queue)
     : nodes_(plan.nodes), profile_(plan.link), queue_(queue), chance_(plan.seed, 1), links_((plan.nodes + 1) * (plan.nodes + 1)),
-      component_(plan.nodes + 1, 0), deaf_(plan.nodes + 1, false) {
+      component_(plan.nodes + 1, 0), deaf_(plan.nodes + 1, false), card_free_(plan.nodes + 1) {
     for (Link& l : links_) l.loss = profile_.loss;
 }
 
@@ -13,16 +13,34 @@ void Network::send(NodeId from, NodeId to, const Frame& frame, bool multicast) {
     ++frames_;
     if (to == 0 || to > nodes_ || component_[from] != component_[to] || link(from, to).cut || (multicast && deaf_[to])) return;
     if (const std::uint32_t mtu = link(from, to).mtu; mtu != 0 && frame->size() > mtu) return;
-    if (chance_.per_million(link(from, to).loss)) return;
-    arrive(from, to, frame);
-    if (chance_.per_million(profile_.duplicate)) arrive(from, to, frame);
+    const std::optional<Instant> sent = transmit(from, to, frame->size());
+    if (!sent) return;
+    arrive(from, to, frame, *sent);
+    if (chance_.per_million(profile_.duplicate)) arrive(from, to, frame, *sent);
 }
 
-void Network::arrive(NodeId from, NodeId to, const Frame& frame) {
+std::optional<Instant> Network::transmit(NodeId from, NodeId to, std::size_t bytes) {
+    Link& l = link(from, to);
+    if (profile_.mbit == 0) return chance_.per_million(l.loss) ? std::nullopt : std::optional(queue_.now());
+    constexpr std::size_t kHeaders = 100;
+    const auto takes = [](std::size_t size, std::uint32_t mbit) { return Duration{static_cast<std::int64_t>(size * 8000 / mbit)}; };
+    const std::uint32_t port_mbit = to == 2 && profile_.narrow_mbit != 0 ? profile_.narrow_mbit : profile_.mbit;
+    bool whole = true;
+    for (std::size_t at = 0; at < bytes; at += kPacket) {
+        const std::size_t size = std::min(kPacket, bytes - at) + kHeaders;
+        const Instant at_port = card_free_[from] = std::max(card_free_[from], queue_.now()) + takes(size, profile_.mbit);
+        const Instant passed = std::max(l.port_free, at_port) + takes(size, port_mbit);
+        if (chance_.per_million(l.loss) || passed - at_port > takes(std::size_t{profile_.queue_kib} << 10, port_mbit)) whole = false;
+        else l.port_free = passed;
+    }
+    return whole ? std::optional(l.port_free) : std::nullopt;
+}
+
+void Network::arrive(NodeId from, NodeId to, const Frame& frame, Instant sent) {
     Duration delay = microseconds(profile_.delay_us) + Duration{static_cast<std::int64_t>(chance_.below(profile_.jitter_us * 1000ull))};
     const bool late = chance_.per_million(profile_.reorder);
     if (late) delay = delay + Duration{static_cast<std::int64_t>(chance_.below(profile_.reorder_us * 1000ull))};
-    Instant when = queue_.now() + delay;
+    Instant when = sent + delay;
     if (profile_.fifo && !late) {
         Link& l = link(from, to);
         if (when < l.last) when = l.last;
@@ -69,7 +87,7 @@ void Network::heal() {
     deaf_.assign(deaf_.size(), false);
     for (auto& c : component_) c = 0;
     for (Link& l : links_) l.cut = false, l.loss = l.mtu = 0;
-    profile_.duplicate = profile_.reorder = 0;
+    profile_.duplicate = profile_.reorder = profile_.mbit = 0;
 }
 
 }  // namespace motet::sim

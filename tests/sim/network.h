@@ -1,6 +1,7 @@
 // Datagrams between simulated nodes: delay, loss, duplication, reordering, one-way cuts and partitions per directed link.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "libs/base/ids.h"
@@ -12,6 +13,8 @@ namespace motet::sim {
 
 class Network {
 public:
+    static constexpr std::size_t kPacket = 1400;    // bytes of a frame in one packet
+
     Network(const Plan& plan, EventQueue& queue);
 
     void send(NodeId from, NodeId to, const Frame& frame, bool multicast);
@@ -31,9 +34,12 @@ private:
         bool cut = false;
         std::uint32_t loss = 0, mtu = 0;
         Instant last{};
+        Instant port_free{};    // a queue for each sender, since only the holder of the token sends much
     };
     Link& link(NodeId from, NodeId to) { return links_[from * (nodes_ + 1) + to]; }
-    void arrive(NodeId from, NodeId to, const Frame& frame);
+    // When the last packet of a frame has passed card and port; nothing if one is lost.
+    std::optional<Instant> transmit(NodeId from, NodeId to, std::size_t bytes);
+    void arrive(NodeId from, NodeId to, const Frame& frame, Instant sent);
 
     std::uint32_t nodes_;
     LinkProfile profile_;
@@ -42,6 +48,7 @@ private:
     std::vector<Link> links_;
     std::vector<std::uint32_t> component_;
     std::vector<bool> deaf_;
+    std::vector<Instant> card_free_;
     std::uint64_t frames_ = 0;
 };
 

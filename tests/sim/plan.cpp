@@ -63,7 +63,8 @@ struct LinkSetting {
     std::uint32_t LinkProfile::* field;
 };
 constexpr LinkSetting kLinkSettings[] = {{"loss", &LinkProfile::loss}, {"duplicate", &LinkProfile::duplicate}, {"reorder", &LinkProfile::reorder},
-                                         {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us}};
+                                         {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us},
+                                         {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib}};
 
 // node.client
 bool handle(std::string_view word, Step& s) {

@@ -50,6 +50,8 @@ struct Step {
 struct LinkProfile {
     std::uint32_t loss = 0, duplicate = 0, reorder = 0;   // per million
     std::uint32_t delay_us = 60, jitter_us = 40, reorder_us = 2000;
+    // Lines with a rate: each node's card, which never drops, then a switch port with a queue. `loss` is then that of each packet.
+    std::uint32_t mbit = 0, narrow_mbit = 0, queue_kib = 128;   // 0: no limit; of the port to node 2, if it is slower
     bool fifo = true;                                      // without reordering, a later frame never overtakes
 };
 
@@ -91,6 +93,7 @@ struct Plan {
 };
 
 Plan draw_plan(std::uint64_t seed);
+Plan draw_load(std::uint64_t seed);            // for every fiftieth
 Plan draw_lasting_fault(std::uint64_t seed);   // what draw_plan() gives for every third seed
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

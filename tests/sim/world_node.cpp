@@ -247,6 +247,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     t.window_size = plan_.window;
     t.max_messages = plan_.max_messages;
     t.adaptive_window = plan_.window == totem::Config{}.window_size;
+    t.quick_requests = plan_.miss_count == totem::Config{}.miss_count_const;
     t.quick_rest = plan_.seed % 2 == 1;     // both ways of resting the token
     t.netmtu = plan_.netmtu;
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
@@ -263,7 +264,9 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     n.timer_at_ = kNever;
     n.own_next_ = 0;
     n.inbox_.clear();
-    return std::make_unique<node::Node>(config, n.disk_, n);
+    auto made = std::make_unique<node::Node>(config, n.disk_, n);
+    made->limit_frames(plan_.netmtu, Network::kPacket);
+    return made;
 }
 
 void World::attach(SimNode& n) {

@@ -21,8 +21,7 @@ extern "C" {
 #include <utility>
 
 #include "libs/wire/header.h"
-#include "membership/transport/knet/blank.h"
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 
 namespace motet::transport {
 namespace {
@@ -152,7 +151,6 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
     int why = 0;
     const auto make = [&] {
         notes_.start(log_[0]);
-        const BlankMemory blank;
         handle_ = knet_handle_new_ex(static_cast<knet_node_id_t>(config.self), log_[1], KNET_LOG_WARN, 0);
         why = errno;
     };
@@ -354,7 +352,7 @@ bool Handle::changed() {
 // Whatever needs libknet's lock for writing ends the measurement that is going on; the next one begins by itself.
 void Handle::restart_path_measurement(const KnetConfig& config) { (void)knet_handle_pmtud_setfreq(handle_, config.pmtud_interval_s); }
 
-void Handle::measure_paths() { (void)knet_handle_pmtud_set(handle_, 0); }
+void Handle::limit_packets(std::uint32_t bytes) { (void)knet_handle_pmtud_set(handle_, bytes); }
 
 void Handle::close() {
     if (handle_ != nullptr) {

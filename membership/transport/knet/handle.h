@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "libs/base/result.h"
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 #include "membership/transport/knet/knet.h"
 #include "membership/transport/knet/note_reader.h"
 
@@ -34,7 +34,7 @@ public:
     bool changed();
     int changes() const { return changes_.readable; }
     void restart_path_measurement(const KnetConfig& config);
-    void measure_paths();
+    void limit_packets(std::uint32_t bytes);    // 0: as measured
     // Flushes what was written, then takes everything down.
     void close();
 

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -16,14 +17,12 @@ extern "C" {
 
 #include "libs/base/log.h"
 #include "libs/wire/header.h"
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
+#include "membership/transport/configs.h"
 #include "membership/transport/knet/handle.h"
 #include "membership/transport/knet/note_reader.h"
-#include "membership/transport/knet/pace.h"
 #include "membership/transport/knet/path_search.h"
-#include "membership/transport/knet/probe_limit.h"
-#include "membership/transport/knet/segments.h"
-#include "membership/transport/knet/watch.h"
+#include "membership/transport/common/watch.h"
 
 namespace motet::transport {
 namespace {
@@ -37,23 +36,23 @@ constexpr std::size_t kSamplesMax = 64;             // links looked at in one go
 constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in a minute
 constexpr Duration kOtherLinesPer = seconds(60);
 constexpr Duration kTellIntrudersEvery = seconds(60);
-// libknet looks so often while it starts its threads, and while a peer is expected: at the start, when one is heard for the first time in a
-// while, and when one has just been lost.
-constexpr Duration kPaceOfStart = milliseconds(5), kPaceOfMeeting = milliseconds(40);
-constexpr Duration kExpectedFor = seconds(1), kWhile = seconds(10);
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
+
+// libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
+// report that, and it is a lost packet like any other. What routers say of a path's MTU then shows at the next send instead.
+void hide_drops(int socket) {
+    const auto set = [socket](int level, int option, int value) { (void)setsockopt(socket, level, option, &value, sizeof value); };
+    set(IPPROTO_IP, IP_RECVERR, 0);
+    set(IPPROTO_IPV6, IPV6_RECVERR, 0);
+    set(IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DO);
+    set(IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO);
+}
 
 class Knet final : public Transport {
 public:
     explicit Knet(const KnetConfig& config) : arena_(kArenaBytes), receive_(kBatch * wire::kFrameMax), config_(config) {}
-    ~Knet() override {
-        handle_.close();
-        leave_segments(guard_.sockets);
-    }
 
     Status open(const Key& key, std::vector<std::string>& missing) {
-        limit_probes(0);
-        pace_libknet(kPaceOfStart);
         if (const Status opened = handle_.open(config_, key); !opened) return opened;
         // Nobody's packets are taken in before his link is up, so none gets past the guard.
         if (const Status added = handle_.set_nodes(config_, nullptr); !added) return added;
@@ -64,7 +63,6 @@ public:
                               " KiB; start as root or raise net.core.rmem_max and net.core.wmem_max)");
         watch_links();
         descriptors_ = {handle_.data(), handle_.changes()};
-        pace_libknet(kPaceOfMeeting);
         return Done{};
     }
 
@@ -78,6 +76,8 @@ public:
     bool news() const override { return news_; }
     const Counters& counters() const override { return counters_; }
     std::string describe() const override { return "knet"; }
+    std::size_t packet_max() const override { return packet_max_; }
+    void stalled() override { stalled_ = true; }
 
     void on_time(Instant now) override {
         const bool changed = std::exchange(news_, false);
@@ -85,9 +85,6 @@ public:
         for (const std::string& line : seen_.others) tell_other(line, now);
         look_at_links(changed ? watches_.size() : kSamplesMax, now);
         deserted_ = std::none_of(links_.begin(), links_.end(), [](const LinkState& l) { return l.carries; });
-        if (expected_ == Instant{}) expected_ = now;
-        const bool meeting = now - expected_ < kExpectedFor && !all_reached();
-        pace_libknet(meeting || should_lose_patience(links_, now) ? kPaceOfMeeting : Duration{});
         search_paths(now);
         for (const std::string& line : send_errors_.due(now)) MOTET_LOG(warning, "%s", line.c_str());
         tell_intruders(now);
@@ -107,7 +104,7 @@ public:
         if (!read) return read.error();
         return handle_.install(crypto, *read);
     }
-    Status reconfigure(const KnetConfig& wanted, int key);
+    Status reconfigure(const Configs& all, int key) override;
     Status use_installed_key() override { return handle_.use_installed(); }
     Status forget_old_key() override { return handle_.forget_old(); }
 
@@ -125,18 +122,12 @@ private:
     Status put_guard() {
         const Result<std::vector<GuardedLink>> links = guarded_links(config_);
         if (!links) return links.error();
-        const std::vector<int> before = std::move(guard_.sockets);
         guard_ = guard_sockets(*links, {.only_listed = config_.block_unlisted, .check_clear = !config_.crypto.on(),
                                         .zstd = config_.compression_model == "zstd", .buffer_bytes = kSocketBuffer, .dscp = config_.dscp});
-        for (const int fd : before)
-            if (std::find(guard_.sockets.begin(), guard_.sockets.end(), fd) == guard_.sockets.end()) leave_segments({&fd, 1});
-        join_segments(guard_.sockets, config_.crypto.on());     // without a key the filter looks at each fragment
+        for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }
     void watch_links();
-    bool all_reached() const {
-        return std::all_of(links_.begin(), links_.end(), [](const LinkState& l) { return l.carries; });
-    }
     void tell_other(const std::string& line, Instant now);
     void look_at_links(std::size_t most, Instant now);
     void sample(std::size_t index, Instant now);
@@ -156,17 +147,13 @@ private:
     Guard guard_;
     std::vector<LinkWatch> watches_;
     std::vector<LinkState> links_;
-    struct Approach {
-        bool hurried = false;           // the link has the timers of one that is down
-        Instant heard{};                // the peer, when it could not be reached
-    };
-    std::vector<Approach> approaches_;  // one for each link
+    std::vector<bool> hurried_;         // for each link: it has the timers of one that is down
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
-    Instant expected_{};                // since when a peer is expected
+    bool stalled_ = false;
+    std::size_t packet_max_ = 0;
     PathSearch paths_;
     std::size_t next_sample_ = 0;
-    NodeId cut_off_ = 0;                // the last one to whom nothing was sent as its path was being measured
     NoteReader::Seen seen_;
     SendErrors send_errors_;
     std::uint64_t told_unauthenticated_ = 0;
@@ -195,11 +182,12 @@ void Knet::watch_links() {
     handle_.notes().watch(addresses);
     links_.clear();
     for (const LinkWatch& watch : watches_) links_.push_back(watch.state());
-    approaches_.assign(watches_.size(), {});
+    hurried_.assign(watches_.size(), false);
     next_sample_ = 0;
 }
 
-Status Knet::reconfigure(const KnetConfig& wanted, int key) {
+Status Knet::reconfigure(const Configs& all, int key) {
+    const KnetConfig& wanted = all.knet;
     if (wanted.compression_model != config_.compression_model || wanted.compression_threshold != config_.compression_threshold ||
         wanted.compression_level != config_.compression_level)
         return error("the compression of knet cannot change while the node runs; restart motet to use it");
@@ -218,6 +206,7 @@ Status Knet::reconfigure(const KnetConfig& wanted, int key) {
         return set;
     }
     config_ = wanted;
+    paths_ = {};    // libknet has the configured size again
     watch_links();
     Status guarded = put_guard();
     if (!guard_.complete) MOTET_LOG(warning, "%s", kNoFilter);
@@ -304,7 +293,6 @@ void Knet::look_at_links(std::size_t most, Instant now) {
 void Knet::sample(std::size_t index, Instant now) {
     LinkWatch& watch = watches_[index];
     LinkState& state = watch.state();
-    const std::uint64_t heard = state.kinds[1].rx_packets;
     knet_link_status status{};
     if (knet_link_get_status(handle_.get(), static_cast<knet_node_id_t>(state.peer), static_cast<std::uint8_t>(state.link), &status, sizeof status) != 0) return;
     const knet_link_stats& s = status.stats;
@@ -333,15 +321,11 @@ void Knet::sample(std::size_t index, Instant now) {
                                        .unauthenticated = notes.unauthenticated},
                                       now);
     if (line) log::write(line->level, "%s", line->text.c_str());
-    Approach& approach = approaches_[index];
-    const bool carried = std::exchange(state.carries, state.connected && handle_.reaches(state.peer));
-    if (carried && !state.carries) expected_ = now;
-    if (!state.carries && state.kinds[1].rx_packets != heard)
-        if (now - std::exchange(approach.heard, now) > kWhile) expected_ = now;
+    state.carries = state.connected && handle_.reaches(state.peer);
     // Not while paths are being measured: a change of timers would begin that anew.
-    if (approach.hurried ? state.carries && now - state.changed > kYoung : !state.connected) {
-        approach.hurried = !approach.hurried;
-        handle_.hurry(config_, state.peer, static_cast<std::uint8_t>(state.link), approach.hurried);
+    if (hurried_[index] ? state.carries && now - state.changed > kYoung : !state.connected) {
+        hurried_[index] = !hurried_[index];
+        handle_.hurry(config_, state.peer, static_cast<std::uint8_t>(state.link), hurried_[index]);
     }
     links_[index] = state;
     std::uint64_t all = 0;
@@ -351,29 +335,21 @@ void Knet::sample(std::size_t index, Instant now) {
 }
 
 void Knet::search_paths(Instant now) {
+    unsigned packet = 0;
+    if (knet_handle_pmtud_get(handle_.get(), &packet) == 0) packet_max_ = packet;
+    const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
-    std::uint32_t smallest = 0;
-    NodeId cut_off = 0;
-    for (const LinkState& link : links_) {
-        if (!link.connected) continue;
-        if (link.mtu != 0) smallest = smallest == 0 ? link.mtu : std::min(smallest, link.mtu);
-        // Before a link is measured libknet cuts data to what every path takes, and after a measurement that failed it sends none.
-        const bool measured = link.mtu > PathSearch::kSmallest || paths_.limit() != 0;
-        if (cut_off == 0 && (!measured || !handle_.reaches(link.peer))) cut_off = link.peer;
-    }
-    if (cut_off != 0) cut_off_ = cut_off;
-    const PathSearch::Step step = paths_.on_time(cut_off != 0, smallest, now);
-    limit_probes(paths_.limit());
+    // Before a link is measured libknet cuts data to what every path takes, and after a measurement that failed it sends none.
+    const bool cut_off = std::any_of(links_.begin(), links_.end(), [](const LinkState& link) {
+        return link.connected && (link.mtu <= PathSearch::kSmallest || !link.carries);
+    });
+    const PathSearch::Step step = paths_.on_time(cut_off, stalled, now);
     if (step.restart) handle_.restart_path_measurement(config_);
-    if (step.measure) handle_.measure_paths();
-    if (!step.tell) return;
-    if (paths_.limit() == 0) {
-        MOTET_LOG(notice, "the path to node %u takes large packets again", cut_off_);
-        return;
-    }
-    constexpr std::size_t kHeaders = 28;        // IPv4 and UDP
-    MOTET_LOG(warning, "the path to node %u drops packets above %zu bytes without a word; smaller ones are used. Set the MTU of the interface to what the path takes",
-              cut_off_, paths_.largest() + kHeaders);
+    if (!step.changed) return;
+    handle_.limit_packets(paths_.limit());
+    if (paths_.limit() != 0)
+        MOTET_LOG(warning, "a path drops large packets without a word, or many of all sizes; packets of %u bytes are used for a while. "
+                  "Set the MTU of the interface, or totem.knet_mtu, to what the path takes", paths_.limit());
 }
 
 // Of peers whose link is down their link tells; the rest is told here.
@@ -428,12 +404,6 @@ Result<std::unique_ptr<Transport>> open_knet(const KnetConfig& config, Key key, 
     auto transport = std::make_unique<Knet>(config);
     if (const Status opened = transport->open(key, missing); !opened) return opened.error();
     return std::unique_ptr<Transport>(std::move(transport));
-}
-
-Status reconfigure_knet(Transport& transport, const KnetConfig& config, int key) {
-    auto* knet = dynamic_cast<Knet*>(&transport);
-    if (knet == nullptr) return error("transport %s is not knet", transport.describe().c_str());
-    return knet->reconfigure(config, key);
 }
 
 }  // namespace motet::transport

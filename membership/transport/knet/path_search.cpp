@@ -1,65 +1,42 @@
 #include "membership/transport/knet/path_search.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace motet::transport {
 namespace {
 
-constexpr Duration kFirst = milliseconds(400), kLongest = seconds(2);  // for a measurement, while nothing can be sent
-constexpr Duration kProbe = milliseconds(1200);                        // for one in the background
-constexpr Duration kAgain = seconds(600);  // the path may have been mended, or was only losing packets
+constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path is then measured at once
+// The path may have been mended, or was only losing packets. Each further limit lasts twice as long.
+constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 
 }  // namespace
 
-PathSearch::Step PathSearch::on_time(bool waiting, std::uint32_t mtu, Instant now) {
-    if (!waiting) {
-        restarts_ = 0;
-        patience_ = {};
-        if (state_ == State::found && now >= next_) state_ = State::small;
-        return state_ == State::normal || state_ == State::found ? Step{} : search(mtu, now);
+PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now) {
+    if (stalled && now - lowered_ > kMeasurement * 2) return lower(now);
+    if (limit_ != 0) {
+        if (now - lowered_ < lasts_) return {};
+        limit_ = 0;
+        return {.changed = true};
     }
-    if (patience_ == Duration{}) {
-        patience_ = kFirst;
-        next_ = now + patience_;
+    if (!cut_off) {
+        waiting_since_ = kNever;
+        restarts_ = 0;
         return {};
     }
-    if (now < next_) return {};
-    patience_ = std::min(patience_ * 2, kLongest);
-    next_ = now + patience_;
-    if (++restarts_ >= kPatience && limit_ != kSmallest) {
-        state_ = State::small;
-        limit_ = good_ = kSmallest;
-        patience_ = kFirst;
-        next_ = now + patience_;
-    }
-    return {.restart = true};
+    waiting_since_ = std::min(waiting_since_, now);
+    if (now - waiting_since_ < kMeasurement) return {};
+    waiting_since_ = now;
+    return ++restarts_ > kRestarts ? lower(now) : Step{.restart = true};
 }
 
-// One size after the other, while packets of the last good one carry the ring.
-PathSearch::Step PathSearch::search(std::uint32_t mtu, Instant now) {
-    if (state_ == State::small) {
-        state_ = State::measuring;
-        mtu_before_ = mtu;
-        limit_ = kLargest;
-        started_ = false;
-        next_ = now + kProbe;
-        return {.restart = true};
-    }
-    if (!started_) {
-        started_ = true;
-        return {.measure = true};
-    }
-    const bool passed = mtu > mtu_before_;
-    if (!passed && now < next_) return {};
-    (passed ? good_ : bad_) = limit_;
-    if (passed) mtu_before_ = mtu;
-    const bool sound = good_ == kLargest, found = sound || bad_ - good_ <= kClose;
-    limit_ = sound ? 0 : found ? good_ : (good_ + bad_) / 2;
-    if (found) state_ = sound ? State::normal : State::found;
-    started_ = false;
-    next_ = now + (found ? kAgain : kProbe);
-    return {.restart = true, .tell = found && std::exchange(told_, good_) != good_};
+PathSearch::Step PathSearch::lower(Instant now) {
+    if (limit_ == 0) lasts_ = std::clamp(lasts_ * 2, kLastsFirst, kLastsMost);
+    lowered_ = now;
+    waiting_since_ = kNever;
+    restarts_ = 0;
+    if (limit_ == kSmallest) return {};
+    limit_ = limit_ == 0 ? kSmall : kSmallest;
+    return {.changed = true};
 }
 
 }  // namespace motet::transport

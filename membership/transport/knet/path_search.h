@@ -1,10 +1,8 @@
-// libknet measures the largest packet that reaches a peer, and waits long for each answer: after a lost one for many
-// seconds, and on a path that drops large packets without a word for hours. Meanwhile it sends small packets, or none at
-// all if the measurement before has failed. Here it is decided when it has to start anew, and how large its probes may be.
+// libknet measures the largest packet that reaches a peer, and waits long for each answer: on a path that drops large
+// packets without a word, for hours. Meanwhile it sends packets of the last size it knew, or none if a measurement has
+// failed. Here it is decided when it has to start anew, and when it is told a small size instead.
 #pragma once
-#include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "libs/base/time.h"
 
@@ -12,36 +10,28 @@ namespace motet::transport {
 
 class PathSearch {
 public:
-    static constexpr std::size_t kSmallest = 548;  // bytes in a datagram that every path takes
-    static constexpr std::size_t kLargest = 1472;  // where the search begins: an Ethernet frame
-    static constexpr std::size_t kClose = 16;      // of the real size is good enough
-    static constexpr unsigned kPatience = 4;       // measurements that were started anew before probes become small
+    // Bytes of an IP packet: what every path of IPv6 takes, which passes nearly all tunnels, and what every path of IPv4
+    // takes.
+    static constexpr std::uint32_t kSmall = 1280, kSmallest = 576;
+    static constexpr unsigned kRestarts = 2;  // of a measurement, before its answers count as dropped for their size
 
     struct Step {
         bool restart = false;  // the measurement that is going on
-        bool measure = false;  // start one now
-        bool tell = false;     // largest() is known, and another one than before; kLargest: nothing is wrong with the path
+        bool changed = false;  // limit() has
     };
-    // `waiting`: for the measurement of a path over which pings are answered; while there is a limit() only if nothing is
-    // sent. `mtu`: the smallest of the paths that are.
-    Step on_time(bool waiting, std::uint32_t mtu, Instant now);
+    // `cut_off`: a peer answers pings, and its path is not measured. `stalled`: frames are sent again and again in vain.
+    Step on_time(bool cut_off, bool stalled, Instant now);
 
-    // Most bytes of a probe; 0: no bound.
-    std::size_t limit() const { return limit_; }
-    // What the path takes, as far as it was searched.
-    std::size_t largest() const { return good_; }
+    // 0: libknet measures.
+    std::uint32_t limit() const { return limit_; }
 
 private:
-    enum class State : std::uint8_t { normal, small, measuring, found };
-    Step search(std::uint32_t mtu, Instant now);
+    Step lower(Instant now);
 
-    State state_ = State::normal;
-    Instant next_{};  // when patience ends
-    Duration patience_{};
+    std::uint32_t limit_ = 0;
     unsigned restarts_ = 0;
-    std::size_t limit_ = 0, good_ = 0, bad_ = kLargest, told_ = kLargest;
-    std::uint32_t mtu_before_ = 0;
-    bool started_ = false;  // the present measurement
+    Instant waiting_since_ = kNever, lowered_{};
+    Duration lasts_{};  // of the limit; then libknet may try again
 };
 
 }  // namespace motet::transport

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "libs/loop/loop.h"
+#include "membership/transport/configs.h"
 #include "membership/transport/key.h"
 
 namespace motet::transport {
@@ -115,7 +116,8 @@ public:
         keys_->forget_other();
         return Done{};
     }
-    Status reconfigure(const RdmaConfig& wanted, int key) {
+    Status reconfigure(const Configs& all, int key) override {
+        const RdmaConfig& wanted = all.rdma;
         if (wanted.nodes != config_.nodes) return error("nodes and addresses cannot change over rdma while the node runs; restart motet to use them");
         if (wanted.encrypted != config_.encrypted || (key >= 0 && !config_.encrypted)) return install_key({.cipher = "none"}, -1);
         if (key >= 0)
@@ -174,11 +176,6 @@ std::string address_of(const RdmaConfig::Node& node, std::size_t link) { return 
 
 std::unique_ptr<Transport> make_rdma(const RdmaConfig& config, std::unique_ptr<rdma::Keyring> keys, std::vector<std::unique_ptr<rdma::Link>> links) {
     return std::make_unique<Rdma>(config, std::move(keys), std::move(links));
-}
-
-Status reconfigure_rdma(Transport& transport, const RdmaConfig& config, int key) {
-    auto* rdma = dynamic_cast<Rdma*>(&transport);
-    return rdma == nullptr ? Status(error("transport %s is not rdma", transport.describe().c_str())) : rdma->reconfigure(config, key);
 }
 
 Result<std::uint64_t> next_incarnation(const std::string& state_dir, NodeId self, std::uint64_t clock_ns) {

@@ -47,10 +47,6 @@ Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView 
 // The same on links made by hand, for tests. `keys` null: plaintext.
 std::unique_ptr<Transport> make_rdma(const RdmaConfig& config, std::unique_ptr<rdma::Keyring> keys, std::vector<std::unique_ptr<rdma::Link>> links);
 
-// While it runs: timing, and a key, which is the first step of its change (Transport::install_key); `key` -1: stays. Nodes, addresses
-// and whether there is encryption cannot change. After an error everything is as it was.
-Status reconfigure_rdma(Transport& transport, const RdmaConfig& config, int key);
-
 // More than every earlier life of this node used, stored before it returns: <state_dir>/rdma_incarnation_<nodeid>, decimal.
 // Keys and counters of encryption are never used twice because of it.
 Result<std::uint64_t> next_incarnation(const std::string& state_dir, NodeId self, std::uint64_t clock_ns);

@@ -16,7 +16,7 @@
 
 #include "libs/base/log.h"
 #include "membership/transport/rdma/fabric.h"
-#include "membership/transport/udp/address.h"
+#include "membership/transport/common/address.h"
 
 namespace motet::transport::rdma {
 namespace {

@@ -11,6 +11,8 @@
 #include <cstring>
 
 #include "libs/base/unique_fd.h"
+#include "membership/transport/common/segments.h"
+#include "membership/transport/configs.h"
 
 
 namespace motet::transport {
@@ -18,8 +20,6 @@ namespace {
 
 constexpr std::size_t kFrameMax = 65507;            // largest UDP payload
 constexpr std::size_t kArenaBytes = 1 << 20;        // frames waiting for flush(); a full arena flushes by itself
-constexpr std::size_t kSegmentsMax = 64;            // per segmented send, the kernel's bound
-constexpr std::size_t kSegmentedBytesMax = 65000;
 constexpr std::size_t kBatch = 16;                  // datagrams per receive call
 constexpr std::size_t kReceiveBytes = 65536;
 constexpr int kReceiveBuffer = 8 << 20;             // asked for; the kernel caps it without privilege
@@ -119,7 +119,8 @@ public:
     }
 
     // What may change while it runs: nodes and addresses; ports and groups stay.
-    Status reconfigure(const UdpConfig& config) {
+    Status reconfigure(const Configs& all, int) override {
+        const UdpConfig& config = all.udp;
         std::vector<Remote> peers;
         Address own, before;
         for (const Peer& node : config.nodes) {
@@ -170,12 +171,6 @@ private:
         std::uint32_t offset, length;
         int to;             // index into peers_, or kToAll
     };
-    // One sendmmsg entry: a run of frames to one destination.
-    struct Burst {
-        std::uint32_t offset, length, segment;
-        const Address* to;
-        int fd;
-    };
 
     void order_peers() {
         std::sort(peers_.begin(), peers_.end(), [](const Remote& a, const Remote& b) { return a.id < b.id; });
@@ -221,8 +216,6 @@ private:
     }
 
     void add_bursts(std::size_t first, std::size_t last);
-    void send_bursts();
-    void send_singly(const Burst& burst);
     bool listed(const Address& from) const {
         return std::any_of(peers_.begin(), peers_.end(), [&](const Remote& p) { return same_host(p.address, from); });
     }
@@ -236,9 +229,8 @@ private:
     std::vector<std::uint8_t> arena_, receive_;
     std::size_t used_ = 0;
     std::vector<Waiting> waiting_;
-    std::vector<Burst> bursts_;
-    bool segmenting_ = true;
-    std::uint32_t segment_limit_ = kFrameMax;   // larger frames are not segmented: the path refused them once
+    std::vector<Run> bursts_;
+    RunSender sender_;
     Counters counters_;
 };
 
@@ -248,14 +240,13 @@ void Udp::flush() {
     std::size_t first = 0;
     for (std::size_t i = 1; i <= waiting_.size(); ++i) {
         const Waiting& head = waiting_[first];
-        const bool joins = i < waiting_.size() && segmenting_ && waiting_[i].to == head.to && head.length <= segment_limit_ &&
-                           waiting_[i].length <= head.length && waiting_[i - 1].length == head.length &&
-                           i - first < kSegmentsMax && waiting_[i].offset + waiting_[i].length - head.offset <= kSegmentedBytesMax;
+        const bool joins = i < waiting_.size() && waiting_[i].to == head.to &&
+                           Run::takes(waiting_[i].offset - head.offset, head.length, waiting_[i].length);
         if (joins) continue;
         add_bursts(first, i);
         first = i;
     }
-    send_bursts();
+    sender_.send(send_ ? send_.get() : token_.get(), bursts_, counters_);
     waiting_.clear();
     bursts_.clear();
     used_ = 0;
@@ -264,81 +255,15 @@ void Udp::flush() {
 void Udp::add_bursts(std::size_t first, std::size_t last) {
     const Waiting& head = waiting_[first];
     const std::uint32_t length = waiting_[last - 1].offset + waiting_[last - 1].length - head.offset;
-    const std::uint32_t segment = last - first > 1 ? head.length : 0;
-    const int fd = send_ ? send_.get() : token_.get();
+    const ByteView bytes = ByteView(arena_).subspan(head.offset, length);
     if (head.to != kToAll) {
-        bursts_.push_back({head.offset, length, segment, &peers_[static_cast<std::size_t>(head.to)].address, fd});
+        bursts_.push_back({bytes, head.length, &peers_[static_cast<std::size_t>(head.to)].address});
     } else if (config_.use_multicast) {
-        bursts_.push_back({head.offset, length, segment, &group_, fd});
+        bursts_.push_back({bytes, head.length, &group_});
     } else {
         // The next in the ring comes last: the frames and the token behind them wake it once.
         for (std::size_t i = 0; i < peers_.size(); ++i)
-            bursts_.push_back({head.offset, length, segment, &peers_[(behind_next_ + i) % peers_.size()].address, fd});
-    }
-}
-
-void Udp::send_bursts() {
-    constexpr std::size_t kCall = 64;
-    mmsghdr messages[kCall];
-    iovec pieces[kCall];
-    alignas(cmsghdr) char control[kCall][CMSG_SPACE(sizeof(std::uint16_t))];
-    std::size_t done = 0;
-    while (done < bursts_.size()) {
-        const std::size_t count = std::min(kCall, bursts_.size() - done);
-        for (std::size_t i = 0; i < count; ++i) {
-            const Burst& b = bursts_[done + i];
-            pieces[i] = {arena_.data() + b.offset, b.length};
-            messages[i] = {};
-            msghdr& m = messages[i].msg_hdr;
-            m.msg_name = const_cast<sockaddr_storage*>(&b.to->storage);
-            m.msg_namelen = b.to->length;
-            m.msg_iov = &pieces[i];
-            m.msg_iovlen = 1;
-            if (b.segment == 0) continue;
-            m.msg_control = control[i];
-            m.msg_controllen = sizeof control[i];
-            cmsghdr* c = CMSG_FIRSTHDR(&m);
-            c->cmsg_level = SOL_UDP;
-            c->cmsg_type = UDP_SEGMENT;
-            c->cmsg_len = CMSG_LEN(sizeof(std::uint16_t));
-            const auto size = static_cast<std::uint16_t>(b.segment);
-            std::memcpy(CMSG_DATA(c), &size, sizeof size);
-        }
-        ++counters_.send_calls;
-        const int sent = ::sendmmsg(bursts_[done].fd, messages, static_cast<unsigned>(count), MSG_NOSIGNAL);
-        for (int i = 0; i < sent; ++i) {
-            const Burst& b = bursts_[done + static_cast<std::size_t>(i)];
-            counters_.datagrams_sent += b.segment == 0 ? 1 : (b.length + b.segment - 1) / b.segment;
-            counters_.bytes_sent += b.length;
-        }
-        if (sent > 0) {
-            done += static_cast<std::size_t>(sent);
-            continue;
-        }
-        if (errno == EINTR) continue;
-        const Burst& b = bursts_[done];
-        if (b.segment != 0 && (errno == EINVAL || errno == EMSGSIZE || errno == EIO || errno == EOPNOTSUPP)) {
-            // The path does not segment frames of this size (or at all): they go one by one from now on.
-            if (errno == EIO || errno == EOPNOTSUPP) segmenting_ = false;
-            segment_limit_ = std::min(segment_limit_, b.segment - 1);
-            send_singly(b);
-        } else {
-            counters_.failed(errno);
-        }
-        ++done;     // a frame that cannot be sent is a lost frame
-    }
-}
-
-void Udp::send_singly(const Burst& burst) {
-    for (std::uint32_t at = 0; at < burst.length; at += burst.segment) {
-        const std::size_t size = std::min(burst.segment, burst.length - at);
-        ++counters_.send_calls;
-        if (::sendto(burst.fd, arena_.data() + burst.offset + at, size, MSG_NOSIGNAL, burst.to->get(), burst.to->length) < 0) {
-            counters_.failed(errno);
-        } else {
-            ++counters_.datagrams_sent;
-            counters_.bytes_sent += size;
-        }
+            bursts_.push_back({bytes, head.length, &peers_[(behind_next_ + i) % peers_.size()].address});
     }
 }
 
@@ -373,13 +298,7 @@ Received Udp::receive(const std::function<void(ByteView)>& handler) {
                     continue;
                 }
             }
-            std::size_t segment = messages[i].msg_len;
-            for (cmsghdr* c = CMSG_FIRSTHDR(&m); c != nullptr; c = CMSG_NXTHDR(&m, c)) {
-                if (c->cmsg_level != SOL_UDP || c->cmsg_type != UDP_GRO) continue;
-                int size = 0;
-                std::memcpy(&size, CMSG_DATA(c), sizeof size);
-                if (size > 0) segment = static_cast<std::size_t>(size);
-            }
+            const std::size_t segment = segment_of(messages[i]);
             const ByteView all(receive_.data() + static_cast<std::size_t>(i) * kReceiveBytes, messages[i].msg_len);
             if (all.empty()) {   // it is a datagram too, and counted as what it is: malformed
                 ++counters_.datagrams_received;
@@ -397,11 +316,6 @@ Received Udp::receive(const std::function<void(ByteView)>& handler) {
 }
 
 }  // namespace
-
-Status reconfigure_udp(Transport& transport, const UdpConfig& config) {
-    auto* udp = dynamic_cast<Udp*>(&transport);
-    return udp == nullptr ? Status(error("transport %s is not udp", transport.describe().c_str())) : udp->reconfigure(config);
-}
 
 Result<std::unique_ptr<Transport>> open_udp(const UdpConfig& config) {
     auto transport = std::make_unique<Udp>(config);

@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "libs/wire/header.h"
+#include "membership/transport/common/segments.h"
 
 namespace motet::transport::udps {
 
@@ -83,9 +84,7 @@ void Core::flush() {
     for (std::size_t i = 1; i <= waiting_.size(); ++i) {
         const Waiting& head = waiting_[first];
         const bool joins = i < waiting_.size() && waiting_[i].to == head.to && waiting_[i].link == head.link &&
-                           waiting_[i].length <= head.length && waiting_[i - 1].length == head.length &&
-                           i - first < kSegmentsMax &&
-                           waiting_[i].offset + waiting_[i].length - head.offset <= kDatagramMax;
+                           Run::takes(waiting_[i].offset - head.offset, head.length, waiting_[i].length);
         if (joins) continue;
         add_bursts(first, i);
         first = i;

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "membership/transport/udps/network.h"
@@ -79,6 +80,9 @@ public:
     // Frames up to this length travel whole.
     std::size_t frame_max() const { return datagram_ - sealed::kOverhead; }
 
+    // Whether the best link to some peer has become another one since the last call.
+    bool take_rerouted() { return std::exchange(rerouted_, false); }
+
     // Of one link to one peer, for those who watch it.
     struct LinkCounts {
         std::uint64_t pings_received = 0, unauthenticated = 0, send_errors = 0;
@@ -102,7 +106,6 @@ private:
     static constexpr std::int32_t kToAll = -1;
     static constexpr std::uint8_t kBestLink = 0xff;
     static constexpr std::size_t kArenaBytes = 1 << 20;  // datagrams waiting for flush(); a full arena flushes by itself
-    static constexpr std::size_t kSegmentsMax = 64;      // per burst, the kernel's bound
     static constexpr std::size_t kJoinsKept = 4, kJoinMax = 4096;
     static constexpr Duration kJoinAge = milliseconds(100);
     // Questions: the first pause, the longest, and the least time between two that only claims of others cause.
@@ -136,8 +139,9 @@ private:
         Instant welcomes_since{};
         Instant learnt{}, heard{};  // its session; its last ping
         std::uint64_t highest_incarnation = 0;
-        bool stale = false;     // its next answer says which frames are old, also of a session that is known
-        std::uint8_t turn = 0;  // of mode rr
+        bool stale = false;             // its next answer says which frames are old, also of a session that is known
+        std::uint8_t turn = 0;          // of mode rr
+        std::uint8_t best = kBestLink;  // when it was last looked after
     };
     struct Waiting {
         std::uint32_t offset, length;
@@ -203,6 +207,7 @@ private:
     std::array<std::uint64_t, static_cast<std::size_t>(Drop::count_)> dropped_{};
     std::uint64_t sealed_ = 0, opened_ = 0;
     std::uint32_t random_;
+    bool rerouted_ = false;
 };
 
 }  // namespace motet::transport::udps

@@ -115,7 +115,10 @@ void Core::look_after(std::uint32_t index) {
         Path& path = peer.links[n]->path;
         while (const auto ping = path.due(now_)) send_ping(index, n, *ping);
         wake_by(path.deadline());
+        if (path.up() && path.doubted_from() > now_) wake_by(path.doubted_from());
     }
+    const std::uint8_t best = best_link(peer), before = std::exchange(peer.best, best);
+    rerouted_ |= best != before && best != kBestLink && before != kBestLink;
 }
 
 void Core::send_ping(std::uint32_t index, std::uint8_t link, const Path::Due& due) {
@@ -152,6 +155,7 @@ void Core::on_ping(std::uint32_t index, std::uint8_t link, ByteView payload, std
     ++l.counts.pings_received;
     peers_[index]->heard = now_;
     if (ping->size == 0) on_receipt(*peers_[index], link, payload.subspan(kPingSize));
+    l.path.heard(now_);
     const auto answer = encode(Ping{.answer = true, .link = link, .size = ping->size, .number = ping->number});
     const ByteView plain = answer;
     if (!seal(link, sealed::Class::probe, static_cast<std::int32_t>(index), link, std::span(&plain, 1))) return;
@@ -182,7 +186,11 @@ void Core::measure() {
             if (peer->links[n] && peer->links[n]->path.up() && (n == best || config_.mode != Mode::passive))
                 least = std::min(least, peer->links[n]->path.datagram_max());
     }
-    datagram_ = least == SIZE_MAX ? PathMtu::kUsual : least;
+    if (least == SIZE_MAX) {
+        least = PathMtu::kUsual;
+        for (const CoreConfig::Link& link : config_.links) least = std::min(least, link.path.most);
+    }
+    datagram_ = least;
 }
 
 // --- greetings

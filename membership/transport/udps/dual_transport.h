@@ -7,22 +7,30 @@
 #include <utility>
 #include <vector>
 
+#include "membership/transport/configs.h"
 #include "membership/transport/transport.h"
 
 namespace motet::transport {
 
 class DualTransport final : public Transport {
 public:
-    DualTransport(std::unique_ptr<Transport> before, std::unique_ptr<Transport> next)
-        : before_(std::move(before)), next_(std::move(next)) {
-        look();
+    DualTransport(std::unique_ptr<Transport> before, std::unique_ptr<Transport> next, Configs configs)
+        : before_(std::move(before)), next_(std::move(next)), configs_(std::move(configs)) {
+        collect_descriptors();
     }
-    Transport& before() { return *before_; }
-    Transport& next() { return *next_; }
-    // Behind a change of either: its descriptors may be others.
-    void look() {
-        descriptors_.assign(before_->descriptors().begin(), before_->descriptors().end());
-        descriptors_.insert(descriptors_.end(), next_->descriptors().begin(), next_->descriptors().end());
+
+    Status reconfigure(const Configs& wanted, int key) override {
+        Status done = before_->reconfigure(wanted, key);
+        if (!done) return done;
+        done = next_->reconfigure(wanted, key);
+        if (done) {
+            configs_ = wanted;
+        } else {
+            if (key >= 0) (void)before_->forget_old_key();
+            (void)before_->reconfigure(configs_, -1);
+        }
+        collect_descriptors();
+        return done;
     }
 
     void multicast(ByteView frame) override {
@@ -60,6 +68,9 @@ public:
                std::to_string(peers_) + " nodes";
     }
     std::size_t frame_max() const override { return next_->frame_max(); }
+    std::size_t packet_max() const override { return next_->packet_max(); }
+    void stalled() override { before_->stalled(); }
+    bool take_rerouted() override { return next_->take_rerouted(); }
     void on_time(Instant now) override {
         before_->on_time(now);
         next_->on_time(now);
@@ -95,8 +106,13 @@ public:
 
 private:
     bool hears(NodeId peer) const { return std::find(heard_.begin(), heard_.end(), peer) != heard_.end(); }
+    void collect_descriptors() {
+        descriptors_.assign(before_->descriptors().begin(), before_->descriptors().end());
+        descriptors_.insert(descriptors_.end(), next_->descriptors().begin(), next_->descriptors().end());
+    }
 
     std::unique_ptr<Transport> before_, next_;
+    Configs configs_;  // in force
     std::vector<int> descriptors_;
     std::vector<NodeId> heard_;  // over the new one
     std::size_t peers_ = 1;      // until they are counted nobody is heard

@@ -20,7 +20,7 @@ std::size_t PathMtu::candidate() const {
 }
 
 void PathMtu::arrived(std::size_t size) {
-    good_ = std::max(good_, size);
+    good_ = std::max(good_, std::min(size, most_));
     bad_ = std::max(bad_, good_ + 1);
 }
 
@@ -36,7 +36,26 @@ Duration Path::doubt() const {
 
 Duration Path::interval() const {
     const bool brisk = used_ || probe_size_ != 0 || (!up_ && pinged_ - changed_ < kHope);
-    return brisk ? std::min(settings_.quick, settings_.interval) : settings_.interval;
+    const Duration wanted = brisk ? std::min(settings_.quick, settings_.interval) : settings_.interval;
+    // Every answer within the time-out counts, so a ping is not forgotten before: the last half of the places has to last
+    // so long.
+    const Sent& half_way = sent_[(number_ - kRemembered / 2) % kRemembered];
+    const bool crowded =
+        half_way.number != 0 && number_ - answered_ > kRemembered / 2 && pinged_ - half_way.at < settings_.timeout;
+    return crowded ? std::max(wanted, settings_.timeout / (kRemembered / 2 - 1)) : wanted;
+}
+
+void Path::set(const Settings& settings) {
+    if (settings.most != settings_.most) {
+        mtu_ = PathMtu(settings.most);
+        probe_size_ = 0;
+    }
+    settings_ = settings;
+}
+
+std::uint64_t Path::pings() const {
+    const auto under_way = [this](const Sent& sent) { return sent.number != 0 && sent.small && sent.at > heard_after_; };
+    return pings_ - (up_ ? static_cast<std::uint64_t>(std::ranges::count_if(sent_, under_way)) : 0);
 }
 
 Instant Path::deadline() const {

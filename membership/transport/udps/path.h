@@ -2,6 +2,7 @@
 // frames go over is asked more often, so that another one takes over before anybody misses a token. Pure: told what
 // happened and what time it is.
 #pragma once
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -17,7 +18,7 @@ public:
     // What every path of IPv6 carries, and what those of IPv4 do that are left: payload of UDP.
     static constexpr std::size_t kUsual = 1232, kLeast = 508;
 
-    explicit PathMtu(std::size_t most) : most_(most), bad_(most + 1) {}
+    explicit PathMtu(std::size_t most) : most_(most), good_(std::min(most, kUsual)), bad_(most + 1) {}
     std::size_t size() const { return good_; }
     // The next one to try; 0: it is known.
     std::size_t candidate() const;
@@ -28,7 +29,7 @@ public:
 
 private:
     static constexpr std::size_t kExact = 8;
-    std::size_t most_, good_ = kUsual, bad_;
+    std::size_t most_, good_, bad_;
 };
 
 class Path {
@@ -50,7 +51,7 @@ public:
     // `pinged`: the number of the ping before the first.
     explicit Path(const Settings& settings, std::uint32_t pinged = 0)
         : settings_(settings), mtu_(settings.most), number_(pinged), answered_(pinged) {}
-    void set(const Settings& settings) { settings_ = settings; }
+    void set(const Settings& settings);
 
     struct Due {
         std::uint32_t number = 0;
@@ -69,6 +70,8 @@ public:
         used_ = true;
         large_ |= size > PathMtu::kLeast;
     }
+    // A ping of the peer has come.
+    void heard(Instant now) { heard_until_ = now + settings_.interval * 2 + settings_.timeout; }
     // So long nobody looked: silence meanwhile says nothing.
     void excuse(Duration pause);
     // The next ping is due at once.
@@ -78,9 +81,10 @@ public:
 
     bool up() const { return up_; }
     // Better another one, if there is one.
-    bool doubtful(Instant now) const { return failed_ || (waiting_ && now - waiting_since_ > doubt()); }
-    // It may carry, although no answer has come yet, or none any more.
-    bool hopeful(Instant now) const { return up_ || (!resting_ && now - changed_ < kHope); }
+    bool doubtful(Instant now) const { return failed_ || now >= doubted_from(); }
+    Instant doubted_from() const { return waiting_ ? waiting_since_ + doubt() : kNever; }
+    // It may carry, although no answer has come yet, or none any more. While the peer is heard on it, it is not given up.
+    bool hopeful(Instant now) const { return up_ || (!resting_ && (now - changed_ < kHope || now < heard_until_)); }
     std::size_t datagram_max() const { return mtu_.size(); }
 
     struct Latency {
@@ -89,11 +93,13 @@ public:
     const Latency& latency() const { return latency_; }
     std::uint32_t ups() const { return ups_; }
     std::uint32_t downs() const { return downs_; }
-    // Those that are as small as they can be: what is lost of the others says nothing of the path.
-    std::uint64_t pings() const { return pings_; }
+    // Those that are as small as they can be: what is lost of the others says nothing of the path. While it is up,
+    // those that may still be under way are left out.
+    std::uint64_t pings() const;
     std::uint64_t answers() const { return answers_; }
 
 private:
+    static constexpr std::uint32_t kRemembered = 64;
     struct Sent {
         std::uint32_t number = 0;  // 0: none, or answered
         bool small = false;        // of those that may be lost for their size alone, silence means nothing
@@ -110,10 +116,10 @@ private:
     bool up_ = false, used_ = false, large_ = false;
     bool waiting_ = false;  // a ping is without an answer, the oldest since
     bool failed_ = false;   // and none was answered since
-    Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{};
+    Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{}, heard_until_{};
     unsigned row_ = 0;                         // answers since the last silence
     std::uint32_t number_ = 0, answered_ = 0;  // the highest ones
-    std::array<Sent, 16> sent_{};              // by number
+    std::array<Sent, kRemembered> sent_{};     // by number
     // The probe under way.
     std::uint16_t probe_size_ = 0;
     std::uint32_t probe_number_ = 0;

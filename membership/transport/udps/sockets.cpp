@@ -12,16 +12,15 @@
 
 #include "libs/base/log.h"
 #include "libs/base/unique_fd.h"
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 
 namespace motet::transport::udps {
 namespace {
 
 constexpr std::size_t kBatch = 16;  // reads per call
 constexpr std::size_t kReadBytes = 65536;
-constexpr std::size_t kCall = 64;  // bursts per call
-constexpr int kBuffer = 8 << 20;   // bytes asked for; the kernel caps it without privilege
-constexpr int kPriority = 6;       // SO_PRIORITY of everything, as Corosync gives its tokens
+constexpr int kBuffer = 8 << 20;  // bytes asked for; the kernel caps it without privilege
+constexpr int kPriority = 6;      // SO_PRIORITY of everything, as Corosync gives its tokens
 
 template <class T>
 void set(int fd, int level, int option, T value) {
@@ -150,74 +149,16 @@ std::uint64_t Sockets::dropped_in_kernel() const { return transport::dropped_in_
 // --- sending
 
 void Sockets::send(ByteView arena, std::span<Burst> bursts) {
-    while (!bursts.empty()) bursts = bursts.subspan(send_some(arena, bursts));
-}
-
-// The first ones that go over the same link; how many are done.
-std::size_t Sockets::send_some(ByteView arena, std::span<Burst> bursts) {
-    mmsghdr messages[kCall];
-    iovec pieces[kCall];
-    alignas(cmsghdr) char control[kCall][CMSG_SPACE(sizeof(std::uint16_t))];
-    Link& link = links_[bursts[0].link];
-    std::size_t count = 0;
-    for (; count < std::min(kCall, bursts.size()) && bursts[count].link == bursts[0].link; ++count) {
-        const Burst& b = bursts[count];
-        if (b.segment > link.segment_max && b.segment < b.length) break;
-        pieces[count] = {const_cast<std::uint8_t*>(arena.data()) + b.offset, b.length};
-        messages[count] = {};
-        msghdr& m = messages[count].msg_hdr;
-        m.msg_name = link.peers[b.peer].get();
-        m.msg_namelen = link.peers[b.peer].length;
-        m.msg_iov = &pieces[count];
-        m.msg_iovlen = 1;
-        if (b.segment >= b.length) continue;
-        m.msg_control = control[count];
-        m.msg_controllen = sizeof control[count];
-        cmsghdr* c = CMSG_FIRSTHDR(&m);
-        c->cmsg_level = SOL_UDP;
-        c->cmsg_type = UDP_SEGMENT;
-        c->cmsg_len = CMSG_LEN(sizeof(std::uint16_t));
-        const auto size = static_cast<std::uint16_t>(b.segment);
-        std::memcpy(CMSG_DATA(c), &size, sizeof size);
-    }
-    if (count == 0) {
-        send_singly(arena, bursts[0]);
-        return 1;
-    }
-    int sent;
-    do {
-        ++counters_.send_calls;
-        sent = ::sendmmsg(link.fd, messages, static_cast<unsigned>(count), MSG_NOSIGNAL);
-    } while (sent < 0 && errno == EINTR);
-    for (int i = 0; i < sent; ++i) {
-        const Burst& b = bursts[static_cast<std::size_t>(i)];
-        counters_.datagrams_sent += (b.length + b.segment - 1) / b.segment;
-        counters_.bytes_sent += b.length;
-    }
-    if (sent > 0) return static_cast<std::size_t>(sent);
-    Burst& b = bursts[0];
-    if (b.segment < b.length && (errno == EINVAL || errno == EMSGSIZE || errno == EIO || errno == EOPNOTSUPP)) {
-        // Too large for the interface, or segments that it cannot make: one by one it shows.
-        link.segment_max = errno == EIO || errno == EOPNOTSUPP ? 0 : b.segment - 1;
-        send_singly(arena, b);
-    } else {
-        counters_.failed(b.failed = errno);
-    }
-    return 1;  // what cannot be sent is lost
-}
-
-void Sockets::send_singly(ByteView arena, Burst& burst) {
-    Link& link = links_[burst.link];
-    const Address& to = link.peers[burst.peer];
-    for (std::uint32_t at = 0; at < burst.length; at += burst.segment) {
-        const std::size_t size = std::min(burst.segment, burst.length - at);
-        ++counters_.send_calls;
-        if (::sendto(link.fd, arena.data() + burst.offset + at, size, MSG_NOSIGNAL, to.get(), to.length) < 0) {
-            counters_.failed(burst.failed = errno);
-            return;
+    while (!bursts.empty()) {
+        Link& link = links_[bursts[0].link];
+        runs_.clear();
+        for (const Burst& burst : bursts) {
+            if (burst.link != bursts[0].link) break;
+            runs_.push_back({arena.subspan(burst.offset, burst.length), burst.segment, &link.peers[burst.peer]});
         }
-        ++counters_.datagrams_sent;
-        counters_.bytes_sent += size;
+        link.sender.send(link.fd, runs_, counters_);
+        for (std::size_t i = 0; i < runs_.size(); ++i) bursts[i].failed = runs_[i].failed;
+        bursts = bursts.subspan(runs_.size());
     }
 }
 
@@ -268,13 +209,7 @@ Received Sockets::receive_from(std::uint8_t number, const std::function<void(con
             ++counters_.dropped_truncated;
             continue;
         }
-        std::size_t segment = messages[i].msg_len;
-        for (cmsghdr* c = CMSG_FIRSTHDR(&m); c != nullptr; c = CMSG_NXTHDR(&m, c)) {
-            if (c->cmsg_level != SOL_UDP || c->cmsg_type != UDP_GRO) continue;
-            int size = 0;
-            std::memcpy(&size, CMSG_DATA(c), sizeof size);
-            if (size > 0) segment = static_cast<std::size_t>(size);
-        }
+        const std::size_t segment = segment_of(messages[i]);
         Arrived arrived{.peer = place_of(link, names[i], m.msg_namelen), .link = number, .bytes = {}};
         const std::span<std::uint8_t> all(receive_.data() + static_cast<std::size_t>(i) * kReadBytes, messages[i].msg_len);
         counters_.bytes_received += all.size();

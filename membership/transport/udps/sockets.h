@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "libs/base/result.h"
-#include "membership/transport/udp/address.h"
+#include "membership/transport/common/address.h"
+#include "membership/transport/common/segments.h"
 #include "membership/transport/udps/network.h"
 #include "membership/transport/udps/wire.h"
 
@@ -48,12 +49,10 @@ private:
     struct Link {
         int fd = -1;
         Address own;
-        std::vector<Address> peers;                // by place; length 0: not on this link
-        std::uint32_t last = 0;                    // who sent last
-        std::uint32_t segment_max = kDatagramMax;  // larger ones leave one by one: they were refused in segments once
+        std::vector<Address> peers;  // by place; length 0: not on this link
+        std::uint32_t last = 0;      // who sent last
+        RunSender sender;
     };
-    std::size_t send_some(ByteView arena, std::span<Burst> bursts);
-    void send_singly(ByteView arena, Burst& burst);
     Received receive_from(std::uint8_t link, const std::function<void(const Arrived&)>& handler);
     std::uint32_t place_of(Link& link, const sockaddr_storage& from, socklen_t length) const;
 
@@ -61,6 +60,7 @@ private:
     std::uint8_t busiest_ = 0;
     std::vector<std::uint8_t> receive_;
     std::vector<int> guarded_;
+    std::vector<Run> runs_;
     Counters counters_;
 };
 

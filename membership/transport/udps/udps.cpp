@@ -10,7 +10,8 @@
 
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
-#include "membership/transport/knet/watch.h"
+#include "membership/transport/common/watch.h"
+#include "membership/transport/configs.h"
 #include "membership/transport/sealed/incarnation.h"
 #include "membership/transport/udps/sockets.h"
 
@@ -19,7 +20,6 @@ namespace {
 
 constexpr std::uint32_t kHeaders4 = 28, kHeaders6 = 48;  // of IP and UDP
 constexpr std::size_t kLongFrame = 60000;
-constexpr std::uint32_t kLossy = 5;  // permille of pings
 constexpr Duration kTellIntrudersEvery = seconds(60);
 
 const UdpsConfig::Node* own_node(const UdpsConfig& config) {
@@ -116,12 +116,9 @@ public:
 
     const Counters& counters() const override { return sockets_.counters(); }
     std::string describe() const override { return "udps"; }
-    // Long frames cost less than many short ones, but a lost datagram costs a whole frame.
-    std::size_t frame_max() const override {
-        const bool lossy = std::any_of(links_.begin(), links_.end(),
-                                       [](const LinkState& l) { return l.connected && l.loss_permille >= kLossy; });
-        return lossy ? core_->frame_max() : std::max(core_->frame_max(), kLongFrame);
-    }
+    std::size_t frame_max() const override { return std::max(core_->frame_max(), kLongFrame); }
+    std::size_t packet_max() const override { return core_->frame_max(); }
+    bool take_rerouted() override { return core_->take_rerouted(); }
 
     void on_time(Instant now) override;
     std::span<const LinkState> links() const override { return links_; }
@@ -156,7 +153,8 @@ public:
         return Done{};
     }
 
-    Status reconfigure(const UdpsConfig& wanted, int key) {
+    Status reconfigure(const Configs& all, int key) override {
+        const UdpsConfig& wanted = all.udps;
         const UdpsConfig::Node* const own = own_node(wanted);
         if (own == nullptr) return error("this node (%u) is not in the nodelist", wanted.self);
         if (wanted.cluster_name != config_.cluster_name)
@@ -307,12 +305,6 @@ Result<std::unique_ptr<Transport>> open_udps(const UdpsConfig& config, const Key
     auto transport = std::make_unique<Udps>(config, std::move(*secret));
     if (const Status opened = transport->open(*incarnation, missing); !opened) return opened.error();
     return std::unique_ptr<Transport>(std::move(transport));
-}
-
-Status reconfigure_udps(Transport& transport, const UdpsConfig& config, int key) {
-    auto* const udps = dynamic_cast<Udps*>(&transport);
-    return udps == nullptr ? Status(error("transport %s is not udps", transport.describe().c_str()))
-                           : udps->reconfigure(config, key);
 }
 
 }  // namespace motet::transport

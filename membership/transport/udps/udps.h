@@ -40,8 +40,4 @@ struct UdpsConfig {
 // could not be had but is not needed is appended to `missing`.
 Result<std::unique_ptr<Transport>> open_udps(const UdpsConfig& config, const Key& key, std::vector<std::string>& missing);
 
-// Other nodes, addresses, timers and priorities while it runs; and, if `key` is a descriptor, the first step of a change of
-// the key (Transport::install_key). After an error everything is as it was.
-Status reconfigure_udps(Transport& transport, const UdpsConfig& config, int key);
-
 }  // namespace motet::transport

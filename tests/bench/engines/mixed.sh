@@ -15,7 +15,7 @@ engine_of() {
 hook() {
 	local name=$1
 	shift
-	[ "${OPT_kinds:$(($1 - 1)):1}" != o ] || local -x MOTET_BUILD=${MOTET_OTHER_BUILD:?}
+	[ "${OPT_kinds:$(($1 - 1)):1}" != o ] || local -x THIS_BUILD=$MOTET_BUILD MOTET_BUILD=${MOTET_OTHER_BUILD:?}
 	(. "$HERE/engines/$(engine_of "$1").sh" && "$name" "$@")
 }
 engine_mounts() { hook engine_mounts "$@"; }

@@ -64,5 +64,6 @@ engine_kill_pids() {
 
 engine_client_env() {
 	echo "BENCH_NODE=$1"
-	echo "LD_LIBRARY_PATH=$MOTET_BUILD/libs/client/.libs"
+	# Another release lacks some libraries that this tree's tools need.
+	echo "LD_LIBRARY_PATH=$MOTET_BUILD/libs/client/.libs${THIS_BUILD:+:$THIS_BUILD/libs/client/.libs}"
 }

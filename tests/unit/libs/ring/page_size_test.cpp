@@ -18,6 +18,7 @@ namespace {
 std::size_t page_size = 4096;
 
 void* real_mmap(void* at, std::size_t length, int protection, int flags, int fd, off_t offset) {
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel answers with a number
     return reinterpret_cast<void*>(syscall(SYS_mmap, at, length, protection, flags, fd, offset));
 }
 }  // namespace
@@ -36,6 +37,7 @@ extern "C" void* mmap(void* at, std::size_t length, int protection, int flags, i
     void* room = real_mmap(nullptr, length + page_size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (room == MAP_FAILED) return room;
     const std::uintptr_t begin = (reinterpret_cast<std::uintptr_t>(room) + page_size - 1) / page_size * page_size;
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): an address that was rounded
     return real_mmap(reinterpret_cast<void*>(begin), length, protection, flags | MAP_FIXED, fd, offset);
 }
 
@@ -84,7 +86,7 @@ TEST_P(PageSize, ALinkHasBothItsRings) {
     const auto worker = create_link_segment(Role::worker, 1, kCapacityMin, 2 * kCapacityMin);
     ASSERT_TRUE(worker) << worker.error().text;
     const Fds m(*membership), w(*worker);
-    auto own = Segment::map(w.fds.writable, true, 64 * 1024), seen = Segment::map(w.fds.read_only, false);
+    auto own = Segment::map(w.fds.writable, true, std::size_t{64} << 10), seen = Segment::map(w.fds.read_only, false);
     auto peer = Segment::map(m.fds.writable, true), peer_seen = Segment::map(m.fds.read_only, false);
     ASSERT_TRUE(own && seen && peer && peer_seen);
     EXPECT_EQ(own->second_capacity(), 2 * kCapacityMin);
@@ -129,7 +131,7 @@ TEST_P(PageSize, DiscardingGivesWholePagesBackAndNothingElse) {
 // A page that cannot be had: what a full machine without overcommitment does at a store, any system does behind the end of
 // a file.
 TEST(Memory, ARingWithoutMemoryIsFullAndTheProcessLives) {
-    constexpr std::size_t kThere = kPage + 32 * 1024;
+    constexpr std::size_t kThere = kPage + (std::size_t{32} << 10);
     const int fd = memory_file("short", MFD_CLOEXEC);
     ASSERT_EQ(ftruncate(fd, kThere), 0);
     void* at = mmap(nullptr, kPage + kCapacityMin, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);

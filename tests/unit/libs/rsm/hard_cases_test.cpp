@@ -16,7 +16,7 @@ TEST(Rsm, WritesUnderWayAtACutAreSettledAfterTheMerge) {
         World w(3, true);
         w.start_all();
         Commands under_way;
-        for (int i = 0; i < 20; ++i) under_way.push_back(*w[cut].write_command()), w.run(milliseconds(i % 2 * 10));
+        for (int i = 0; i < 20; ++i) under_way.push_back(*w[cut].write_command()), w.run(milliseconds(i % 2 == 0 ? 0 : 10));
         w.split(cut == 1 ? "baa" : "aab");
         w.write(2, 5);
         w.split("aaa");

@@ -44,8 +44,24 @@ protected:
         from.release();
     }
     ring::MemoryLink link{ring::kCapacityMin}, sync_link{ring::kCapacityMin};
-    Uplink uplink{ring::Producer(link.a.page(), link.b.page()), ring::Producer(sync_link.a.page(), sync_link.b.page())};
+    Uplink uplink{ring::Producer(link.a.page(), link.b.page()), ring::Producer(sync_link.a.page(), sync_link.b.page()), link.b.page()};
 };
+
+// Clients are not refused for it: their requests wait in their own rings.
+TEST_F(UplinkTest, TakesNoMoreThanMembershipAdmitsBeyondWhatIsSent) {
+    link.b.page()->admitted = 10'000;
+    submit(1, 6000);
+    EXPECT_TRUE(uplink.has_room());
+    submit(2, 6000);
+    EXPECT_FALSE(uplink.has_room());
+    EXPECT_FALSE(uplink.critical());
+    link.b.page()->numbered = 6000;
+    EXPECT_TRUE(uplink.has_room());
+    submit(3, 6000);
+    EXPECT_FALSE(uplink.has_room());
+    link.b.page()->admitted = 0;
+    EXPECT_TRUE(uplink.has_room());
+}
 
 // An operation that was counted as a step of a synchronisation would swallow the next one, and the whole ring would wait.
 TEST_F(UplinkTest, AnOperationSwallowsNoStepOfASynchronisation) {

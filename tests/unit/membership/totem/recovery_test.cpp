@@ -75,6 +75,7 @@ TEST(Recovery, WhatABrokenOffRecoveryBroughtIsDeliveredAllTheSame) {
 
 TEST(Recovery, FlowControlFieldsCountTheFramesSentAgain) {
     Net net({.nodes = {1, 2, 3}});
+    for (Node* each : net.alive()) each->corosync_like = true;
     net.start_all();
     ASSERT_TRUE(net.run_until_formed({1, 2, 3}));
     net.drop = [](NodeId, NodeId to, ByteView frame) { return to == 3 && is_mcast(frame); };

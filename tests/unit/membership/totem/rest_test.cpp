@@ -175,14 +175,14 @@ TEST_F(Rest, ASoleSenderKeepsNothingThatIsMissingSomewhere) {
     net.expect_equal_order();
 }
 
-TEST_F(Rest, ALostCancelToASoleSenderCostsOneHold) {
+TEST_F(Rest, ALostCancelToASoleSenderIsRepeated) {
     for (int i = 0; i < 8; ++i) visits_of_one_message(net, 2, 1);
     int lost = 0;
     lose_one(net, 2, wire::FrameType::hold_cancel, lost);
     const std::size_t had = net.node(1).delivered.size();
     ASSERT_TRUE(net.node(3).submit("message"));
-    EXPECT_TRUE(net.run_until_delivered(had + 1, 700_ms));
-    EXPECT_EQ(lost, 1);
+    EXPECT_TRUE(net.run_until_delivered(had + 1, 20_ms));
+    EXPECT_EQ(lost, 2);
     net.expect_equal_order();
 }
 

@@ -273,6 +273,7 @@ TEST(Ring, WhenItsQueueIsFullASubmissionIsRefusedWhole) {
 TEST(Ring, CancelTokenHoldOnRetransmitRepairsAnIdleRingAtOnce) {
     for (const bool cancel : {false, true}) {
         Net net({.nodes = {1, 2}, .tune = [cancel](Config& config) { config.cancel_token_hold_on_retransmit = cancel; }});
+        for (Node* each : net.alive()) each->corosync_like = true;
         net.start_all();
         ASSERT_TRUE(net.run_until_formed({1, 2}));
         // Everything is lost until the ring idles; then the frame is still missing at node 2.

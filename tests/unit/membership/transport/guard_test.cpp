@@ -1,5 +1,5 @@
 // The filter is tried on sockets of our own, on the loopback: it needs no privilege.
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

@@ -12,6 +12,7 @@
 
 #include "libs/loop/loop.h"
 #include "libs/wire/header.h"
+#include "membership/transport/configs.h"
 #include "membership/transport/knet/knet.h"
 
 namespace motet::transport {
@@ -260,17 +261,17 @@ TEST(KnetReconfigure, NodesGoAndComeAndLinksThatStayAreNotTouched) {
     const std::uint32_t downs = ring.nodes[0]->links()[0].down_count;
     const KnetConfig whole = ring.config;
     ring.config.nodes.pop_back();
-    ASSERT_TRUE(reconfigure_knet(*ring.nodes[0], ring.of(1), -1));
+    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
     ASSERT_EQ(ring.nodes[0]->links().size(), 1u);
     EXPECT_EQ(ring.nodes[0]->links()[0].peer, 2u);
     EXPECT_TRUE(ring.nodes[0]->links()[0].connected);
     ring.config = whole;
-    ASSERT_TRUE(reconfigure_knet(*ring.nodes[0], ring.of(1), -1));
+    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
     ASSERT_TRUE(ring.wait([&] { return ring.up(); }));
     EXPECT_EQ(ring.nodes[0]->links()[0].down_count, downs);
     EXPECT_TRUE(ring.talk());
     ring.config.compression_model = "lz4";
-    EXPECT_FALSE(reconfigure_knet(*ring.nodes[0], ring.of(1), -1));
+    EXPECT_FALSE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
 }
 
 }  // namespace

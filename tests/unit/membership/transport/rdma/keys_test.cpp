@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "membership/transport/configs.h"
 #include "membership/transport/rdma/rdma.h"
 #include "tests/unit/membership/transport/rdma/fake_fabric.h"
 
@@ -270,11 +271,11 @@ protected:
 TEST_F(RdmaTransport, ChangesItsKeyInThreeSteps) {
     const auto transport = make(true);
     const int good = file(256), bad = file(20);
-    EXPECT_FALSE(reconfigure_rdma(*transport, config_, bad));
-    EXPECT_TRUE(reconfigure_rdma(*transport, config_, -1)) << "no key: nothing to do";
+    EXPECT_FALSE(transport->reconfigure({.rdma = config_}, bad));
+    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, -1)) << "no key: nothing to do";
     EXPECT_FALSE(transport->use_installed_key());
-    EXPECT_TRUE(reconfigure_rdma(*transport, config_, good)) << "the bad one has left nothing behind";
-    EXPECT_FALSE(reconfigure_rdma(*transport, config_, good)) << "one at a time";
+    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, good)) << "the bad one has left nothing behind";
+    EXPECT_FALSE(transport->reconfigure({.rdma = config_}, good)) << "one at a time";
     EXPECT_TRUE(transport->use_installed_key());
     EXPECT_TRUE(transport->forget_old_key());
     EXPECT_TRUE(transport->install_key({.cipher = "aes256"}, good));
@@ -287,12 +288,12 @@ TEST_F(RdmaTransport, SaysWhatCannotChangeWhileItRuns) {
     const auto transport = make(true);
     RdmaConfig moved = config_;
     moved.nodes[1].addresses[0] = "10.0.0.9";
-    const Status refused = reconfigure_rdma(*transport, moved, -1);
+    const Status refused = transport->reconfigure({.rdma = moved}, -1);
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().text.find("restart motet"), std::string::npos);
     RdmaConfig clear = config_;
     clear.encrypted = false;
-    EXPECT_FALSE(reconfigure_rdma(*transport, clear, -1));
+    EXPECT_FALSE(transport->reconfigure({.rdma = clear}, -1));
 }
 
 TEST_F(RdmaTransport, WithoutEncryptionHasNoKeyToChange) {
@@ -301,7 +302,7 @@ TEST_F(RdmaTransport, WithoutEncryptionHasNoKeyToChange) {
     EXPECT_FALSE(transport->install_key({.cipher = "aes256"}, fd));
     EXPECT_FALSE(transport->use_installed_key());
     EXPECT_FALSE(transport->forget_old_key());
-    EXPECT_TRUE(reconfigure_rdma(*transport, config_, -1));
+    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, -1));
     close(fd);
 }
 

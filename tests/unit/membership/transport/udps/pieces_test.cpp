@@ -1,6 +1,7 @@
 // Pings, parts, keys of a session: each alone.
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <map>
 
 #include "membership/transport/udps/path.h"
@@ -165,6 +166,41 @@ TEST(Path, StaysUpWhenItsNumbersWrap) {
         ASSERT_TRUE(path.up() && !path.doubtful(now + milliseconds(700))) << i;
     }
     EXPECT_EQ(path.answers(), path.pings());
+}
+
+TEST(Path, CountsEveryAnswerWithinItsTimeoutAndShowsNoLoss) {
+    for (const Duration round_trip : {milliseconds(40), milliseconds(500), milliseconds(9500)}) {
+        Path path({.timeout = seconds(10)});
+        Instant now = Instant{} + seconds(100);
+        std::deque<std::pair<Instant, Path::Due>> under_way;
+        path.begin(now);
+        for (const Instant end = now + seconds(60); now < end; now = now + milliseconds(5)) {
+            path.used(100);
+            while (const auto ping = path.due(now)) under_way.emplace_back(now + round_trip, *ping);
+            for (; !under_way.empty() && under_way.front().first <= now; under_way.pop_front())
+                path.on_answer(under_way.front().second.number, under_way.front().second.size, now);
+        }
+        EXPECT_TRUE(path.up()) << round_trip.ms();
+        EXPECT_EQ(path.downs(), 0U) << round_trip.ms();
+        EXPECT_EQ(path.pings(), path.answers()) << round_trip.ms();
+    }
+}
+
+TEST(Path, IsUsedWithoutAnswersWhileThePeerIsHeard) {
+    Path path({});
+    const Instant now = Instant{} + seconds(100);
+    path.begin(now - seconds(50));
+    EXPECT_FALSE(path.hopeful(now));
+    path.heard(now);
+    EXPECT_TRUE(path.hopeful(now + seconds(2)));
+    EXPECT_FALSE(path.hopeful(now + seconds(10)));
+}
+
+TEST(Path, NeverExceedsTheConfiguredSize) {
+    Path path({.most = 1000});
+    EXPECT_EQ(path.datagram_max(), 1000U);
+    path.set({.most = 600});
+    EXPECT_EQ(path.datagram_max(), 600U);
 }
 
 TEST(Path, IsDownOnlyAfterItsTimeoutAndNotForOurOwnPause) {

@@ -1,4 +1,4 @@
-#include "membership/transport/udp/address.h"
+#include "membership/transport/common/address.h"
 
 #include <arpa/inet.h>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "membership/transport/udp/address.h"
+#include "membership/transport/common/address.h"
 
 namespace motet::transport {
 

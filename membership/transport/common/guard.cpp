@@ -1,5 +1,5 @@
 // The filter is classic BPF: it needs no privilege and stays with the socket.
-#include "membership/transport/knet/guard.h"
+#include "membership/transport/common/guard.h"
 
 #include <linux/filter.h>
 #include <linux/sock_diag.h>

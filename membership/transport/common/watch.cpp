@@ -1,4 +1,4 @@
-#include "membership/transport/knet/watch.h"
+#include "membership/transport/common/watch.h"
 
 #include <errno.h>
 #include <string.h>
