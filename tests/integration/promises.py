@@ -20,6 +20,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 from harness import Checks, Cluster, binary, has_knet, need_namespaces, skip, tree, verdict, wait_for
 from harness.cases import side_by_side
@@ -323,7 +324,7 @@ def slow_device(t: Trial) -> None:
             os.kill(pid, signal.SIGCONT)
         t.that("the ring waits for the device", waited, story(everybody, t.struck))
         t.that("no worker is replaced for waiting", "is cut off" not in t.cluster.log(1), t.cluster.log(1)[-800:])
-        wait_together(everybody)
+        wait_for("the device's vote in the new ring", lambda: together(everybody), 40, Path(t.cluster.file("qdevice-1")).read_text)
         t.patience(everybody)
 
 

@@ -24,4 +24,5 @@ def start_device(cluster: Cluster, node: int) -> subprocess.Popen[str]:
 
 
 def voting(cluster: Cluster, node: int) -> bool:
-    return "A,V" in tool(cluster, node, "-p").stdout
+    """Whether the node's own device votes. The table has a line for every member."""
+    return any("A,V" in line and "(local)" in line for line in tool(cluster, node, "-p").stdout.splitlines())
