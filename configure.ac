@@ -106,12 +106,19 @@ AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#ifndef __PIE__
 #error
 #endif]])], [], [HARDENING="$HARDENING -fPIE -pie"])
 LDFLAGS="-Wl,-z,relro -Wl,-z,now $LDFLAGS"
+dnl A program takes a whole unit from a library (tools/units.mk); the linker drops what it does not call.
+MOTET_CXXFLAGS="$MOTET_CXXFLAGS -ffunction-sections -fdata-sections"
+LDFLAGS="-Wl,--gc-sections $LDFLAGS"
+AS_CASE([`$CXX --version`], [*clang*], [], [UNIT_CXXFLAGS=-Wno-subobject-linkage])
+AC_SUBST([UNIT_CXXFLAGS])
 AC_SUBST([HARDENING])
 AC_SUBST([MOTET_CXXFLAGS])
 
 AC_CONFIG_HEADERS([build-aux/motet-config.h])
 dnl The rule `check` is our own (GNUmakefile.am): automake would build everything first, also for a single test.
-AC_CONFIG_FILES([GNUmakefile], [sed '/^check: check-am$/d' GNUmakefile > GNUmakefile.new && mv GNUmakefile.new GNUmakefile])
+dnl tools/units.mk has to stand between automake's variables and its rules, where no line of GNUmakefile.am can get.
+AC_CONFIG_FILES([GNUmakefile], [sed -e '/^check: check-am$/d' -e '/^all: all-am$/a include $(srcdir)/tools/units.mk' GNUmakefile > GNUmakefile.new &&
+    mv GNUmakefile.new GNUmakefile])
 AC_CONFIG_FILES([libs/client/pkgconfig/libsam.pc])
 AC_CONFIG_FILES([libs/client/pkgconfig/libcfg.pc libs/client/pkgconfig/libcmap.pc libs/client/pkgconfig/libcpg.pc libs/client/pkgconfig/libcorosync_common.pc libs/client/pkgconfig/corosync.pc])
 AC_CONFIG_FILES([libs/client/pkgconfig/libquorum.pc libs/client/pkgconfig/libvotequorum.pc])
