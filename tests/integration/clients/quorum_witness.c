@@ -1,16 +1,17 @@
 /* A client of quorum that writes down what it knew and when, so that the words of several nodes can be compared.
  *
  *   quorum_witness FILE ask|listen MILLISECONDS
+ *   quorum_witness FILE probe BYTES
  *
  * Lines, with times of CLOCK_MONOTONIC:
  *   told TIME QUORATE RING MEMBERS...   a notification had been read by then
  *   still TIME                          after that time there was no newer one to read
  *   asked TIME                          nor was there after the service had answered a call made after that time
- *   view TIME COUNT, message TIME       of its group, if MILLISECONDS is not 0: it sends a message that often
+ *   view TIME COUNT, message TIME NODE  of its group, if MILLISECONDS is not 0: it sends a message that often
  *   gone TIME                           it has lost its connection
  * A witness that is scheduled late makes `told` later and the other two rarer, so it can miss an overlap but not invent
  * one. A call wakes the service and so may hide that it would have said nothing by itself: with `listen` there is none
- * before SIGUSR1.
+ * before SIGUSR1. With `probe` it listens too, but looks seldom, and sends a message of BYTES at each SIGUSR2.
  */
 #include <corosync/cpg.h>
 #include <corosync/quorum.h>
@@ -23,12 +24,12 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { LOOK_MS = 20, TRIES = 600, RETRY_US = 50000 };
+enum { LOOK_MS = 20, PROBE_LOOK_MS = 200, BYTES_MAX = 65536, TRIES = 600, RETRY_US = 50000 };
 static const double WRITE_EVERY = 0.2;
 
 static FILE* out;
 static quorum_handle_t quorum;
-static volatile sig_atomic_t asking;
+static volatile sig_atomic_t asking, probe_due;
 static double still, asked; /* of the last notification; 0: written already */
 
 static double now(void) {
@@ -53,9 +54,9 @@ static void on_quorum(quorum_handle_t h, uint32_t quorate, uint64_t ring, uint32
 
 static void on_message(cpg_handle_t h, const struct cpg_name* group, uint32_t node, uint32_t pid, void* data,
                        size_t length) {
-    (void)h, (void)group, (void)node, (void)pid, (void)data, (void)length;
+    (void)h, (void)group, (void)pid, (void)data, (void)length;
     quorum_dispatch(quorum, CS_DISPATCH_ALL); /* as a careful client does before it acts on a message */
-    fprintf(out, "message %.6f\n", now());
+    fprintf(out, "message %.6f %u\n", now(), node);
 }
 
 static void on_view(cpg_handle_t h, const struct cpg_name* group, const struct cpg_address* members, size_t n,
@@ -65,8 +66,8 @@ static void on_view(cpg_handle_t h, const struct cpg_name* group, const struct c
 }
 
 static void on_signal(int number) {
-    (void)number;
-    asking = 1;
+    if (number == SIGUSR1) asking = 1;
+    if (number == SIGUSR2) probe_due = 1;
 }
 
 static int again(cs_error_t e) {
@@ -89,6 +90,12 @@ static int look(void) {
     return !lost(e);
 }
 
+static int send_message(cpg_handle_t cpg, size_t bytes) {
+    static char zeros[BYTES_MAX];
+    const struct iovec message = {zeros, bytes};
+    return cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &message, 1) == CS_OK;
+}
+
 int main(int argc, char** argv) {
     quorum_callbacks_t quorum_callbacks = {on_quorum};
     cpg_callbacks_t cpg_callbacks = {on_message, on_view};
@@ -101,22 +108,26 @@ int main(int argc, char** argv) {
     setvbuf(out, NULL, _IOLBF, 0);
     asking = strcmp(argv[2], "ask") == 0;
     signal(SIGUSR1, on_signal);
-    const double period = atof(argv[3]) / 1000;
+    signal(SIGUSR2, on_signal);
+    const int probing = strcmp(argv[2], "probe") == 0;
+    const double period = probing ? 0 : atof(argv[3]) / 1000;
+    const size_t bytes = probing ? strtoul(argv[3], NULL, 10) : sizeof(double);
+    if (bytes > BYTES_MAX) return 2;
     while (again(quorum_initialize(&quorum, &quorum_callbacks, &type))) continue;
     while (again(quorum_trackstart(quorum, CS_TRACK_CURRENT | CS_TRACK_CHANGES))) continue;
     quorum_fd_get(quorum, &fds[0].fd);
-    if (period > 0) {
+    if (probing || period > 0) {
         while (again(cpg_initialize(&cpg, &cpg_callbacks))) continue;
         while (again(cpg_join(cpg, &group))) continue;
         cpg_fd_get(cpg, &fds[1].fd);
     }
-    for (double sent = 0, written = 0; look(); poll(fds, 2, LOOK_MS)) {
+    for (double sent = 0, written = 0; look(); poll(fds, 2, probing ? PROBE_LOOK_MS : LOOK_MS)) {
         if (now() >= written + WRITE_EVERY) write_looks(), written = now();
-        if (period <= 0) continue;
+        if (!probing && period <= 0) continue;
         if (lost(cpg_dispatch(cpg, CS_DISPATCH_ALL))) break;
-        if (now() < sent + period) continue;
-        struct iovec message = {&sent, sizeof sent};
-        cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &message, 1);
+        if (probing ? !probe_due : now() < sent + period) continue;
+        probe_due = 0;
+        if (!send_message(cpg, bytes)) probe_due = 1;
         sent = now();
     }
     write_looks();

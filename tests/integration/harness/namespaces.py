@@ -9,12 +9,18 @@ from typing import TYPE_CHECKING
 
 from .build import BUILD, TOP, binary, corosync_libraries
 from .node import Node
+from .processes import alive
 from .verdict import Late
 
 if TYPE_CHECKING:
     from .cluster import Cluster
 
 SCRIPT = os.path.join(TOP, "tests/bench/cluster.sh")
+
+
+def address(node: int, link: int = 0) -> str:
+    """As the script gives them out with ip=4."""
+    return f"fd00:77:{link}::{node}" if link % 2 else f"10.77.{link}.{node}"
 
 
 class NamespaceNode(Node):
@@ -49,6 +55,14 @@ class NamespaceNode(Node):
         with open(self.file("init")) as file:
             return int(file.read())
 
+    def running(self) -> bool:
+        """False before its first start and after any end, even if another process has got its pid since."""
+        try:
+            daemon = self.daemon()
+            return alive(daemon) and os.path.samefile(f"/proc/{daemon}/ns/pid", f"/proc/{self.init()}/ns/pid")
+        except OSError:
+            return False
+
     def entry(self) -> list[str]:
         self._entry = self._entry or self.network.sh("entry", self.number).splitlines()
         return self._entry
@@ -74,11 +88,13 @@ class Namespaces:
     """The network of a Cluster in namespaces. `options` are those of tests/bench/cluster.sh and its engines; knet encrypts unless they
     say otherwise. After `lifetime` seconds the nodes end by themselves, also if the test was killed."""
 
-    def __init__(self, cluster: Cluster, transport: str, lifetime: int = 1200, ready_seconds: int = 30, **options: object) -> None:
+    def __init__(
+        self, cluster: Cluster, transport: str, lifetime: int = 1200, ready_seconds: int = 30, start: bool = True, **options: object
+    ) -> None:
         self.cluster, self.lifetime = cluster, lifetime
         self.id = f"t{os.getpid()}-{id(self) & 0xFFFF}"
         crypto = "aes256/sha256" if transport == "knet" else "none"
-        self.options = {"kinds": cluster.kinds, "transport": transport, "crypto": crypto, **options}
+        self.options = {"kinds": cluster.kinds, "transport": transport, "crypto": crypto, "start": "yes" if start else "no", **options}
         self.env = dict(os.environ, MOTET_BUILD=BUILD, BENCH_STATE=cluster.file("state"), CPGLOAD=binary("tests/bench/cpgload"))
         self.env.update(BENCH_LIFETIME=str(lifetime), READY_WAIT=str(ready_seconds))
         if "c" in cluster.kinds and (libraries := corosync_libraries()):

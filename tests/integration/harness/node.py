@@ -28,6 +28,7 @@ class Node(abc.ABC):
     def __init__(self, cluster: Cluster, number: int) -> None:
         self.cluster, self.number = cluster, number
         self._paused: list[int] = []
+        self._clients: list[subprocess.Popen[str]] = []
 
     @abc.abstractmethod
     def start(self) -> Node:
@@ -53,10 +54,12 @@ class Node(abc.ABC):
     def env(self) -> dict[str, str]:
         """The environment for such a command."""
 
-    def pause(self) -> None:
-        """SIGSTOP to all its processes, until resume()."""
+    def pause(self, clients: bool = False) -> None:
+        """SIGSTOP to all its processes, until resume(). With `clients` to those too, as if the whole machine stood still."""
         self._paused = tree(self.daemon())
         parent = parent_of(self._paused[0])
+        if clients:  # each before the nsenter around it, which would stop again if it found its child stopped
+            self._paused += [pid for client in self._clients if client.poll() is None for pid in reversed(tree(client.pid))]
         signal_all(self._paused, signal.SIGSTOP)
         if name_of(parent) == "nsenter":  # it stops with what it has started, and does not continue with it
             self._paused.append(parent)
@@ -74,6 +77,7 @@ class Node(abc.ABC):
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, "env": self.env(), **options}
         process = subprocess.Popen([*self.entry(), binary(program), *map(str, args)], **options)
         self.cluster.clients.append(process)
+        self._clients.append(process)
         return process
 
     def run(self, program: str, *args: object, timeout: float = 60) -> subprocess.CompletedProcess[str]:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import math
+import signal
 import time
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from . import verdict
 from .cluster import Cluster
+from .processes import children, signal_all, tree
 from .traffic import stop_sending
 
 PAUSE = 1.0  # seconds without a delivery after which a ring does not count as carrying messages
@@ -36,19 +38,27 @@ class Delivery:
 
     at: float
     group_size: int
+    sender: int
 
 
 class Witness:
-    """One client on one node. `send_ms`: it is also a member of a group, and sends that often."""
+    """One client on one node. `send_ms`: it is also a member of a group, and sends that often. `probe_bytes`: it is a member that costs
+    next to no processor time, as it never asks, seldom looks, and sends a message of that length only at probe()."""
 
-    def __init__(self, cluster: Cluster, node: int, ask: bool = True, send_ms: int = 0) -> None:
+    def __init__(self, cluster: Cluster, node: int, ask: bool = True, send_ms: int = 0, probe_bytes: int = 0) -> None:
         self.node, self.path = node, cluster.file(f"witness-{node}-{time.monotonic_ns()}")
         self.words: list[Word] = []
         self.deliveries: list[Delivery] = []
         self.group_size = self.offset = 0
         self.gone = False
         open(self.path, "wb").close()
-        self.process = cluster.node(node).client("quorum_witness", self.path, "ask" if ask else "listen", send_ms)
+        mode = ("probe", probe_bytes) if probe_bytes else ("ask" if ask else "listen", send_ms)
+        self.process = cluster.node(node).client("quorum_witness", self.path, *mode)
+
+    def probe(self) -> None:
+        """Does nothing before its first word, as it may not be able to handle the signal yet."""
+        if self.read() and self.process.poll() is None:
+            signal_all([pid for pid in tree(self.process.pid) if not children(pid)], signal.SIGUSR2)
 
     def begin_to_ask(self) -> None:
         stop_sending(self.process)
@@ -68,7 +78,7 @@ class Witness:
             elif kind == "view":
                 self.group_size = int(rest[0])
             elif kind == "message":
-                self.deliveries.append(Delivery(float(at), self.group_size))
+                self.deliveries.append(Delivery(float(at), self.group_size, int(rest[0])))
             elif kind == "gone":
                 self.gone = True
         return self.words
