@@ -1,11 +1,11 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-long check-sanitized check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures help prepare
+.PHONY: all check check-long check-parity check-sanitized check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 
-all check check-long check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures: prepare
+all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures: prepare
 	@$(MAKE) --no-print-directory -f GNUmakefile -j$(jobs) $@
 
 prepare:
@@ -15,6 +15,7 @@ help:
 	@echo "make            build"
 	@echo "make check      build, and run every test; TEST=name runs one"
 	@echo "make check-long the long forms of the tests, some hours; TEST=name runs one"
+	@echo "make check-parity  the same histories on Corosync and on Motet, about 10 minutes; SEED=n replays one"
 	@echo "make check-rdma three nodes over RDMA, in a virtual machine that needs no hardware"
 	@echo "make bench-rdma speed over RDMA against UDP, in the same machine"
 	@echo "make demo       a three-node cluster on 127.0.0.1-3, with a crash in it"

@@ -1,0 +1,110 @@
+"""The cases in which Motet may be worse than Corosync. docs/quorum.md has a row for each, under the same name. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from compare import LAPSE, LEFT, MEMBERS, QUORUM, Difference
+from history import IDLE_T, T, Pause, Step, World
+from seen import View
+
+BAD_SHARE = 0.3  # of round trips lost, from which docs/fencing.md lets a node be put out
+LEASE_SECONDS = IDLE_T - 0.08 * T  # of silence, from which it lets a node lose quorum for a moment
+
+
+@dataclass(frozen=True)
+class Case:
+    """A difference against Motet, and the step that shows it."""
+
+    difference: Difference
+    step: Step
+    world: World  # after the step
+    corosync: dict[int, View]  # likewise
+    before: dict[int, View]  # Motet's
+    after: dict[int, View]
+
+    @property
+    def view(self):
+        return self.after[self.difference.node]
+
+    @property
+    def file(self):
+        return self.world.loaded[self.difference.node]
+
+    def lacks_only_quorum(self):
+        """In a ring that is no smaller than Corosync's."""
+        return self.difference.kind == QUORUM and self.view.members >= self.corosync[self.difference.node].members
+
+    def has_option(self, option):
+        return any(option in file.options for file in self.world.own_files(self.difference.node))
+
+    def brought_quorum(self, node):
+        return node in self.before and self.before[node].quorate and node not in self.step.restarts()
+
+
+def lease_ran_out(case):
+    step, difference = case.step, case.difference
+    if not (isinstance(step, Pause) and step.seconds >= LEASE_SECONDS and difference.kind == LAPSE):
+        return False
+    if difference.node in step.nodes:
+        return case.view.lapse <= 2 * T
+    needs_them = case.file.surplus(case.view.members - step.nodes) <= 0
+    return needs_them and case.view.lapse <= step.seconds - LEASE_SECONDS + 2 * T
+
+
+def bad_link(case):
+    world, difference = case.world, case.difference
+    if difference.kind not in (QUORUM, MEMBERS, LAPSE, LEFT):
+        return False
+    for out in {difference.node} | (difference.about if len(difference.about) == 1 else set()):
+        for ring in (view.members - {out} for node, view in case.after.items() if node != out and view.quorate):
+            is_bad = any(world.least_lost(out, node) >= BAD_SHARE for node in ring)
+            is_cut_off = not any(world.reaches(out, node) or world.reaches(node, out) for node in ring)
+            works = all(node in case.after and case.after[node].quorate and case.after[node].heard >= ring for node in ring)
+            if is_bad and not is_cut_off and works:
+                return True
+    return False
+
+
+def tie_not_gained(case):
+    if not (case.lacks_only_quorum() and case.has_option("auto_tie_breaker") and case.file.surplus(case.view.members) == 0):
+        return False
+    return not all(case.brought_quorum(node) and case.before[node].members >= case.view.members for node in case.view.members)
+
+
+def odd_tie(case):
+    return case.lacks_only_quorum() and case.has_option("auto_tie_breaker") and case.file.surplus(case.view.members) == -1
+
+
+def last_man_waits(case):
+    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
+        return False
+    return not case.view.members >= set(case.file.votes) and not any(map(case.brought_quorum, case.view.members))
+
+
+def other_file(case):
+    if not case.lacks_only_quorum():
+        return False
+    members = case.view.members & case.world.running
+    files = [file for node in members for file in (*case.world.own_files(node), *case.world.met[node])]
+    return len({file.edition for file in files}) > 1 and any(_is_no_quorum(file, members) for file in files)
+
+
+def _is_no_quorum(file, members):
+    surplus = file.surplus(members, device=True)
+    return surplus < 0 or (surplus == 0 and not file.options & {"two_node", "auto_tie_breaker"})
+
+
+RULES = {
+    "lease-ran-out": lease_ran_out,
+    "bad-link": bad_link,
+    "tie-not-gained": tie_not_gained,
+    "odd-tie": odd_tie,
+    "last-man-waits": last_man_waits,
+    "other-file": other_file,
+}
+
+
+def rule_for(case):
+    """The name of the first rule that allows it, or None."""
+    return next((name for name, allows in RULES.items() if allows(case)), None)

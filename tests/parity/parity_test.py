@@ -1,0 +1,178 @@
+#!/usr/bin/env python3
+"""The parts of make check-parity that start no node: what is drawn, and how made-up runs are judged. Each rule is shown a case that it
+has to allow and one close by that it must not. docs/quorum.md lists the same rules."""
+
+from __future__ import annotations
+
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+from draw import SETUPS, draw
+from harness import TOP, Checks
+from harness.witness import Word
+from history import Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
+from listed import RULES
+from order import breaches
+from seen import Run, Scene, View, view
+from verdicts import BETTER, EQUAL, LISTED, ONCE, STALLED, UNLISTED, Verdict, confirm, judge
+
+checks = Checks()
+shown = set()  # the rules that have allowed a case
+
+
+def nodes(digits):
+    return frozenset(map(int, digits))
+
+
+def file(digits, *options, **more):
+    return File({int(digit): 1 for digit in digits}, frozenset(options), **more)
+
+
+def history(first, *steps, links=1):
+    return History(0, 5, first, (Start(frozenset(first.votes)), *steps), links)
+
+
+def rings(text, on=None, **more):
+    """The views of rings such as "12+ 3-", of which + has quorum. `more` changes those of the nodes `on`, or all."""
+    views = {}
+    for ring in text.split():
+        members = nodes(ring[:-1])
+        for node in members:
+            changes = more if on is None or node in nodes(on) else {}
+            views[node] = View(**{"quorate": ring[-1] == "+", "members": members, "heard": members, **changes})
+    return views
+
+
+def expect(name, wanted, story, corosync, motet, earlier=None, stalls=()):
+    """The verdict on the last step is `wanted`, a word or a rule. Before it both had the rings `earlier`, by default one of all."""
+    before = rings(earlier or "".join(map(str, story.file.votes)) + "+")
+
+    def run(last):
+        views = rings(last) if isinstance(last, str) else last
+        return Run([Scene(before)] * (len(story.steps) - 1) + [Scene(views, stalls=list(stalls))])
+
+    verdict = judge(story, run(corosync), run(motet))[-1]
+    shown.update(verdict.details if verdict.word == LISTED else ())
+    checks.that(f"{wanted}: {name}", verdict == Verdict(LISTED, (wanted,)) if wanted in RULES else verdict.word == wanted, verdict)
+
+
+def drawing():
+    histories = [draw(seed) for seed in range(1, 301)]
+    checks.that("a seed draws the same history again", histories[:20] == [draw(seed) for seed in range(1, 21)])
+    usual = histories[:40]
+    missing = set(Step.__subclasses__()) - {type(step) for story in usual for step in story.steps}
+    checks.that("the first 40 histories have every kind of step", not missing, missing)
+    traits = {trait for story in usual for trait in (*story.file.options, story.file.device, len(story.file.votes))}
+    missing = ({name for name, _ in SETUPS} - {"plain", "votes", "device"} | {"ffsplit", "lms", 2, 3, 4, 5}) - traits
+    checks.that("and every option and size", not missing, missing)
+    mixed = [story for story in usual if any(len({file.edition for file in world.loaded.values()}) > 1 for world in story.worlds())]
+    checks.that("in a quarter of them nodes run with different files", len(mixed) >= 10, len(mixed))
+    files = [file for story in histories for world in story.worlds() for file in world.on_disk.values()]
+    refused = [
+        file
+        for file in files
+        if ("two_node" in file.options and len(file.votes) != 2)
+        or (file.device and file.options - {"wait_for_all"})
+        or ("last_man_standing" in file.options and set(file.votes.values()) != {1})
+    ]
+    checks.that("no file is drawn that an engine refuses", not refused, refused[:1])
+    checks.that("no history has more than five machines or 25 steps", all(h.machines <= 5 and len(h.steps) <= 25 for h in histories))
+
+
+def worlds():
+    new = file("1234", edition=2)
+    story = history(file("123"), Cut((nodes("12"), nodes("3"))), Reload(1, new), Heal(), Crash(3), Start(nodes("4"), new))
+    _, _, cut, reloaded, healed, _, grown = story.worlds()
+    editions = {node: file.edition for node, file in reloaded.loaded.items()}
+    checks.that("a node that is cut off misses a reload", editions == {1: 2, 2: 2, 3: 1}, editions)
+    checks.that("it meets the new file only after the cut", new not in reloaded.met[3] and new in healed.met[3])
+    checks.that("a cut has foreseeable rings, and lists that differ have none", cut.is_plain() and not grown.is_plain())
+
+
+def views():
+    words = [Word(1, 1.0, False, 4, (1,)), Word(1, 2.0, True, 8, (1, 2)), Word(1, 6.0, False, 12, (1,)), Word(1, 7.5, True, 16, (1, 2))]
+    seen = view(words, 5.0, 9.0, {1})
+    checks.that("a view tells what was lost in between", seen == View(True, nodes("12"), nodes("1"), 1.5, nodes("2")), seen)
+    seen = view(words, 8.0, 9.0, {1, 2})
+    checks.that("and nothing of earlier steps", seen == View(True, nodes("12"), nodes("12")), seen)
+
+
+def comparing():
+    long = history(file("123"), LoseLong(3, 1.0))
+    expect("the same views", EQUAL, long, "123+", "123+")
+    expect("quorum that Corosync lacks", BETTER, long, "123-", "123+")
+    expect("no quorum", UNLISTED, long, "123+", "123-")
+    expect("the same after a stall", STALLED, long, "123+", "123-", stalls=["was not scheduled"])
+    expect("a node that has ended", UNLISTED, history(file("123"), Cut((nodes("12"), nodes("3")))), "12+ 3-", "12+")
+    expect("a pair that splits", UNLISTED, history(file("12", "two_node"), LoseLong(2, 1.0)), "12+", "1+ 2+")
+    expect("messages that do not pass", UNLISTED, long, "123+", rings("123+", on="3", heard=nodes("")))
+    expect("quorum lost in between", UNLISTED, long, "123+", rings("123+", on="3", lapse=0.01))
+    expect("a member lost in between", UNLISTED, long, "123+", rings("123+", on="12", left=nodes("3")))
+    expect("a restarted member lost in between", EQUAL, history(file("123"), Crash(3)), "123+", rings("123+", on="12", left=nodes("3")))
+    for seconds, wanted in ((1.4, UNLISTED), (2.2, EQUAL)):
+        story = history(file("123"), Pause(nodes("3"), seconds))
+        expect(f"a member lost in its pause of {seconds} s", wanted, story, "123+", rings("123+", on="12", left=nodes("3")))
+    against, stalled = Verdict(UNLISTED), Verdict(STALLED)
+    words = [confirm(*plays).word for plays in ((against, against), (against, Verdict(EQUAL)), (against, stalled), (stalled, against))]
+    checks.that("a difference counts only if it comes twice without a stall", words == [UNLISTED, ONCE, STALLED, STALLED], words)
+
+
+def rules():
+    pause = history(file("123"), Pause(nodes("3"), 2.2))
+    expect("a moment without quorum after a pause of T", "lease-ran-out", pause, "123+", rings("123+", on="3", lapse=0.3))
+    expect("a long time", UNLISTED, pause, "123+", rings("123+", on="3", lapse=6.0))
+    expect("a moment on a node that needs no lease from it", UNLISTED, pause, "123+", rings("123+", on="1", lapse=0.3))
+    expect("a moment after a short pause", UNLISTED, history(file("123"), Pause(nodes("3"), 1.4)), "123+", rings("123+", on="3", lapse=0.3))
+
+    lossy = Spoil(3, nodes("12"), 40)
+    expect("a lossy node is put out", "bad-link", history(file("123"), lossy), "123+", "12+ 3-")
+    expect("though its second link is good", UNLISTED, history(file("123"), lossy, links=2), "123+", "12+ 3-")
+    expect("for light loss", UNLISTED, history(file("123"), Spoil(3, nodes("12"), 5)), "123+", "12+ 3-")
+    expect("though the others need it", UNLISTED, history(file("1234"), Stop(4), lossy), "123+", "12- 3-", earlier="123+")
+    halves = history(file("1234", "auto_tie_breaker"), Cut((nodes("12"), nodes("34"))))
+    expect("the wrong half wins after a cut", UNLISTED, halves, "12+ 34-", "12- 34+")
+
+    tie = history(file("1234", "auto_tie_breaker"), Kill(nodes("234")), Start(nodes("2")))
+    expect("half of the votes come together", "tie-not-gained", tie, "12+", "12-", earlier="1-")
+    expect("half of the votes stay together", UNLISTED, halves, "12+ 34-", "12- 34-")
+    odd = file("123", "auto_tie_breaker", "wait_for_all")
+    expect("one node of three", "odd-tie", history(odd, Kill(nodes("23"))), "1+", "1-")
+    expect("two nodes of three", UNLISTED, history(odd, Kill(nodes("3"))), "12+", "12-")
+
+    standing = file("123", "last_man_standing")
+    expect("two of three start", "last-man-waits", history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
+    expect("two of three remain", UNLISTED, history(standing, Stop(3)), "12+", "12-")
+
+    def restarted_with(new):
+        return history(file("123"), Stop(3), Stop(2), Start(nodes("2"), new))
+
+    expect("no quorum by one member's file", "other-file", restarted_with(file("1234", edition=2)), "12+", "12-", earlier="1-")
+    expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
+    checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
+
+    page = pathlib.Path(TOP, "docs/quorum.md").read_text()
+    section = page.partition("\n## Where Corosync has quorum and Motet has none\n")[2].partition("\n## ")[0]
+    rows = re.findall(r"^\| `([\w-]+)` \|", section, re.M)
+    checks.that("docs/quorum.md has a row for each rule, and no other", sorted(rows) == sorted(RULES), rows)
+
+
+def order():
+    def found(first, *steps, until=9.0):
+        """Node 3 reads "quorate" up to `until`, and node 1 from second 5 on, without node 3."""
+        words = [Word(3, 1.0, True, 4, (1, 2, 3), still=until), Word(1, 5.0, True, 8, (1, 2), still=9.0)]
+        story = history(first, *steps)
+        return breaches(story, Run([Scene({}, begin=2.0, acted=8.8, end=9.0)] * len(story.steps), words), len(steps))
+
+    cut, plain, new = Cut((nodes("12"), nodes("3"))), file("123"), file("123", "wait_for_all", edition=2)
+    checks.that("Order: a node that is quorate beside a ring without it is found", found(plain, cut))
+    checks.that("not if it knew first", not found(plain, cut, until=4.9))
+    checks.that("nor while it stands still", not found(plain, Pause(nodes("3"), 4.0)))
+    checks.that("nor if it has missed a change", not found(plain, cut, Reload(1, new), LoseLong(1, 1.0)))
+    checks.that("but if it has met the new file since", found(plain, cut, Reload(1, new), Heal(), cut))
+
+
+for part in (drawing, worlds, views, comparing, rules, order):
+    part()
+checks.end()
