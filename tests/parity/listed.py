@@ -82,6 +82,14 @@ def last_man_waits(case):
     return not case.view.members >= set(case.file.votes) and not any(map(case.brought_quorum, case.view.members))
 
 
+def last_man_merge(case):
+    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
+        return False
+    staying = {node for node in case.view.members if case.brought_quorum(node)}
+    rings = [case.before[node].members for node in staying]
+    return any(len(ring) < len(case.file.votes) and 2 * len(ring & staying) <= len(ring) for ring in rings)
+
+
 def other_file(case):
     if not case.lacks_only_quorum():
         return False
@@ -101,6 +109,7 @@ RULES = {
     "tie-not-gained": tie_not_gained,
     "odd-tie": odd_tie,
     "last-man-waits": last_man_waits,
+    "last-man-merge": last_man_merge,
     "other-file": other_file,
 }
 

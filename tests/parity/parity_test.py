@@ -144,6 +144,9 @@ def rules():
     standing = file("123", "last_man_standing")
     expect("two of three start", "last-man-waits", history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
     expect("two of three remain", UNLISTED, history(standing, Stop(3)), "12+", "12-")
+    expect("one of the last two restarts", "last-man-merge", history(standing, Stop(3), Crash(2)), "12+", "12-", earlier="12+")
+    five = history(file("12345", "last_man_standing"), Stop(5), Stop(4), Crash(2))
+    expect("one of the last three restarts", UNLISTED, five, "123+", "123-", earlier="123+")
 
     def restarted_with(new):
         return history(file("123"), Stop(3), Stop(2), Start(nodes("2"), new))

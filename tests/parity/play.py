@@ -13,7 +13,7 @@ from harness.namespaces import address
 from harness.processes import signal_all
 from harness.qdevice import start_arbiter, start_device
 from harness.witness import Witness
-from history import DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT, LAST_MAN_WINDOW, LONG_BYTES, TOKEN, T
+from history import DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT, IDLE_T, LAST_MAN_WINDOW, LONG_BYTES, TOKEN, T
 from history import Crash, Cut, Heal, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
 from seen import Run, Scene, view
 
@@ -90,8 +90,10 @@ class _Player:
         elif isinstance(step, Kill):
             self.kill(step.nodes)
         elif isinstance(step, Crash):
+            begin = time.monotonic()
             self.kill({step.node})
             self.start({step.node} & after.running, after)
+            self.note_length(begin, IDLE_T - 0.5)  # else the others may rightly give it up before its links are back
         elif isinstance(step, Pause):
             self.pause(step)
         elif isinstance(step, LoseLong):
@@ -134,7 +136,10 @@ class _Player:
     def kill(self, numbers):
         """All at one instant, which Node.kill() is too slow for."""
         nodes = [node for node in map(self.cluster.node, numbers) if node.running()]
-        signal_all([pid for node in nodes for pid in tree(node.daemon())], signal.SIGKILL)
+        trees = [tree(node.daemon()) for node in nodes]
+        # A membership process that outlives its supervisor by a moment would leave the ring in order.
+        signal_all([pid for pids in trees for pid in pids[1:]], signal.SIGSTOP)
+        signal_all([pid for pids in trees for pid in pids], signal.SIGKILL)
         for number in numbers:
             self.end_clients(number, signal.SIGKILL)
         self.wait(5, lambda: not any(node.running() for node in nodes))
@@ -159,7 +164,7 @@ class _Player:
 
     def note_length(self, begin, most):
         if (seconds := time.monotonic() - begin) > most:
-            self.scene.stalls.append(f"the test was not scheduled, and the fault lasted {seconds:.2f} s")
+            self.scene.stalls.append(f"the machine was slow, and the fault lasted {seconds:.2f} s")
 
     def reload(self, step, world):
         for number in step.reached(world):
