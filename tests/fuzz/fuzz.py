@@ -36,14 +36,14 @@ def can_fuzz() -> bool:
     return subprocess.run(command, input=program, capture_output=True, check=False).returncode == 0
 
 
-def build(out: Path, targets: list[str]) -> None:
+def build(out: Path, targets: list[str], dry: bool = False) -> None:
     out.mkdir(parents=True, exist_ok=True)
     (out / ".gitignore").write_text("*\n")
     # All names relative to the source, as a compiler cache may write them into the files of dependencies.
     command = ["make", "-s", f"-j{os.cpu_count() or 1}", "-f", "tests/fuzz/targets.mk", f"OUT={os.path.relpath(out, SRC)}", *targets]
     # Not under the rules of the make that may have started us.
     environment = {k: v for k, v in os.environ.items() if k not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL")}
-    subprocess.run(command, check=True, cwd=SRC, env=environment)
+    subprocess.run([*command, *(["-n"] if dry else [])], check=True, cwd=SRC, env=environment, stdout=subprocess.DEVNULL if dry else None)
 
 
 def environment() -> dict[str, str]:
@@ -103,6 +103,7 @@ def main() -> int:
         return SKIP
     out: Path = options.build.resolve()
     targets: list[str] = options.targets or (IN_TESTS if options.seconds == 0 else [])
+    build(out, [], dry=True)  # a source that a target names may have moved
     build(out, targets)
     targets = targets or sorted(file.stem for file in (out / "bin").glob("*_fuzz"))
     seeds.make(SRC, out)

@@ -29,7 +29,7 @@ ROOMS_pages_fuzz := $(ENGINE) $(CONFDB) workers/metrics
 ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transport/knet supervisor
 ROOMS_http_fuzz := $(ENGINE) workers/metrics
 ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma
-ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/udp
+ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/common
 LIBS_reader_fuzz := -lyaml-cpp
 LIBS_control_fuzz := -lyaml-cpp
 LIBS_pages_fuzz := -lmicrohttpd
@@ -46,7 +46,7 @@ PART_supervisor := keyfile
 PART_membership/transport := key
 PART_membership/transport/knet := notes note_reader
 PART_membership/transport/rdma := link link_traffic peer
-PART_membership/transport/udp := address
+PART_membership/transport/common := address
 
 TARGETS := $(patsubst ROOMS_%,%,$(filter ROOMS_%_fuzz,$(.VARIABLES)))
 ifneq ($(shell pkg-config --exists libmicrohttpd && echo yes),yes)
