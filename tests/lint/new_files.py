@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Format and static checks of files that are newer than the first release; older files are left as they are.
 
-new_files.py [--fix] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
+new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
+
+clang-tidy passes over a source that it has passed in the last release, if neither it nor a header of ours that it includes nor
+.clang-tidy has changed since; --all analyses these too.
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
 CLANG_TIDY names another clang-tidy than that in PATH.
@@ -17,6 +20,7 @@ import subprocess
 import sys
 
 FIRST_RELEASE = "397fc09137c08d174dd256c38664e561c5158cdd"
+LAST_RELEASE = "596c320ddb6152ae1909355c44c8aa695ff9875a"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
@@ -29,6 +33,26 @@ def new_files() -> list[str] | None:
     git = ["git", "diff", "--name-only", "--diff-filter=A", "--find-renames", FIRST_RELEASE]
     answer = subprocess.run(git, capture_output=True, text=True)
     return answer.stdout.split() if answer.returncode == 0 else None
+
+
+def reads(name: str, found: set[str]) -> set[str]:
+    """This file and all of the tree that it includes, whatever conditions stand around them."""
+    found.add(name)
+    with open(name, encoding="utf-8") as file:
+        included = re.findall(r'^\s*#\s*include\s*[<"]([^>"]+)', file.read(), re.M)
+    folders = [os.path.dirname(name), *(flag[2:] for flag in FLAGS if flag.startswith("-I"))]
+    for path in {os.path.normpath(os.path.join(folder, header)) for header in included for folder in folders}:
+        if path not in found and os.path.isfile(path):
+            reads(path, found)
+    return found
+
+
+def changed_sources(sources: list[str]) -> list[str]:
+    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", LAST_RELEASE], capture_output=True, text=True)
+    changed = set(answer.stdout.split())
+    if answer.returncode != 0 or ".clang-tidy" in changed:
+        return sources
+    return [name for name in sources if reads(name, set()) & changed]
 
 
 def is_python(name: str) -> bool:
@@ -55,12 +79,15 @@ def tidy(name: str, headers: str) -> tuple[int, str]:
 
 def main(arguments: list[str]) -> int:
     fix = "--fix" in arguments
-    names = [a for a in arguments if a != "--fix"] or new_files()
+    given = [a for a in arguments if a not in ("--fix", "--all")]
+    names = given or new_files()
     if names is None:
         print("lint: the history of this tree is not complete, so new files are not known")
         return 0
     names = [n for n in names if os.path.isfile(n)]
     sources = [n for n in names if n.endswith((".cpp", ".c"))]
+    if not given and "--all" not in arguments:
+        sources = changed_sources(sources)
     formatted = [n for n in names if n.endswith((".cpp", ".c", ".h"))]
     scripts = [n for n in names if is_python(n)]
     jobs: list[tuple[str, list[str]]] = []
@@ -87,7 +114,7 @@ def main(arguments: list[str]) -> int:
     for tool in missing:
         print(f"lint: {tool} is not installed, so nothing was checked with it")
     bad += len(missing) if os.environ.get("CI") else 0
-    print(f"lint: {len(names)} new files, {'no' if bad == 0 else bad} complaint{'' if bad == 1 else 's'}")
+    print(f"lint: {len(names)} new files, {len(sources)} sources analysed, {'no' if bad == 0 else bad} complaint{'' if bad == 1 else 's'}")
     return 1 if bad else 0
 
 
