@@ -78,7 +78,7 @@ int check(const std::string& libexec, const std::string& file, const Options& op
 }
 
 // After a boot a name server or an interface may come later than this node: it waits, because nobody would start it again. A
-// service manager does, and holds up the boot meanwhile, so there the wait has an end.
+// service manager holds up the boot meanwhile, so there the wait has an end.
 Reading read_when_possible(const Options& options, const std::string& file, const std::string& libexec, Notify& notify) {
     const Instant end = notify.has_manager() ? loop::monotonic_now() + kManagerWaitsMax : kNever;
     // These would end the process; the loop takes them later.
@@ -159,7 +159,7 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
 }
 
 // In the place of a supervisor that has become this program; its children are ours. Whatever fails here ends them, because
-// they die with us, and the service manager starts the node anew.
+// they die with us.
 int take_over(const char* descriptor, char* const* arguments) {
     const int file = std::atoi(descriptor);
     unsetenv(TakeOver::kEnvironment);

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kTakeMax = seconds(5);         // for membership to confirm a new configuration
 constexpr std::size_t kChangesShown = 64;         // lines in the log; further changes are counted
-constexpr int kExitKilled = 255;                  // as Corosync; a service manager must not start us again
+constexpr int kExitKilled = 255;                  // as Corosync
 
 // Numbers of cfg::Operation, which the worker's room defines; a worker's word, so unknown ones are possible.
 enum Operation : std::uint64_t { kStop = 1, kDie, kReopenLogs, kPrepare, kCommit, kDiscard };

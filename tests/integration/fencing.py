@@ -38,7 +38,7 @@ FAULTS = {
     "long-hang": "the same with a supervisor that waits for --hang-ms",
     "kill-membership": "its motet-membership is killed",
     "kill-all": "all its processes of Motet are killed",
-    "kill-all-restart": "the same, and Motet is started again after 0.1 s",
+    "kill-all-restart": "the same, and somebody starts Motet again at once, while sbd goes on",
 }
 LASTING = ("reject", "cut", "deaf", "mute", "kill-all")  # node 3 cannot come back from these
 OF_MEMBERSHIP = ("hang", "long-hang", "kill-membership")

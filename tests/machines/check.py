@@ -12,6 +12,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
   day_two   motetctl makes, grows, changes and shrinks a cluster over ssh, while Pacemaker's resource runs
+  fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
   units     the unit tests, with the compiler and libraries of each of these; an hour
@@ -30,6 +31,7 @@ from pathlib import Path
 
 import cluster_tools
 import day_two
+import fencing
 import package
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import succeeds, tool, works_again
@@ -47,7 +49,7 @@ PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
     build-essential debhelper ccache autoconf automake libtool libcap-ng-dev libgtest-dev libibverbs-dev libknet-dev libmicrohttpd-dev
     libqb-dev librdmacm-dev libseccomp-dev libssl-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
-    +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
+    -sbd +sbd +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
@@ -384,7 +386,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh,day_two")
+    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -403,7 +405,7 @@ def main() -> int:
     os.environ.setdefault("MACHINES", "motet-check")
     directory = HOME / "motet-machines"
     directory.mkdir(parents=True, exist_ok=True)
-    if unknown := set(steps) - {"migrate", "cluster", "back", "upgrade", "releases", "units", *ON_FRESH}:
+    if unknown := set(steps) - {"migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH else SUITES
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
@@ -435,6 +437,10 @@ def main() -> int:
         if "day_two" in steps:
             day_two.check(checks, root["fresh"], packages["trixie"])
 
+    def fenced_cluster() -> None:
+        if "fencing" in steps:
+            fencing.check(checks, root["bookworm"], packages["bookworm"])
+
     def one_cluster() -> None:
         if "migrate" in steps:
             up(NODES, root)
@@ -458,7 +464,7 @@ def main() -> int:
     try:
         side_by_side(checks, one_cluster, another)
         side_by_side(checks, managed_cluster, single_machines)
-        side_by_side(checks, changed_cluster)
+        side_by_side(checks, changed_cluster, fenced_cluster)
     finally:
         if not options.keep:
             with contextlib.suppress(RuntimeError):

@@ -1,9 +1,8 @@
 """A cluster under Pacemaker through its life, with one command of motetctl for each task and real ssh between the machines."""
-import os
 from pathlib import Path
 
 from cluster_tools import does
-from lab import Checks, evidence, install, members, numbers, online, place_of_work, run, succeeds, tool
+from lab import Checks, evidence, install, members, numbers, online, place_of_work, root_of, run, succeeds, tool
 
 NODES = ("alpha", "beta", "gamma", "delta", "epsilon", "zeta")
 FIRST, SECOND = NODES[:2]
@@ -27,11 +26,6 @@ def prepare(root: Path, packages: Path) -> dict[str, str]:
     tool("up", *NODES[1:], "--from", root_of(FIRST))
     tool("up", FIRST)
     return {name: f"{name}=10.77.0.{number}" for name, number in numbers(NODES).items()}
-
-
-def root_of(node: str) -> Path:
-    """A machine's disk."""
-    return Path(os.environ.get("MACHINES_DIR", "/var/tmp")) / os.environ["MACHINES"] / node / "root"
 
 
 def works(checks: Checks, *nodes: str) -> None:

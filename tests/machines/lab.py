@@ -1,4 +1,5 @@
 """What the steps of `make check-machines` share: commands on machines, questions to them, and the lines of the result."""
+import os
 import subprocess
 import sys
 import threading
@@ -102,6 +103,11 @@ def numbers(nodes: tuple[str, ...]) -> dict[str, int]:
     """The last part of the address of each of these machines."""
     listed = [line.split() for line in tool("list").stdout.splitlines()]
     return {name: int(address.split(".")[-1]) for name, address, *_ in listed if name in nodes}
+
+
+def root_of(node: str) -> Path:
+    """A machine's disk."""
+    return Path(os.environ.get("MACHINES_DIR", "/var/tmp")) / os.environ["MACHINES"] / node / "root"
 
 
 def install(node: str, packages: Path, *more: str) -> str:

@@ -1,8 +1,9 @@
-# Packages on real systemd machines: a quarter of an hour, and before that the time to build them for two releases. A part of it:
+# Packages on real systemd machines: half an hour, and before that the time to build them for two releases. A part of it:
 # MACHINES_STEPS="--only upgrade --keep". Debian unstable, on request: MACHINES_STEPS="--only releases". Packages that are
 # there already, for instance from `make deb`: MACHINES_STEPS="--packages trixie=DIR".
 EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.py tests/machines/lab.py \
-	tests/machines/package.py tests/machines/cluster_tools.py tests/machines/day_two.py tests/machines/architectures tests/machines/emulated
+	tests/machines/package.py tests/machines/cluster_tools.py tests/machines/day_two.py tests/machines/fencing.py \
+	tests/machines/architectures tests/machines/emulated
 .PHONY: check-machines
 check-machines: dist
 	@$(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version "$$($(build_version))" $(MACHINES_STEPS); \
