@@ -38,7 +38,7 @@ constexpr Duration kFarewellMax = milliseconds(500);    // of an orderly end, fo
 constexpr Duration kWithdrawalMax = milliseconds(200);  // and for a quorum worker that is still there
 constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
 // A service's step of a synchronisation, for which the whole cluster waits: so long with nothing taken from its deliveries,
-// and altogether. The count of votes may wait for a quorum device on top of that.
+// and altogether; neither less than token + consensus. The count of votes may wait for a quorum device on top of that.
 constexpr Duration kStepIdleMax = seconds(10), kStepMax = seconds(60);
 constexpr Duration kStepCountMax = milliseconds(500);   // counted between two looks: if we were stopped, the worker may have been too
 constexpr int kStartTimeoutMs = 30'000;
@@ -545,7 +545,9 @@ void Process::watch_synchronisation() {
     watched_for_ = watched_for_ + passed;
     watched_idle_ = cursor == std::exchange(watched_cursor_, cursor) ? watched_idle_ + passed : Duration{};
     const Duration device = awaited.service == sync::kVotequorum ? settings_.device_sync_timeout : Duration{};
-    if (watched_idle_ > kStepIdleMax + device || watched_for_ > kStepMax + device) link->cut("it does not finish its part of a synchronisation");
+    const Duration patience = settings_.token + settings_.consensus;
+    if (watched_idle_ > std::max(kStepIdleMax, patience) + device || watched_for_ > std::max(kStepMax, patience) + device)
+        link->cut("it does not finish its part of a synchronisation");
 }
 
 // Log lines may be lost, these must not be: nobody would replace a broken worker, or call the node ready.

@@ -3,6 +3,7 @@
 #include <csignal>
 
 #include "libs/base/log.h"
+#include "libs/config/totem_settings.h"
 #include "supervisor/events.h"
 #include "supervisor/parts.h"
 #include "supervisor/supervisor.h"
@@ -11,8 +12,18 @@ namespace motet::supervisor {
 namespace {
 
 constexpr Duration kStuckMax = seconds(3);  // a worker that has work and does none
+// Silence is counted from the last status page, and the quorum worker is to notice the end of its leases first.
+constexpr Duration kBeyondPatience = seconds(2);
 
 }  // namespace
+
+// The other nodes wait token + consensus for this one. Neither we nor the service manager give up sooner.
+void Supervisor::configure_patience() {
+    const config::TotemSettings totem = config::derive(start_.configuration.snapshot);
+    const Duration patience = totem.token + totem.consensus + kBeyondPatience;
+    membership_hang_ = std::max(start_.options.hang, patience);
+    notify_.tolerate(patience);
+}
 
 bool Supervisor::membership_is_realtime() const {
     const Scheduling::RealTime wanted = scheduling_of(start_.configuration.snapshot).real_time;
@@ -96,7 +107,7 @@ void Supervisor::look_for_hung_children() {
                                    {.progress = status ? static_cast<std::uint64_t>(status->written_ns) : 0,
                                     .used = time->used,
                                     .runnable = time->runnable},
-                                   start_.options.hang))
+                                   i == kMembership ? membership_hang_ : start_.options.hang))
             what = "has been silent for " + std::to_string(child.silent.lasting(now_).ms()) + " ms";
         if (what.empty()) continue;
         events::note({.process = plan_[i].name,

@@ -4,6 +4,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
@@ -13,6 +14,7 @@ namespace motet::supervisor {
 namespace {
 
 constexpr std::size_t kOwedMax = 4096;   // bytes; the oldest lines go
+constexpr int kPeriods = 3;              // in the watchdog's time: two may be missed
 
 }  // namespace
 
@@ -25,7 +27,7 @@ Notify::Notify() {
     const char* pid = getenv("WATCHDOG_PID");
     if (period_us != nullptr && (pid == nullptr || std::atol(pid) == getpid())) {
         const long long us = std::atoll(period_us);
-        if (us > 0) watchdog_ = microseconds(us) / 3;   // two may be missed
+        if (us > 0) watchdog_ = microseconds(us) / kPeriods;
     }
     for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"}) unsetenv(name);
 }
@@ -43,6 +45,11 @@ void Notify::say(const std::string& lines) {
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address_.size());
     const ssize_t sent = sendto(socket_.get(), owed_.data(), owed_.size(), MSG_NOSIGNAL | MSG_DONTWAIT, reinterpret_cast<const sockaddr*>(&to), size);
     if (sent >= 0 || (errno != EAGAIN && errno != ENOBUFS)) owed_.clear();
+}
+
+void Notify::tolerate(Duration pause) {
+    // The pause may begin just before WATCHDOG=1 is due.
+    if (watchdog_.ns > 0) say("WATCHDOG_USEC=" + std::to_string(std::max(watchdog_ * kPeriods, pause + watchdog_).us()));
 }
 
 void Notify::status(const std::string& text) {

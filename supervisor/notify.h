@@ -19,6 +19,8 @@ public:
     bool has_manager() const { return !address_.empty(); }
     // How often WATCHDOG=1 is due; zero: never.
     Duration watchdog_period() const { return watchdog_; }
+    // Has the manager's watchdog bear a pause of this length. It never gets shorter than the unit says.
+    void tolerate(Duration pause);
 
     template <class Archive>
     void transfer(Archive& a) { a(socket_, address_, watchdog_); }

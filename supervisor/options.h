@@ -26,7 +26,7 @@ struct Options {
     bool ordinary = false;                 // nothing is real-time, whatever the configuration says
     bool foreground = false, check = false, version = false, help = false;
     log::Level log_level = log::Level::info;
-    Duration hang = seconds(10);           // a child silent for this long is replaced
+    Duration hang = seconds(10);           // a child silent for this long is replaced; see configure_patience() for membership
 };
 
 // For a process that leaves its directory. `option` is named in an error.

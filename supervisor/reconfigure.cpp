@@ -199,6 +199,7 @@ void Supervisor::look_after_key() {
 // What of the configuration is the supervisor's own.
 void Supervisor::put_into_force() {
     limits_ = ConnectionLimits::of(start_.configuration.snapshot);
+    configure_patience();
     configure_watchdog();
     logging::configure(start_.configuration.snapshot, start_.options.log_level);
 }

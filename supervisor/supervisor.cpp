@@ -127,6 +127,7 @@ int Supervisor::run() {
         state_.start(now_, first);
         act(std::move(first));
     }
+    configure_patience();
     configure_watchdog();
     start_namesake();
     while (!quit_) {

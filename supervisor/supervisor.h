@@ -114,6 +114,7 @@ private:
     static std::uint64_t listening_tag(std::size_t index);
 
     void tick();
+    void configure_patience();
     void look_for_hung_children();
     void renew_workers();
     bool membership_is_realtime() const;
@@ -201,6 +202,7 @@ private:
     control::Message message_;
     std::uint64_t next_link_ = 1, boot_ = 0, refused_ = 0;
     Instant now_{}, started_at_{}, last_round_{}, not_hung_before_{}, tick_due_{}, watchdog_due_ = kNever;
+    Duration membership_hang_;                    // of silence, after which it is replaced
     Watchdog device_;
     bool verdict_obeyed_ = false;
     Instant reboot_due_{};

@@ -29,6 +29,7 @@ integration_tests = \
 	tests/integration/lock.py \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
+	tests/integration/long_token.py \
 	tests/integration/manual_examples.py \
 	tests/integration/membership_death.py \
 	tests/integration/metrics.py \
