@@ -188,8 +188,9 @@ int start(int argc, char** argv) {
     const Result<Options> options = corosync ? Result<Options>(as_corosync) : parse_options(argc, argv);
     if (!options) return fail(kExitUsage, options.error());
     if (options->help) return std::fputs(kHelp, stdout) < 0 ? kExitStart : kExitOk;
-    if (!options->can_take_over.empty()) return options->can_take_over == TakeOver::needed() ? kExitOk : kExitStart;
+    if (!options->can_take_over.empty()) return TakeOver::reads(options->can_take_over) ? kExitOk : kExitStart;
     if (options->version) return std::printf("motet %s\n", version()) < 0 ? kExitStart : kExitOk;
+    loop::choose_clock_for_new_node();
     log::set_level(options->log_level);
     umask(022);
     avoid_oom_killer();

@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/loop/loop.h"
 #include "libs/ring/segment.h"
 #include "supervisor/plan.h"
 
@@ -22,6 +23,10 @@ namespace {
 constexpr char kMagic[8] = {'M', 'T', 'T', 'A', 'K', 'E', 'O', 'V'};
 
 void close_on_exec(int fd, bool yes) { fcntl(fd, F_SETFD, yes ? FD_CLOEXEC : 0); }
+
+std::string format_of(clockid_t clock) {
+    return std::to_string(TakeOver::kFormat) + ":" + Plan::own_names() + (clock == CLOCK_BOOTTIME ? ":boottime" : "");
+}
 
 }  // namespace
 
@@ -105,7 +110,10 @@ Result<TakeOver> TakeOver::load(int fd) {
     return TakeOver(std::move(all));
 }
 
-std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names(); }
+// Programs that know only CLOCK_MONOTONIC would take the leases of this node for longer than they are.
+std::string TakeOver::needed() { return format_of(loop::clock_id()); }
+
+bool TakeOver::reads(const std::string& needed) { return needed == format_of(CLOCK_BOOTTIME) || needed == format_of(CLOCK_MONOTONIC); }
 
 Result<std::string> own_program() {
     char self[PATH_MAX];

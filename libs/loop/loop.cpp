@@ -2,12 +2,15 @@
 #include "libs/loop/loop.h"
 
 #include <sys/epoll.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
+#include <limits>
 #include <utility>
 
 namespace motet::loop {
@@ -23,30 +26,63 @@ epoll_event event_of(std::uint64_t tag, Interest interest) {
     return event;
 }
 
+constexpr std::uint64_t kResumeTag = UINT64_MAX;
+constexpr const char *kClockVariable = "MOTET_CLOCK", *kBoottime = "boottime";
+
+clockid_t inherited_clock() noexcept {
+    const char* chosen = std::getenv(kClockVariable);
+    return chosen != nullptr && std::strcmp(chosen, kBoottime) == 0 ? CLOCK_BOOTTIME : CLOCK_MONOTONIC;
+}
+clockid_t node_clock = inherited_clock();
+
+Instant read_clock(clockid_t clock) {
+    timespec now{};
+    clock_gettime(clock, &now);
+    return {static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec};
+}
+
 }  // namespace
 
-Instant monotonic_now() {
-    timespec now{};
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return {static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec};
+Instant monotonic_now() { return read_clock(node_clock); }
+
+void choose_clock_for_new_node() {
+    if (setenv(kClockVariable, kBoottime, 1) == 0) node_clock = CLOCK_BOOTTIME;
 }
 
-Instant coarse_now() {
-    timespec now{};
-    clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-    return {static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec};
+clockid_t clock_id() { return node_clock; }
+
+Duration time_suspended() {
+    const Instant awake = read_clock(CLOCK_MONOTONIC);
+    return monotonic_now() - awake;
 }
+
+Instant coarse_now() { return read_clock(CLOCK_MONOTONIC_COARSE); }
 
 Result<Poller> Poller::create() {
     const int fd = epoll_create1(EPOLL_CLOEXEC);
     if (fd < 0) return error("epoll_create1: %s", std::strerror(errno));
-    return Poller(fd);
+    Poller poller(fd);
+    if (const Status watched = poller.watch_for_resume(); !watched) return watched.error();
+    return poller;
 }
 
-Poller::Poller(Poller&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+// The timeout of epoll stands still during a suspend. The kernel cancels a timer of this kind at each resume, as at each step of
+// the wall clock. Watched by its edges it need never be read or set again, so it costs no system call and no place in a sandbox.
+Status Poller::watch_for_resume() {
+    resume_ = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    const itimerspec never{.it_interval = {}, .it_value = {.tv_sec = std::numeric_limits<time_t>::max(), .tv_nsec = 0}};
+    epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.u64 = kResumeTag}};
+    if (resume_ < 0 || timerfd_settime(resume_, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr) != 0 ||
+        epoll_ctl(fd_, EPOLL_CTL_ADD, resume_, &event) != 0)
+        return error("cannot make a timer: %s", std::strerror(errno));
+    return Done{};
+}
+
+Poller::Poller(Poller&& other) noexcept : fd_(std::exchange(other.fd_, -1)), resume_(std::exchange(other.resume_, -1)) {}
 
 Poller::~Poller() {
     if (fd_ >= 0) close(fd_);
+    if (resume_ >= 0) close(resume_);
 }
 
 Status Poller::add(int fd, std::uint64_t tag, Interest interest) {
@@ -78,14 +114,16 @@ std::span<const Ready> Poller::wait(Instant deadline) {
 std::span<const Ready> Poller::wait_ms(int timeout_ms) {
     std::array<epoll_event, kBatchMax> events;
     const int n = epoll_wait(fd_, events.data(), static_cast<int>(events.size()), timeout_ms);
+    std::size_t count = 0;
     for (int i = 0; i < n; ++i) {
+        if (events[i].data.u64 == kResumeTag) continue;
         const std::uint32_t flags = events[i].events;
-        ready_[i] = {.tag = events[i].data.u64,
-                     .readable = (flags & EPOLLIN) != 0,
-                     .writable = (flags & EPOLLOUT) != 0,
-                     .hung_up = (flags & (EPOLLHUP | EPOLLRDHUP | EPOLLERR)) != 0};
+        ready_[count++] = {.tag = events[i].data.u64,
+                           .readable = (flags & EPOLLIN) != 0,
+                           .writable = (flags & EPOLLOUT) != 0,
+                           .hung_up = (flags & (EPOLLHUP | EPOLLRDHUP | EPOLLERR)) != 0};
     }
-    return {ready_.data(), static_cast<std::size_t>(std::max(n, 0))};
+    return {ready_.data(), count};
 }
 
 }  // namespace motet::loop

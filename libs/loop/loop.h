@@ -2,6 +2,7 @@
 #pragma once
 #include <array>
 #include <cstdint>
+#include <ctime>
 #include <span>
 
 #include "libs/base/result.h"
@@ -9,9 +10,18 @@
 
 namespace motet::loop {
 
-// CLOCK_MONOTONIC, without a system call.
+// The node's clock, without a system call. It is CLOCK_BOOTTIME, so that a lease also runs out while the machine is suspended.
+//
+// The processes of a node hand each other instants and save them for their successors, so all must read the same clock. Older
+// releases read CLOCK_MONOTONIC, and their membership process outlives an upgrade. The supervisor therefore chooses the clock
+// when it starts a node, and its children and successors inherit the choice; without one it is CLOCK_MONOTONIC.
 Instant monotonic_now();
-// The same, some milliseconds behind and several times cheaper: for limits that are looked at after every message.
+void choose_clock_for_new_node();
+clockid_t clock_id();
+// How far that clock is ahead of CLOCK_MONOTONIC.
+Duration time_suspended();
+// Another clock, some milliseconds behind and several times cheaper: for limits that are looked at after every message. Its
+// instants can be compared only with each other.
 Instant coarse_now();
 
 struct Interest {
@@ -36,21 +46,24 @@ public:
     Poller& operator=(Poller&&) = delete;
     ~Poller();
 
+    // The tag UINT64_MAX is the poller's own.
     Status add(int fd, std::uint64_t tag, Interest interest = {});
     Status modify(int fd, std::uint64_t tag, Interest interest);
     // To be called before close() when anybody else holds the same open file: the registration would outlive it.
     void remove(int fd);
 
     // Until something is ready or `deadline` has passed (never early, rounded up to a millisecond; a deadline in the past
-    // only looks). The result is valid until the next call. Signals may end the wait early.
+    // only looks). The result is valid until the next call. Signals may end the wait early, and so does a step of
+    // the wall clock or the end of a suspend.
     std::span<const Ready> wait(Instant deadline);
     // Only looks: no clock read.
     std::span<const Ready> look() { return wait_ms(0); }
 
 private:
     explicit Poller(int fd) : fd_(fd) {}
+    Status watch_for_resume();
     std::span<const Ready> wait_ms(int timeout_ms);
-    int fd_ = -1;
+    int fd_ = -1, resume_ = -1;
     std::array<Ready, kBatchMax> ready_{};
 };
 

@@ -1,6 +1,6 @@
 // A page in which one process publishes its status as text and which others read at any time, even while the writer
 // hangs or is dead. Sequence lock: odd while being written; a reader retries a bounded number of times.
-// Layout: u64 sequence, u64 CLOCK_MONOTONIC ns of the writing, u32 length, u32 pid, bytes.
+// Layout: u64 sequence, u64 ns (the node's clock) of the writing, u32 length, u32 pid, bytes.
 #pragma once
 #include <cstddef>
 #include <cstdint>

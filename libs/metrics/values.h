@@ -30,7 +30,7 @@ enum class ValueType : std::uint8_t { i8 = 1, u8 = 2, i16 = 3, u16 = 4, i32 = 5,
 
 inline constexpr std::size_t kValueNameMax = 255, kValueTextMax = 1024;   // bytes; longer ones are left out
 
-// Layout of an area: u64 sequence (odd while being written), u64 CLOCK_MONOTONIC ns of the writing, u32 pid, u32 length, u32
+// Layout of an area: u64 sequence (odd while being written), u64 ns (the node's clock) of the writing, u32 pid, u32 length, u32
 // entries, u32 left out; then per entry u8 type, u8 name length, u16 value length, name, value.
 class ValueWriter {
 public:

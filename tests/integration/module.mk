@@ -65,6 +65,7 @@ integration_tests = \
 	tests/integration/slow_reader.py \
 	tests/integration/small_path.py \
 	tests/integration/successors.py \
+	tests/integration/suspend.py \
 	tests/integration/transports.py \
 	tests/integration/udps.py \
 	tests/integration/views.py \
@@ -132,7 +133,8 @@ check_PROGRAMS += \
 	tests/integration/clients/quorum_witness \
 	tests/integration/clients/sam_app \
 	tests/integration/clients/service_load \
-	tests/integration/clients/silent
+	tests/integration/clients/silent \
+	tests/integration/clients/slept
 cpg_client_libs = libs/client/libcpg.la libs/client/libcorosync_common.la
 tests_integration_clients_ask_as_SOURCES = tests/integration/clients/ask_as.cpp
 tests_integration_clients_ask_as_LDADD = libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
@@ -160,3 +162,6 @@ tests_integration_clients_quorum_witness_LDADD = libs/client/libquorum.la $(cpg_
 tests_integration_clients_sam_app_LDADD = libs/client/libsam.la
 tests_integration_clients_service_load_LDADD = libs/client/libcmap.la libs/client/libcpg.la libs/client/libcfg.la libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcorosync_common.la
 tests_integration_clients_silent_LDADD = $(cpg_client_libs)
+# A library to preload.
+tests_integration_clients_slept_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_integration_clients_slept_LDFLAGS = -Wc,-shared

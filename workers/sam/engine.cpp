@@ -8,6 +8,7 @@
 #include <cstdlib>
 
 #include "libs/base/log.h"
+#include "libs/loop/loop.h"
 
 namespace motet::sam {
 namespace {
@@ -128,7 +129,9 @@ void SamEngine::values(metrics::ValueWriter& out) const {
             out.text(base + "recovery", app.restarts_itself ? "restart" : "quit");
             out.u64(base + "poll_period", app.interval_ms);
             // Once a second at most: each change is told to whoever tracks the key.
-            out.u64(base + "last_updated", app.heard_ns / 1'000'000'000 * 1'000'000'000);
+            // Clients compare it with CLOCK_MONOTONIC.
+            const std::uint64_t heard_ns = app.heard_ns - std::min(app.heard_ns, static_cast<std::uint64_t>(loop::time_suspended().ns));
+            out.u64(base + "last_updated", heard_ns / 1'000'000'000 * 1'000'000'000);
             out.text(base + "state", app.state);
         }
         out.text(base + "name", app.name);

@@ -55,11 +55,12 @@ class LoopbackNode(Node):
         self.config, self.before, self.options = config, list(before), list(options)
         self.run_dir, self.state_dir = cluster.file(f"run{number}"), cluster.file(f"state{number}")
         self.log_path = cluster.file(f"node{number}.log")
+        self.program = ""  # in the place of the built one
         self.process: subprocess.Popen[bytes] | None = None
 
     def command(self, *more: str) -> list[str]:
         places = ["--config", self.config, "--runtime-dir", self.run_dir, "--state-dir", self.state_dir]
-        return [*self.before, binary("motet"), *places, "--node", str(self.number), *self.options, *more]
+        return [*self.before, self.program or binary("motet"), *places, "--node", str(self.number), *self.options, *more]
 
     def start(self) -> LoopbackNode:
         os.makedirs(self.state_dir, exist_ok=True)

@@ -1,6 +1,7 @@
 // The poller over socket pairs; deadlines only where waiting ends at once.
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -112,6 +113,25 @@ TEST_F(LoopTest, MoreThanABatchIsReportedOverSeveralLooks) {
     std::sort(seen.begin(), seen.end());
     for (std::size_t i = 0; i < seen.size(); ++i) EXPECT_EQ(seen[i], i);
     for (const int fd : all) close(fd);
+}
+
+// A resume makes the poller's timer tick, as this request (TFD_IOC_SET_TICKS) does.
+TEST_F(LoopTest, EachResumeEndsOneWait) {
+    const auto resume = [] {
+        std::uint64_t ticks = 1;
+        for (int fd = 3; fd < 64; ++fd)
+            if (ioctl(fd, _IOW('T', 0, std::uint64_t), &ticks) == 0) return true;
+        return false;
+    };
+    for (int i = 0; i < 2; ++i) {
+        if (!resume()) GTEST_SKIP() << "this kernel cannot make a timer tick";
+        const Instant far = monotonic_now() + seconds(30);
+        EXPECT_TRUE(poller.wait(far).empty());
+        EXPECT_LT(monotonic_now(), far);
+        const Instant near = monotonic_now() + milliseconds(2);
+        poller.wait(near);
+        EXPECT_GE(monotonic_now(), near);
+    }
 }
 
 TEST_F(LoopTest, WhatCannotBeWatchedIsAnError) {
