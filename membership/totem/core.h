@@ -18,6 +18,7 @@
 #include "membership/totem/frame_pool.h"
 #include "membership/totem/node_set.h"
 #include "membership/totem/packing.h"
+#include "membership/totem/pieces.h"
 #include "membership/totem/rotation_timer.h"
 #include "membership/totem/sort_queue.h"
 #include "membership/totem/timers.h"
@@ -110,6 +111,8 @@ private:
     bool repairs() const { return among_motet_ && state_ == State::operational && memb_.size() > 1; }
     std::uint32_t miss_count() const;
     std::uint32_t answer_requests(wire::Token& token, SortQueue& store, std::uint32_t allowed);
+    void repeat(const Frame& frame, std::uint32_t repeats);
+    void on_piece(const Piece& piece);
     std::uint32_t request_missing(wire::Token& token, SortQueue& store);
     bool needs_token() const;
     void token_left();
@@ -204,6 +207,7 @@ private:
     const std::uint32_t ring_start_;
     std::size_t body_max_;             // M: most bytes of a plain frame's body
     std::size_t packet_ = 0;           // the longest frame that travels in one packet; 0: not known
+    Pieces pieces_;
     const std::size_t queue_bytes_;    // Q frames of M bytes
     std::vector<NodeId> listed_;       // configured nodes, sorted
 

@@ -36,6 +36,7 @@ void Core::on_mcast(ByteView bytes) {
         ++counters_.dropped_duplicate;
         return;
     }
+    pieces_.forget(mcast->seq);
     const Frame& frame = store.insert(copy_frame(*mcast, bytes));
     if (wire::seq_lt(high_seq_, frame.seq)) {
         high_seq_ = frame.seq;

@@ -21,11 +21,33 @@ std::uint32_t Core::answer_requests(wire::Token& token, SortQueue& store, std::u
             continue;
         }
         congestion_.sent(frame->size, true, now_);
-        out_->multicast(frame->bytes());
+        repeat(*frame, store.answered(item.seq));
         token.retransmit.erase(i);
         ++sent;
     }
     return sent;
+}
+
+// The first repeat is whole, since most losses are rare. So is every fourth, for members that know no pieces.
+void Core::repeat(const Frame& frame, std::uint32_t repeats) {
+    const std::size_t room = Piece::room(packet_);
+    if (!among_motet_ || room == 0 || frame.size <= packet_ || repeats % 4 == 1) return out_->multicast(frame.bytes());
+    Piece piece{.sender = config_.self, .ring = ring_, .seq = frame.seq, .total = frame.size, .offset = 0, .bytes = {}};
+    for (; piece.offset < frame.size; piece.offset += static_cast<std::uint32_t>(room)) {
+        piece.bytes = frame.bytes().subspan(piece.offset, std::min<std::size_t>(room, frame.size - piece.offset));
+        scratch_.clear();
+        encode_piece(piece, scratch_);
+        out_->multicast(scratch_);
+    }
+}
+
+void Core::on_piece(const Piece& piece) {
+    if (!listed(piece.sender)) return;
+    const SortQueue& store = state_ == State::recovery ? recovery_ : regular_;
+    if (piece.ring != ring_ || !store.covers(piece.seq)) return;
+    if (piece.offset == 0) congestion_.received(piece.sender, piece.total, true, now_);
+    if (store.find(piece.seq) != nullptr) return;
+    if (const std::optional<Bytes> whole = pieces_.add(piece)) on_mcast(*whole);
 }
 
 std::uint32_t Core::request_missing(wire::Token& token, SortQueue& store) {

@@ -60,10 +60,11 @@ public:
             --slot.passes;
             return false;
         }
-        slot.passes = slot.answers;
-        if (slot.answers < kPassesMax) ++slot.answers;
+        slot.passes = std::min(slot.answers++, kPassesMax);
         return true;
     }
+    // How often it has.
+    std::uint32_t answered(std::uint32_t seq) const { return slots_[seq % kSlots].answers; }
 
     void free_up_to(std::uint32_t seq) {
         if (wire::seq_lt(seq, base_)) return;
@@ -76,11 +77,11 @@ public:
     std::uint32_t count() const { return count_; }
 
 private:
-    static constexpr std::uint8_t kPassesMax = 8;
+    static constexpr std::uint16_t kPassesMax = 8;
     struct Slot {
         FramePtr frame;
         std::uint32_t misses = 0;
-        std::uint8_t answers = 0, passes = 0;
+        std::uint16_t answers = 0, passes = 0;
     };
     void drop(Slot& slot) {
         if (!slot.frame) return;

@@ -182,6 +182,7 @@ void Core::multicast_and_loop_back(ByteView frame) {
 }
 
 void Core::on_hold_cancel(ByteView frame) {
+    if (const std::optional<Piece> piece = decode_piece(frame)) return on_piece(*piece);
     const auto cancel = wire::decode_hold_cancel(frame);
     if (!cancel) {
         ++counters_.dropped_malformed;
