@@ -636,7 +636,10 @@ void Process::limit_frames() {
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
     if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls)) transport_->stalled();
+    for (const auto& [id, peer] : node_->heartbeats().peers())
+        if (peer.heartbeats && !peer.link.good()) transport_->doubt(id, now_);
     transport_->on_time(now_);
+    if (transport_->take_reopened()) ask_for_buffers();
     limit_frames();
     status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_), now_.ns);
     values_->begin();

@@ -110,8 +110,12 @@ public:
     virtual std::size_t packet_max() const { return 0; }
     // Some frame is sent again and again, and does not arrive.
     virtual void stalled() {}
+    // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.
+    virtual void doubt(NodeId, Instant) {}
     // Whether frames for some node have gone over to another link since the last call.
     virtual bool take_rerouted() { return false; }
+    // Whether on_time() may have opened a socket since the last call.
+    virtual bool take_reopened() { return false; }
 
     // Other nodes, addresses and timers while it runs; descriptors() may be others afterwards. If `key` is a descriptor, or cipher or
     // hash have changed, also install_key(). After an error everything is as it was, as far as the kernel allows.

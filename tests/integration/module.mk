@@ -30,6 +30,7 @@ integration_tests = \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
 	tests/integration/long_token.py \
+	tests/integration/lossy_links.py \
 	tests/integration/manual_examples.py \
 	tests/integration/membership_death.py \
 	tests/integration/metrics.py \
@@ -61,6 +62,7 @@ integration_tests = \
 	tests/integration/scheduling.py \
 	tests/integration/service_manager.py \
 	tests/integration/short_clients.py \
+	tests/integration/shrinking_path.py \
 	tests/integration/single_node.py \
 	tests/integration/slow_reader.py \
 	tests/integration/small_path.py \

@@ -279,6 +279,27 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
                                      : "check the address, the port and the permissions");
 }
 
+Status Handle::enable_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
+    const auto id = static_cast<knet_node_id_t>(node);
+    const KnetLink& link = config.links[n];
+    if (knet_link_set_ping_timers(handle_, id, n, link.ping_interval.ms(), link.ping_timeout.ms(), link.ping_precision) != 0)
+        return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (knet_link_set_pong_count(handle_, id, n, link.pong_count) != 0) return failed("knet_pong_count");
+    if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
+    if (knet_link_set_enable(handle_, id, n, 1) != 0) return failed("enabling a link");
+    return Done{};
+}
+
+Status Handle::renew_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
+    clear_link(node, n);
+    if (const Status set = set_link(config, *config.find(config.self), *config.find(node), n); !set) return set;
+    return enable_link(config, node, n);
+}
+
+void Handle::set_mode(NodeId node, KnetConfig::Mode mode) {
+    (void)knet_host_set_policy(handle_, static_cast<knet_node_id_t>(node), kPolicies[static_cast<std::size_t>(mode)]);
+}
+
 Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
     const KnetNode* self = config.find(config.self);
     const KnetNode* self_before = before == nullptr ? nullptr : before->find(config.self);
@@ -302,12 +323,7 @@ Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
             if (!wanted) continue;
             if (!same)
                 if (const Status set = set_link(config, *self, node, n); !set) return set;
-            const KnetLink& link = config.links[n];
-            if (knet_link_set_ping_timers(handle_, id, n, link.ping_interval.ms(), link.ping_timeout.ms(), link.ping_precision) != 0)
-                return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
-            if (knet_link_set_pong_count(handle_, id, n, link.pong_count) != 0) return failed("knet_pong_count");
-            if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
-            if (knet_link_set_enable(handle_, id, n, 1) != 0) return failed("enabling a link");
+            if (const Status enabled = enable_link(config, node.id, n); !enabled) return enabled;
         }
     }
     return Done{};

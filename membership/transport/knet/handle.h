@@ -26,6 +26,9 @@ public:
     // Makes hosts and links what `config` wants; `before` is what they are, null at the start. What has not changed is not touched.
     Status set_nodes(const KnetConfig& config, const KnetConfig* before);
     Status set_parameters(const KnetConfig& config);
+    // Takes a configured link away and makes it again.
+    Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    void set_mode(NodeId node, KnetConfig::Mode mode);
     // Until a peer is reached, its link is tried as often as libknet can, and one answer is enough; then the configured timers count.
     void hurry(const KnetConfig& config, NodeId node, std::uint8_t link, bool on);
     // Whether data is sent to this node at all: a link is up, and its path is measured.
@@ -51,6 +54,7 @@ public:
 private:
     static void tell_change(void* changes, std::uint16_t node, std::uint8_t, std::uint8_t, std::uint8_t);
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
+    Status enable_link(const KnetConfig& config, NodeId node, std::uint8_t link);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);
     void load_crypto_models(const Crypto& in_use);

@@ -13,12 +13,14 @@ extern "C" {
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 #include <utility>
 
 #include "libs/base/log.h"
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
 #include "membership/transport/configs.h"
+#include "membership/transport/knet/detour.h"
 #include "membership/transport/knet/handle.h"
 #include "membership/transport/knet/note_reader.h"
 #include "membership/transport/knet/path_search.h"
@@ -36,6 +38,7 @@ constexpr std::size_t kSamplesMax = 64;             // links looked at in one go
 constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in a minute
 constexpr Duration kOtherLinesPer = seconds(60);
 constexpr Duration kTellIntrudersEvery = seconds(60);
+constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
 
 // libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
@@ -78,6 +81,8 @@ public:
     std::string describe() const override { return "knet"; }
     std::size_t packet_max() const override { return packet_max_; }
     void stalled() override { stalled_ = true; }
+    void doubt(NodeId peer, Instant now) override;
+    bool take_reopened() override { return std::exchange(reopened_, false); }
 
     void on_time(Instant now) override {
         const bool changed = std::exchange(news_, false);
@@ -85,7 +90,9 @@ public:
         for (const std::string& line : seen_.others) tell_other(line, now);
         look_at_links(changed ? watches_.size() : kSamplesMax, now);
         deserted_ = std::none_of(links_.begin(), links_.end(), [](const LinkState& l) { return l.carries; });
+        end_detours(now);
         search_paths(now);
+        renew_unused_links(now);
         for (const std::string& line : send_errors_.due(now)) MOTET_LOG(warning, "%s", line.c_str());
         tell_intruders(now);
     }
@@ -132,7 +139,9 @@ private:
     void look_at_links(std::size_t most, Instant now);
     void sample(std::size_t index, Instant now);
     void tell_intruders(Instant now);
+    void end_detours(Instant now);
     void search_paths(Instant now);
+    void renew_unused_links(Instant now);
 
     struct Waiting {
         std::size_t offset, length;
@@ -150,9 +159,15 @@ private:
     std::vector<bool> hurried_;         // for each link: it has the timers of one that is down
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
-    bool stalled_ = false;
+    bool stalled_ = false, reopened_ = false;
     std::size_t packet_max_ = 0;
     PathSearch paths_;
+    Instant unused_since_ = kNever;     // some link is up and gets no frames
+    struct Way {
+        Detour detour;
+        bool all_links = false;         // as libknet has it
+    };
+    std::map<NodeId, Way> ways_;
     std::size_t next_sample_ = 0;
     NoteReader::Seen seen_;
     SendErrors send_errors_;
@@ -196,6 +211,7 @@ Status Knet::reconfigure(const Configs& all, int key) {
     if (rekey)
         if (const Status installed = install_key(wanted.crypto, key); !installed) return installed;
     const KnetConfig before = config_;
+    ways_.clear();  // libknet gets the configured mode again
     Status set = handle_.set_parameters(wanted);
     if (set) set = handle_.set_nodes(wanted, &before);
     if (!set) {
@@ -322,8 +338,10 @@ void Knet::sample(std::size_t index, Instant now) {
                                       now);
     if (line) log::write(line->level, "%s", line->text.c_str());
     state.carries = state.connected && handle_.reaches(state.peer);
-    // Not while paths are being measured: a change of timers would begin that anew.
-    if (hurried_[index] ? state.carries && now - state.changed > kYoung : !state.connected) {
+    // Not while paths are being measured: a change of timers would begin that anew. At the usual pace two lost pings take a link
+    // down, so one that loses some is asked often too.
+    const bool sound = state.connected && state.loss_permille == 0;
+    if (hurried_[index] ? sound && state.carries && now - state.changed > kYoung : !sound) {
         hurried_[index] = !hurried_[index];
         handle_.hurry(config_, state.peer, static_cast<std::uint8_t>(state.link), hurried_[index]);
     }
@@ -334,22 +352,54 @@ void Knet::sample(std::size_t index, Instant now) {
     send_errors_.note(state.peer, all, notes.send_errno);
 }
 
+void Knet::doubt(NodeId peer, Instant now) {
+    if (config_.mode == KnetConfig::Mode::active || std::ranges::count(links_, peer, &LinkState::peer) < 2) return;
+    Way& way = ways_[peer];
+    if (way.detour.doubt(now))
+        MOTET_LOG(warning, "packets to or from node %u get lost again and again, so all links to it are used for %lld s. \"motetctl links\" shows which one loses them",
+                  peer, static_cast<long long>(way.detour.lasts().ms() / 1000));
+    if (!std::exchange(way.all_links, true)) handle_.set_mode(peer, KnetConfig::Mode::active);
+}
+
+void Knet::end_detours(Instant now) {
+    for (auto& [peer, way] : ways_)
+        if (!way.detour.taken(now) && std::exchange(way.all_links, false)) handle_.set_mode(peer, config_.mode);
+}
+
 void Knet::search_paths(Instant now) {
     unsigned packet = 0;
     if (knet_handle_pmtud_get(handle_.get(), &packet) == 0) packet_max_ = packet;
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
-    // Before a link is measured libknet cuts data to what every path takes, and after a measurement that failed it sends none.
+    // Before a link is measured libknet cuts data to what every path takes.
     const bool cut_off = std::any_of(links_.begin(), links_.end(), [](const LinkState& link) {
-        return link.connected && (link.mtu <= PathSearch::kSmallest || !link.carries);
+        return link.connected && link.mtu <= PathSearch::kSmallest;
     });
     const PathSearch::Step step = paths_.on_time(cut_off, stalled, now);
-    if (step.restart) handle_.restart_path_measurement(config_);
-    if (!step.changed) return;
-    handle_.limit_packets(paths_.limit());
-    if (paths_.limit() != 0)
+    if (step.changed) handle_.limit_packets(paths_.limit());
+    // A limit counts only when the running measurement has ended, which on such a path takes hours.
+    if (step.restart || step.changed) handle_.restart_path_measurement(config_);
+    if (step.changed && paths_.limit() != 0)
         MOTET_LOG(warning, "a path drops large packets without a word, or many of all sizes; packets of %u bytes are used for a while. "
                   "Set the MTU of the interface, or totem.knet_mtu, to what the path takes", paths_.limit());
+}
+
+// After a measurement has failed libknet uses a link only when the next one has succeeded. Where packets get lost that takes
+// long, and under a limit it measures nothing. A link that is configured anew is used at once.
+void Knet::renew_unused_links(Instant now) {
+    const auto unused = [](const LinkState& link) { return link.connected && !link.carries; };
+    unused_since_ = std::ranges::any_of(links_, unused) ? std::min(unused_since_, now) : kNever;
+    if (unused_since_ == kNever || now - unused_since_ < kUnusedMax) return;
+    unused_since_ = kNever;
+    for (std::size_t i = 0; i < links_.size(); ++i) {
+        if (!unused(links_[i])) continue;
+        MOTET_LOG(notice, "link %u to node %u is set up anew: libknet has failed to measure its path", links_[i].link, links_[i].peer);
+        hurried_[i] = false;
+        if (const Status renewed = handle_.renew_link(config_, links_[i].peer, static_cast<std::uint8_t>(links_[i].link)); !renewed)
+            MOTET_LOG(error, "%s", renewed.error().text.c_str());
+    }
+    (void)put_guard();      // the socket of a link to the only peer is a new one
+    reopened_ = true;
 }
 
 // Of peers whose link is down their link tells; the rest is told here.

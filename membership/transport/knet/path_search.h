@@ -1,6 +1,6 @@
 // libknet measures the largest packet that reaches a peer, and waits long for each answer: on a path that drops large
-// packets without a word, for hours. Meanwhile it sends packets of the last size it knew, or none if a measurement has
-// failed. Here it is decided when it has to start anew, and when it is told a small size instead.
+// packets without a word, for hours. Meanwhile it sends packets of the last size it knew. Here it is decided when it
+// has to start anew, and when it is told a small size instead.
 #pragma once
 #include <cstdint>
 

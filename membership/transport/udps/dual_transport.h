@@ -70,7 +70,9 @@ public:
     std::size_t frame_max() const override { return next_->frame_max(); }
     std::size_t packet_max() const override { return next_->packet_max(); }
     void stalled() override { before_->stalled(); }
+    void doubt(NodeId peer, Instant now) override { before_->doubt(peer, now); }
     bool take_rerouted() override { return next_->take_rerouted(); }
+    bool take_reopened() override { return before_->take_reopened(); }
     void on_time(Instant now) override {
         before_->on_time(now);
         next_->on_time(now);
