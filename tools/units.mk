@@ -6,15 +6,18 @@ ifneq ($(UNITS),no)
 units = build-aux/units
 unit_targets := $(subst /,_,$(subst .,_,$(subst -,_,$(LTLIBRARIES) $(check_LTLIBRARIES) $(PROGRAMS) $(check_PROGRAMS))))
 unit_sources := $(sort $(filter %.cpp,$(foreach target,$(unit_targets),$($(target)_SOURCES))))
+unit_list := $(strip $(foreach target,$(unit_targets),$(target) $($(target)_SOURCES) $(am_$(target)_OBJECTS);))
 
 ifeq ($(filter %clean dist distdir distdir-am lint,$(MAKECMDGOALS)),)
+# Written while this is read and not by a rule, which could run with the lists of a GNUmakefile that is being replaced.
+ifneq ($(unit_list),$(strip $(file <$(units)/list)))
+$(shell $(MKDIR_P) $(units))$(file >$(units)/list,$(unit_list))
+endif
 include $(units)/rules.mk
 -include $(wildcard $(units)/*.d)
 endif
 
-$(units)/rules.mk: GNUmakefile $(srcdir)/tools/units.py $(unit_sources)
-	@$(shell $(MKDIR_P) $(units))$(file >$(units)/list)
-	@$(foreach target,$(unit_targets),$(file >>$(units)/list,$(target) $($(target)_SOURCES) $(am_$(target)_OBJECTS)))
+$(units)/rules.mk: $(units)/list $(srcdir)/tools/units.py $(wildcard $(addprefix $(srcdir)/,$(unit_sources)))
 	@$(PYTHON3) $(srcdir)/tools/units.py $(srcdir) $(units) <$(units)/list
 
 # GCC takes every included file for a header, where a class must not have members of a private type.

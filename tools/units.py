@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Groups the C++ sources of each library and program into units that are compiled at once (see units.mk).
 
-units.py SOURCE-DIR OUTPUT-DIR < LIST      each line of LIST: a target's canonical name, its sources and its objects
+units.py SOURCE-DIR OUTPUT-DIR < LIST      LIST: for each target its canonical name, its sources, its objects and a semicolon
 
 Writes the units, and rules.mk, which puts their objects in the place of those of their sources. Two files that define the
 same private name never share a unit, so no file has to know what its neighbours call their helpers.
@@ -70,7 +70,7 @@ def write_if_changed(path: pathlib.Path, text: str) -> None:
 
 def rules_of(target: str, files: list[str], root: pathlib.Path, output: pathlib.Path) -> list[str]:
     objects = [name for name in files if name.endswith((".o", ".lo"))]
-    units = group([read(root, name) for name in files if name.endswith(".cpp")])
+    units = group([read(root, name) for name in files if name.endswith(".cpp") and (root / name).exists()])
     rules = []
     for number, unit in enumerate(units, 1):
         path = output / f"{target}-{number}.cpp"
@@ -83,7 +83,7 @@ def rules_of(target: str, files: list[str], root: pathlib.Path, output: pathlib.
 
 def main() -> None:
     root, output = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
-    targets = [line.split() for line in sys.stdin if line.strip()]
+    targets = [part.split() for part in sys.stdin.read().split(";") if part.strip()]
     rules = [rule for target, *files in targets for rule in rules_of(target, files, root, output)]
     (output / "rules.mk").write_text("\n".join(rules) + "\n")
 
