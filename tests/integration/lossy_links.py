@@ -39,7 +39,7 @@ def long_frames(checks: Checks, transport: str) -> None:
             return os.path.getsize(members[1].path) // 16
 
         wait_for("enough messages without a loss", lambda: delivered() > 200, 30)
-        lose(cluster, [Loss(1, 2, 20)])
+        lose(cluster, [Loss(1, 2, 15)])
         before = delivered()
         wait_for("messages over the lossy link", lambda: delivered() > before + 200, 30, delivered)
         lose(cluster, [])

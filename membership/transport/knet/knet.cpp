@@ -163,6 +163,7 @@ private:
     std::size_t packet_max_ = 0;
     PathSearch paths_;
     Instant unused_since_ = kNever;     // some link is up and gets no frames
+    Instant renewed_{};
     struct Way {
         Detour detour;
         bool all_links = false;         // as libknet has it
@@ -371,8 +372,8 @@ void Knet::search_paths(Instant now) {
     if (knet_handle_pmtud_get(handle_.get(), &packet) == 0) packet_max_ = packet;
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
-    // Before a link is measured libknet cuts data to what every path takes.
-    const bool cut_off = std::any_of(links_.begin(), links_.end(), [](const LinkState& link) {
+    // Before a link is measured libknet cuts data to what every path takes. One that is set up anew is down for a moment.
+    const bool cut_off = now - renewed_ < kUnusedMax * 2 || std::any_of(links_.begin(), links_.end(), [](const LinkState& link) {
         return link.connected && link.mtu <= PathSearch::kSmallest;
     });
     const PathSearch::Step step = paths_.on_time(cut_off, stalled, now);
@@ -400,6 +401,7 @@ void Knet::renew_unused_links(Instant now) {
     }
     (void)put_guard();      // the socket of a link to the only peer is a new one
     reopened_ = true;
+    renewed_ = now;
 }
 
 // Of peers whose link is down their link tells; the rest is told here.
