@@ -8,6 +8,7 @@
 
 #include "libs/config/address.h"
 #include "libs/config/checks.h"
+#include "libs/config/voting.h"
 
 namespace motet::config {
 namespace {
@@ -306,6 +307,7 @@ TotemSettings derive(const Snapshot& in) {
     std::uint64_t sum = 0;
     for (const NodeSettings& node : out.nodes) sum += node.votes;
     out.expected_votes = set_or32(in, "quorum.expected_votes", static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, UINT32_MAX)));
+    out.rule = voting_rule(in, out);
     return out;
 }
 

@@ -9,6 +9,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/base/voting_rule.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::config {
@@ -109,6 +110,7 @@ struct TotemSettings {
     bool adaptive_window = true;          // neither of the two is set in the file
     std::uint32_t netmtu = 1500;          // bytes
     bool block_unlisted_ips = true;
+    VotingRule rule;
     bool cancel_token_hold_on_retransmit = false;
 
     bool votequorum = false;              // quorum.provider is corosync_votequorum

@@ -1,0 +1,50 @@
+// What one configuration file takes for a quorum, before anything is changed at run time.
+#pragma once
+#include <algorithm>
+#include <compare>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "libs/base/ids.h"
+
+namespace motet {
+
+struct VotingRule {
+    struct Node {
+        NodeId id = 0;
+        std::uint32_t votes = 0;
+        friend auto operator<=>(const Node&, const Node&) = default;
+    };
+    std::vector<Node> nodes;  // ascending; empty: the file has no provider or no node list, and so no rule
+    std::uint32_t device_votes = 0;
+    std::uint32_t needed = 0;
+    NodeId tie_breaker = 0;  // the half with this node goes on; 0: no half does
+    bool shrinks = false;    // the expected votes follow the members down
+    friend auto operator<=>(const VotingRule&, const VotingRule&) = default;
+
+    const Node* find(NodeId id) const {
+        const auto found = std::ranges::lower_bound(nodes, id, {}, &Node::id);
+        return found != nodes.end() && found->id == id ? &*found : nullptr;
+    }
+    std::uint64_t votes_of(std::span<const NodeId> some) const {
+        std::uint64_t sum = 0;
+        for (const NodeId id : some)
+            if (const Node* node = find(id)) sum += node->votes;
+        return sum;
+    }
+    std::uint64_t node_votes() const {
+        std::uint64_t sum = 0;
+        for (const Node& node : nodes) sum += node.votes;
+        return sum;
+    }
+    // Whether these nodes are a quorum, or hold so many votes that all others together are none.
+    bool satisfied_by(std::span<const NodeId> some, bool with_device) const {
+        const std::uint64_t here = votes_of(some) + (with_device ? device_votes : 0), all = node_votes() + device_votes;
+        if (here >= needed) return true;
+        if (here * 2 == all && tie_breaker != 0) return std::ranges::count(some, tie_breaker) != 0;
+        return here != 0 && here + needed > all;
+    }
+};
+
+}  // namespace motet
