@@ -194,9 +194,9 @@ private:
         std::printf("Quorate:          %s\n", seen.quorate ? "Yes" : "No");
         votequorum_info info{};
         if (votequorum_ != 0) {
-            if (const cs_error_t e = votequorum_getinfo(votequorum_, 0, &info); e == CS_OK) {
+            if (const cs_error_t e = votequorum_getinfo(votequorum_, local_node(), &info); e == CS_OK) {
                 show_votes(info);
-            } else if (e != CS_ERR_TRY_AGAIN) {   // so it says between the loss of quorum and the next ring
+            } else if (e != CS_ERR_TRY_AGAIN) {   // a worker of release 0.3 says so between the loss of quorum and the next ring
                 std::fprintf(stderr, "votequorum_getinfo FAILED: %s\n", cs_strerror(e));
                 return kFailure;
             }
@@ -242,7 +242,7 @@ private:
 
     void show_members() {
         votequorum_info own{};
-        const bool votes = votequorum_ != 0 && votequorum_getinfo(votequorum_, 0, &own) == CS_OK;
+        const bool votes = votequorum_ != 0 && votequorum_getinfo(votequorum_, local_node(), &own) == CS_OK;
         const bool device = votes && (options_.qdevice_column || (own.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0);
         std::printf("\nMembership information\n----------------------\n");
         std::printf("    Nodeid ");
@@ -376,7 +376,7 @@ private:
     int unregister() {
         if (!needs_votes()) return kFailure;
         votequorum_info info{};
-        if (const cs_error_t e = votequorum_getinfo(votequorum_, 0, &info); e != CS_OK) {
+        if (const cs_error_t e = votequorum_getinfo(votequorum_, local_node(), &info); e != CS_OK) {
             std::fprintf(stderr, "Unable to get quorum device info: %s\n", cs_strerror(e));
             return kFailure;
         }

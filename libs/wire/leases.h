@@ -7,6 +7,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/wire/file_rule.h"
 
 namespace motet::wire {
 
@@ -19,11 +20,15 @@ struct LeaseTable {
     std::uint64_t epoch = 0;  // grows whenever membership waits for the worker to have read so far
     bool ringless = false;    // the node has left its ring and starts anew, as after a restart
     std::vector<Entry> entries;
+    std::vector<Entry> pending;          // leases of new members, which count from the next decision on
+    std::optional<QuorateRing> outside;  // a quorate ring with another rule, of which a member is heard
 };
 
 // Appends.
 void encode_lease_table(const LeaseTable& table, Bytes& out);
 std::optional<LeaseTable> decode_lease_table(Reader& in);
+// Up to `entries`, where a table of release 0.3 ends.
+std::optional<LeaseTable> decode_lease_table_head(Reader& in);
 
 // What the clients of the quorum worker can read by now. It travels as one word of shared memory.
 struct QuorumState {

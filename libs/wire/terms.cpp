@@ -29,18 +29,43 @@ bool read_terms(Reader& in, Terms& terms) {
     return in.ok();
 }
 
+void write_files(Writer& out, const std::vector<FileRule>& files) {
+    out.u32(static_cast<std::uint32_t>(files.size()));
+    for (const FileRule& file : files) write_file_rule(out, file);
+}
+
+bool read_files(Reader& in, std::vector<FileRule>& files) {
+    const std::uint32_t count = in.u32();
+    if (count > kFilesInForceMax) return false;
+    files.resize(count);
+    return std::ranges::all_of(files, [&](FileRule& file) { return read_file_rule(in, file); }) && in.ok();
+}
+
 void write_statement(Writer& out, const Statement& statement) {
     out.u64(statement.serial);
     out.u8(statement.quorate ? 1 : 0);
-    out.u8(statement.overruled ? 1 : 0);
+    out.u8(0);  // release 0.3 does not count the votes of a node that says 1 here
     write_terms(out, statement.terms);
+    write_file_rule(out, statement.file);
+    write_files(out, statement.in_force);
+    out.u32(statement.members);
+    out.u8(statement.heard ? 1 : 0);
+    if (statement.heard) write_file_rule(out, *statement.heard);
+}
+
+bool read_statement_head(Reader& in, Statement& statement) {
+    statement.serial = in.u64();
+    statement.quorate = in.u8() != 0;
+    in.skip(1);
+    return read_terms(in, statement.terms);
 }
 
 bool read_statement(Reader& in, Statement& statement) {
-    statement.serial = in.u64();
-    statement.quorate = in.u8() != 0;
-    statement.overruled = in.u8() != 0;
-    return read_terms(in, statement.terms);
+    if (!read_statement_head(in, statement)) return false;
+    if (in.remaining() == 0) return true;
+    if (!read_file_rule(in, statement.file) || !read_files(in, statement.in_force)) return false;
+    statement.members = in.u32();
+    return in.u8() == 0 ? in.ok() : read_file_rule(in, statement.heard.emplace());
 }
 
 void encode_statement(Service service, const Statement& statement, Bytes& out) {

@@ -4,13 +4,16 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/wire/file_rule.h"
 #include "libs/wire/service.h"
 
 namespace motet::wire {
 
 inline constexpr std::size_t kTermsTextMax = 8192;  // bytes of each of the two texts
+inline constexpr std::size_t kFilesInForceMax = 8;
 
 // The settings that must be equal on all nodes, as lines "key=value".
 struct Terms {
@@ -23,8 +26,12 @@ struct Terms {
 struct Statement {
     std::uint64_t serial = 0;  // counts the sender's statements
     bool quorate = false;
-    bool overruled = false;  // the sender has given up quorum because of its terms
     Terms terms;
+    // The rest is empty in a statement of release 0.3.
+    FileRule file;                   // the sender's own
+    std::vector<FileRule> in_force;  // in the ring that it comes from
+    std::uint32_t members = 0;       // of that ring
+    std::optional<FileRule> heard;   // of a quorate ring outside; it is in force for all members from here on
 };
 
 // `service` is the one in whose step of a synchronisation it is sent. Appends.
@@ -37,5 +44,8 @@ void write_terms(Writer& out, const Terms& terms);
 bool read_terms(Reader& in, Terms& terms);
 void write_statement(Writer& out, const Statement& statement);
 bool read_statement(Reader& in, Statement& statement);
+bool read_statement_head(Reader& in, Statement& statement);  // up to the terms
+void write_files(Writer& out, const std::vector<FileRule>& files);
+bool read_files(Reader& in, std::vector<FileRule>& files);
 
 }  // namespace motet::wire

@@ -1,12 +1,13 @@
 // Every order of crashes, starts, partitions and merges of a few nodes, to a stated depth, for every combination of options.
 //
 // The world is asynchronous in the way that matters: any set of running nodes can form a ring at any time, while all others
-// go on believing in the ring they were in. A ring can also be given up half way, or be counted by one member only. After
+// go on believing in the ring they were in. A ring can also be given up half way, or be counted by any part of its members. After
 // each step no two nodes may be quorate that report disjoint members. What an option promises besides is checked too.
 //
 // Without arguments: what fits `make check`. --deep: some minutes. --only NAME: one combination. Exit status 1: a promise is
 // broken; the shortest way there is printed.
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
@@ -53,14 +54,16 @@ struct Node {
     unsigned ring = 0;          // nodes with the same number share a ring; 0: none
     Mask reported = 0;          // members of the last counted ring
     bool partly = false;        // which not all of its members counted, or a ring was given up since
+    bool breaking = false;      // its ring delivers nothing more
     Votes votes;
 };
 
-enum class Kind : std::uint8_t { start, crash, leave, form, begin, count_one, window };
+enum class Kind : std::uint8_t { start, crash, leave, form, announce, begin, count_some, window, window_for_some };
 struct Action {
     Kind kind;
     Mask nodes = 0;
     bool grant = false;
+    Mask some = 0;   // those who get so far
 };
 
 std::string text(Mask nodes) {
@@ -71,8 +74,8 @@ std::string text(Mask nodes) {
 }
 
 std::string text(const Action& a) {
-    static const char* const names[] = {"start", "crash", "leave", "ring", "ring given up half way", "ring counted by its first node only", "window passes"};
-    return std::string(names[static_cast<int>(a.kind)]) + " " + text(a.nodes) + (a.grant ? " with the device's vote" : "");
+    static const char* const names[] = {"start", "crash", "leave", "ring", "ring given up before its votes", "ring given up half way", "ring counted", "window passes", "window passes"};
+    return std::string(names[static_cast<int>(a.kind)]) + " " + text(a.nodes) + (a.some != 0 ? " by " + text(a.some) + " only" : "") + (a.grant ? " with the device's vote" : "");
 }
 
 class World {
@@ -113,7 +116,7 @@ public:
     // Nobody believes in a ring that is no more.
     bool settled() const {
         for (unsigned i = 0; i < size(); ++i)
-            if (nodes_[i].up && (nodes_[i].ring == 0 || sharing(i) != nodes_[i].reported)) return false;
+            if (nodes_[i].up && (nodes_[i].ring == 0 || nodes_[i].breaking || sharing(i) != nodes_[i].reported)) return false;
         return true;
     }
     bool one_ring_of_all() const { return settled() && up() == all() && nodes_[0].reported == all(); }
@@ -142,9 +145,24 @@ public:
             list.push_back({Kind::form, s});
             if (!interruptions) continue;
             list.push_back({Kind::begin, s});
-            if ((s & (s - 1)) != 0) list.push_back({Kind::count_one, s});
+            if ((s & (s - 1)) != 0) list.push_back({Kind::count_some, s, false, s & ~(s - 1)});
         }
         if (c_->last_man && settled()) list.push_back({Kind::window, running});
+        return list;
+    }
+
+    // Every way in which a ring, or the end of a window, is cut short.
+    std::vector<Action> interruptions() const {
+        std::vector<Action> list;
+        for (Mask s = 1; s <= all(); ++s) {
+            list.push_back({Kind::announce, s});
+            list.push_back({Kind::begin, s});
+            const bool stands = sharing(static_cast<unsigned>(std::countr_zero(s))) == s;
+            for (Mask some = (s - 1) & s; some != 0; some = (some - 1) & s) {
+                list.push_back({Kind::count_some, s, false, some});
+                if (c_->last_man && stands) list.push_back({Kind::window_for_some, s, false, some});
+            }
+        }
         return list;
     }
 
@@ -167,12 +185,14 @@ public:
                 });
                 break;
             case Kind::window:
-                for_each(a.nodes, [&](unsigned i) {
+            case Kind::window_for_some:   // the ring breaks while the word of it goes round
+                for_each(a.some != 0 ? a.some : a.nodes, [&](unsigned i) {
                     Sent out;
                     nodes_[i].votes.on_time(Instant{1}, out);                        // the timer learns its start
                     nodes_[i].votes.on_time(Instant{1} + seconds(3600), out);
-                    deliver(sharing(i), i, out);
+                    deliver(a.some != 0 ? a.some : sharing(i), i, out);
                 });
+                if (a.some != 0) for_each(a.nodes, [&](unsigned i) { nodes_[i].partly = true, nodes_[i].breaking = true; });
                 break;
             default: ring(a);
         }
@@ -215,7 +235,7 @@ public:
         for (const Node& n : nodes_) {
             scratch.push_back(n.up);
             if (!n.up) continue;
-            scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1));
+            scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1 | n.breaking << 2));
             scratch.push_back(static_cast<std::uint8_t>(n.ring));
             scratch.push_back(static_cast<std::uint8_t>(n.reported));
             n.votes.save(scratch);
@@ -283,9 +303,10 @@ private:
             });
             nodes_[i].votes.init({members.front(), 1}, members, continuing);
             nodes_[i].ring = size() + 1;
-            nodes_[i].partly = a.kind != Kind::form;
+            nodes_[i].partly = nodes_[i].breaking = a.kind != Kind::form;
             nodes_[i].seen_all = all_seen;
         });
+        if (a.kind == Kind::announce) return;
         std::vector<Sent> sent(size());
         for_each(a.nodes, [&](unsigned i) {
             nodes_[i].votes.process(sent[i]);
@@ -296,10 +317,7 @@ private:
             deliver(a.nodes, i, sent[i]);
         });
         if (a.kind == Kind::begin) return;
-        bool first = true;
-        for_each(a.nodes, [&](unsigned i) {
-            if (a.kind == Kind::count_one && !first) return;
-            first = false;
+        for_each(a.kind == Kind::count_some ? a.some : a.nodes, [&](unsigned i) {
             Sent out;
             nodes_[i].votes.activate(out);
             nodes_[i].votes.complete(true);
@@ -410,6 +428,62 @@ Outcome search(const Combination& c, unsigned n, const Limits& limits) {
     return out;
 }
 
+// The two disjoint rings that would both be quorate if they formed now.
+std::vector<Action> rivals(const World& world) {
+    std::vector<Mask> quorate;
+    for (Mask s = 1; s <= world.all(); ++s) {
+        World then = world;
+        then.take({Kind::form, s});
+        bool any = false;
+        for (unsigned i = 0; i < world.size(); ++i) any = any || ((s >> i & 1) != 0 && then.quorate(i));
+        if (!any) continue;
+        for (const Mask other : quorate)
+            if ((other & s) == 0) return {{Kind::form, other}, {Kind::form, s}};
+        quorate.push_back(s);
+    }
+    return {};
+}
+
+// The search above gets only a few steps deep. This one goes from clusters that have shrunk step by step, through every interruption
+// and every part that may finish it, to every split.
+Outcome search_interruptions(const Combination& c, unsigned n, std::size_t most) {
+    Outcome out;
+    World start(c, n);
+    start.take({Kind::start, start.all()});
+    start.take({Kind::form, start.all()});
+    struct Shrunk {
+        World world;
+        Mask ring;
+        std::vector<Action> way;
+    };
+    std::vector<Shrunk> open{{start, start.all(), {{Kind::form, start.all()}}}};
+    for (; !open.empty() && out.worlds < most; ++out.worlds) {
+        const Shrunk shrunk = open.back();
+        open.pop_back();
+        for (const Action& action : shrunk.world.interruptions()) {
+            World then = shrunk.world;
+            then.take(action);
+            ++out.steps;
+            const std::vector<Action> split = rivals(then);
+            if (split.empty()) continue;
+            out.broken = "two quorate parts";
+            out.trace = shrunk.way;
+            out.trace.insert(out.trace.end(), {action, split[0], split[1]});
+            return out;
+        }
+        for (Mask s = (shrunk.ring - 1) & shrunk.ring; s != 0; s = (s - 1) & shrunk.ring) {
+            Shrunk next{shrunk.world, s, shrunk.way};
+            for (const Action& a : {Action{Kind::form, s}, Action{Kind::form, start.all() & ~s}, Action{Kind::window, start.all()}}) {
+                next.world.take(a);
+                next.way.push_back(a);
+                if (a.nodes != s && next.world.quorate(static_cast<unsigned>(std::countr_zero(s))) && (a.kind != Kind::window || c.last_man)) open.push_back(next);
+            }
+        }
+    }
+    out.complete = open.empty();
+    return out;
+}
+
 const Combination kCombinations[] = {
     {.name = "majority"},
     {.name = "unequal votes", .votes = {3, 1, 1, 2, 1}},
@@ -462,7 +536,13 @@ int main(int argc, char** argv) {
             const std::size_t most = deep ? 400'000 : 20'000;
             const Limits limits{deep ? 40u : 30u, most, n <= 4 || deep};
             const auto begin = std::chrono::steady_clock::now();
-            const Outcome o = search(c, n, limits);
+            Outcome o = search(c, n, limits);
+            if (o.broken.empty() && c.unsafe == nullptr && (c.tie_breaker || c.last_man)) {
+                const Outcome interrupted = search_interruptions(c, n, deep ? SIZE_MAX : n <= 4 ? 60 : 8);
+                o.steps += interrupted.steps;
+                o.broken = interrupted.broken;
+                o.trace = interrupted.trace;
+            }
             const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
             worlds += o.worlds;
             steps += o.steps;

@@ -1,17 +1,23 @@
-// The comparison of terms (core_terms.h) carried into the count.
+// The comparison of files (core_terms.h) carried into the count.
 #include <algorithm>
 
 #include "workers/quorum/core.h"
 
 namespace motet::quorum {
 
-std::size_t Core::counted(std::span<const NodeId> nodes) const {
-    return static_cast<std::size_t>(std::ranges::count_if(nodes, [&](NodeId node) { return !comparison_.apart(node); }));
+Present Core::present(std::span<const NodeId> nodes) const {
+    return {nodes, (votes_.us().flags & wire::votequorum::kQdeviceCastVote) != 0};
+}
+
+std::uint32_t Core::quorate_members() const { return quorate() ? static_cast<std::uint32_t>(decided_.members.size()) : 0; }
+
+bool Core::counting() const {
+    return settings_.provider == Provider::votequorum ? votes_.counting() : ring_ != settled_ring_;
 }
 
 // In front of the votes, so that nobody counts those first.
 void Core::state_terms_in(std::uint32_t service, Round round) {
-    const auto statement = comparison_.state(terms_, quorate(), true);
+    const auto statement = comparison_.state_for_ring(quorate_members());
     if (!statement) return;
     Bytes message;
     wire::encode_statement(static_cast<wire::Service>(service), *statement, message);
@@ -19,45 +25,43 @@ void Core::state_terms_in(std::uint32_t service, Round round) {
 }
 
 void Core::state_terms(bool due) {
-    comparison_.set_terms(terms_);
     const bool votes = settings_.provider == Provider::votequorum;
     if (!votes && !all_motet_) return;
-    const auto statement = comparison_.state(terms_, quorate(), due);
+    const auto statement = comparison_.state_news(due);
     if (!statement) return;
     Bytes message;
     wire::encode_statement(static_cast<wire::Service>(votes ? kVotequorumService : kQuorumService), *statement, message);
     send(message);
 }
 
-void Core::on_statement(NodeId from, const Statement& statement) {
-    const bool was_apart = comparison_.apart(from);
-    comparison_.on_statement(from, statement);
-    if (!was_apart && comparison_.apart(from)) votes_.set_apart(from);
-    compare_again();
+void Core::on_votes(NodeId from, ByteView body, bool foreign_order) {
+    namespace vq = wire::votequorum;
+    // Whoever sets the expected votes answers for all nodes that are not here.
+    const auto change = vq::decode_reconfigure(body, foreign_order);
+    if (change && change->parameter == static_cast<std::uint8_t>(vq::Parameter::expected_votes))
+        comparison_.forget_others();
+    if (!votes_.message(from, body, foreign_order, *this, comparison_.differs(from) ? &comparison_.rule() : nullptr))
+        ++dropped_;
 }
 
 void Core::judge() {
-    if (settings_.provider == Provider::none) return;
-    const bool before = comparison_.overruled();
-    comparison_.judge();
-    if (comparison_.overruled() == before) return;
-    note(before ? "this node's file decides quorum as the others' again" : comparison_.troubles().front());
-    if (settings_.provider == Provider::votequorum) votes_.withhold(!before, *this);
+    comparison_.retire(present(members_));
+    const bool bound = comparison_.unsatisfied(present(members_)) != nullptr;
+    if (settings_.provider != Provider::votequorum || bound == votes_.withheld()) return;
+    votes_.withhold(bound, *this);
 }
 
-// After anybody's terms have changed.
+// After anybody's file, the files in force or the device's vote may have changed.
 void Core::compare_again() {
-    comparison_.set_terms(terms_);
     const bool votes = settings_.provider == Provider::votequorum;
-    const bool settled = votes ? !votes_.counting() : ring_ == settled_ring_;
-    const bool overruled = comparison_.overruled();
-    if (settled) judge();
-    const bool heard_again = !comparison_.reconcile().empty() || (overruled && !comparison_.overruled());
-    if (!synchronised_ && !heard_again) return;
-    if (!votes && settled && settings_.provider != Provider::none && list_quorate_ != quorate_by_list() && !lapsed_)
+    const bool withheld = votes_.withheld();
+    if (!counting()) judge();
+    const bool count_anew = comparison_.reconcile() || (withheld && !votes_.withheld());
+    if (!synchronised_ && !count_anew) return;
+    if (!votes && !counting() && settings_.provider != Provider::none && list_quorate_ != quorate_by_list() && !lapsed_)
         decide_by_list();
     state_terms(false);
-    if (votes && heard_again) votes_.repeat(*this);
+    if (votes && count_anew) votes_.repeat(*this);
 }
 
 }  // namespace motet::quorum

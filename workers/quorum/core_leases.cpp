@@ -8,18 +8,34 @@ namespace motet::quorum {
 
 Instant Core::expires() const {
     Instant first = kNever;
-    for (const wire::LeaseTable::Entry& entry : leases_.entries) first = std::min(first, entry.until);
+    for (const auto* entries : {&leases_.entries, &leases_.pending})
+        for (const wire::LeaseTable::Entry& entry : *entries) first = std::min(first, entry.until);
     return first;
 }
 
+Instant Core::own_lease_ends() const {
+    const auto own = std::ranges::find(leases_.entries, settings_.self, &wire::LeaseTable::Entry::node);
+    return own == leases_.entries.end() ? kNever : own->until;
+}
+
+// Membership renews the node's own lease long before, so this comes only when it is silent.
+Instant Core::look_due() const {
+    const Instant ends = own_lease_ends();
+    return looked_ || ends == kNever ? kNever : std::max(ends, Instant{} + timeout_) - timeout_ / 2;
+}
+
+// A pause of the whole machine covers the middle of the lease. Only a worker that ran then can tell that membership alone
+// stood still.
 void Core::expire_leases(Instant now) {
-    // A worker that comes later than this has stood still itself, and cannot tell whether membership has.
-    constexpr Duration kInTime = milliseconds(250);
-    const bool own = std::ranges::any_of(leases_.entries, [&](const wire::LeaseTable::Entry& entry) {
-        return entry.node == settings_.self && entry.until <= now && now - kInTime < entry.until;
-    });
-    if (std::erase_if(leases_.entries, [now](const auto& entry) { return entry.until <= now; }) != 0) check_leases();
-    stalled_ = stalled_ || (own && lapsed_);
+    const Instant own_ends = own_lease_ends();
+    if (look_due() <= now) {
+        looked_ = true;
+        watched_ = now + timeout_ / 4 < own_ends;
+    }
+    const auto ended = [now](const wire::LeaseTable::Entry& entry) { return entry.until <= now; };
+    if (std::erase_if(leases_.entries, ended) + std::erase_if(leases_.pending, ended) != 0) check_leases();
+    // A node that was alone is missed by nobody.
+    stalled_ = stalled_ || (own_ends <= now && watched_ && lapsed_ && decided_.members.size() > 1);
 }
 
 std::vector<NodeId> Core::holders() const {
@@ -34,11 +50,16 @@ bool Core::leases_suffice() const {
     if (settings_.provider == Provider::none) return true;
     const std::vector<NodeId> nodes = holders();
     if (std::ranges::count(nodes, settings_.self) == 0) return false;
-    if (settings_.provider == Provider::votequorum) return votes_.carried_by(nodes);
+    if (comparison_.unsatisfied(present(nodes)) != nullptr) return false;
+    if (settings_.provider == Provider::votequorum) {
+        std::vector<NodeId> granting = nodes;
+        for (const wire::LeaseTable::Entry& entry : leases_.pending) granting.push_back(entry.node);
+        return votes_.carried_by(nodes, granting);
+    }
     std::vector<NodeId> held = settled_;
     std::erase_if(held, [&](NodeId member) { return std::ranges::count(nodes, member) == 0; });
     return held.size() == settled_.size() ||
-           (settings_.provider == Provider::majority && counted(held) * 2 > settings_.listed);
+           (settings_.provider == Provider::majority && held.size() * 2 > settings_.listed);
 }
 
 void Core::check_leases() {

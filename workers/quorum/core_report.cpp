@@ -54,7 +54,17 @@ struct Words {
     std::string why, change;
 };
 
+const std::string kByHand = "; if all nodes that are not here are off: corosync-quorumtool -e with the votes that are present";
 const Words kLapsed{"too few members have renewed their leases, or membership has stopped", "a new ring"};
+
+Words explain(const FileRule& file, Present present, Provider provider) {
+    const std::uint64_t here = file.rule.votes_of(present.nodes) + (present.device ? file.rule.device_votes : 0);
+    const std::string way_out = provider == Provider::votequorum ? "corosync-quorumtool -e with the votes that are present"
+                                                                 : "a reload with a higher totem.config_version";
+    return {"this node has met another file, that of node " + std::to_string(file.holder) + " (config_version " + std::to_string(file.version) +
+                "), under which the members have " + std::to_string(here) + " of " + count(file.rule.node_votes() + file.rule.device_votes, "vote"),
+            "more nodes; motetctl apply on a node with the right file; or, if all nodes that are not here are off, " + way_out};
+}
 
 Words explain(const Votes& v) {
     const std::uint32_t total = v.total_votes(), needed = v.quorum();
@@ -70,14 +80,14 @@ Words explain(const Votes& v) {
         const std::uint32_t all = std::max(v.expected_votes(), v.expected_floor());
         if (total >= all) return {sum + "; the end of wait_for_all is about to be counted", "nothing"};
         return {sum + "; waiting until all " + std::to_string(all) + " votes were seen at once (wait_for_all)",
-                count(all - total, "more vote") + ", a quorate node that waits for nobody, or cancelling wait_for_all"};
+                count(all - total, "more vote") + ", a quorate node that waits for nobody, or cancelling wait_for_all" + kByHand};
     }
     const std::uint32_t missing = needed > total ? needed - total : 0;
     const std::vector<NodeId> back = enough_alone(v.voters(), missing);
     std::string change = count(missing, "more vote");
     if (!back.empty()) change += ", that is node " + ids(back) + " back";
     if (v.device_registered() && (v.us().flags & wire_vq::kQdeviceCastVote) == 0) change += ", or the device's vote";
-    return {sum, change};
+    return {sum, change + kByHand};
 }
 
 }  // namespace
@@ -88,6 +98,10 @@ bool Core::device_is_silent() const {
 
 std::vector<std::string> Core::troubles() const {
     std::vector<std::string> out = comparison_.troubles();
+    if (const FileRule* file = unsatisfied_file()) {
+        const Words words = explain(*file, present(members_), settings_.provider);
+        out.push_back(words.why + "; quorum needs " + words.change);
+    }
     if (device_is_silent())
         out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
     else if (settings_.provider == Provider::votequorum && votes_.settings().device.configured && (votes_.us().flags & wire_vq::kQdeviceCastVote) == 0)
@@ -104,12 +118,13 @@ std::string Core::status_json() const {
     json.open('{').field("provider", provider_name(settings_.provider)).field("synchronised", synchronised_).field("quorate", quorate());
     json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", settings_.self);
     json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
-    json.field("overruled", comparison_.overruled()).open("troubles", '[');
+    const FileRule* const other_file = unsatisfied_file();
+    json.field("overruled", other_file != nullptr).open("troubles", '[');
     for (const std::string& trouble : troubles()) json.value(trouble);
     json.close();
-    const Words overruled{comparison_.reason(), "the same file as the others, and a reload"};
+    const Words overruled = other_file != nullptr ? explain(*other_file, present(members_), settings_.provider) : Words{};
     if (settings_.provider != Provider::votequorum) {
-        const std::size_t here = counted(members_), listed = settings_.listed;
+        const std::size_t here = members_.size(), listed = settings_.listed;
         const std::size_t needed = settings_.provider == Provider::all ? listed : listed / 2 + 1;
         std::string why = "no provider is configured, so every node may always go on", change = "nothing";
         if (settings_.provider != Provider::none) {
@@ -118,11 +133,11 @@ std::string Core::status_json() const {
             change = here >= needed ? "the loss of " + count(here - needed + 1, "node") : count(needed - here, "more node");
         }
         if (lapsed_) why = kLapsed.why, change = kLapsed.change;
-        if (comparison_.overruled()) why = overruled.why, change = overruled.change;
+        if (other_file != nullptr) why = overruled.why, change = overruled.change;
         return json.field("why", why).field("change", change).close().str();
     }
     const Settings& s = votes_.settings();
-    const Words words = comparison_.overruled() ? overruled : lapsed_ ? kLapsed : explain(votes_);
+    const Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
     json.field("why", words.why).field("change", words.change);
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
     json.field("ev_barrier", votes_.expected_floor()).field("ev_tracking", votes_.expected_tracked());

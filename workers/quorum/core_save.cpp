@@ -7,8 +7,9 @@ namespace motet::quorum {
 
 namespace {
 
-// The first format has of the settings only the node's own votes and the expected ones, the second does not know what members have claimed.
-constexpr std::uint32_t kFormat = 3, kWithoutClaims = 2, kWithoutSettings = 1;
+// The first format has of the settings only the node's own votes and the expected ones, the second does not know what members have claimed,
+// the third no ring that was left uncounted.
+constexpr std::uint32_t kFormat = 4, kWithoutUncounted = 3, kWithoutClaims = 2, kWithoutSettings = 1;
 constexpr std::int64_t kWaitMax = std::int64_t{1} << 60;  // so that no sum of a restored wait overflows
 
 void put_nodes(Writer& w, const std::vector<NodeId>& nodes) {
@@ -109,6 +110,7 @@ void Votes::save(Bytes& out) const {
     w.u32(claimed_.quorate);
     w.u32(claimed_.any);
     w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0)));
+    put_nodes(w, uncounted_);
 }
 
 bool Votes::restore(Reader& in) {
@@ -119,7 +121,7 @@ bool Votes::restore(Reader& in) {
         next.settings_.self = in.u32();
         next.settings_.votes = in.u32();
         next.settings_.expected_votes = in.u32();
-    } else if ((format != kFormat && format != kWithoutClaims) || !next.settings_.restore(in)) {
+    } else if ((format != kFormat && format != kWithoutUncounted && format != kWithoutClaims) || !next.settings_.restore(in)) {
         return false;
     }
     if (next.settings_.self != settings_.self) return false;
@@ -154,7 +156,7 @@ bool Votes::restore(Reader& in) {
     if (!take_text(in, next.device_name_) || !take_text(in, next.registering_)) return false;
     next.device_timer_.restore(in);
     next.window_timer_.restore(in);
-    if (format == kFormat) {
+    if (format >= kWithoutUncounted) {
         next.claimed_.quorate = in.u32();
         next.claimed_.any = in.u32();
         const std::uint8_t flags = in.u8();
@@ -163,7 +165,7 @@ bool Votes::restore(Reader& in) {
         next.withheld_ = (flags & 4) != 0;
         next.catching_up_ = (flags & 8) != 0;
     }
-    if (!in.ok()) return false;
+    if (!in.ok() || (format == kFormat && !take_nodes(in, next.uncounted_))) return false;
     *this = std::move(next);
     return true;
 }

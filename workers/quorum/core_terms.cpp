@@ -3,17 +3,21 @@
 #include <algorithm>
 #include <string_view>
 #include <tuple>
+#include <utility>
 
 namespace motet::quorum {
 namespace {
 
-// A part that is at work keeps its quorum; else the newer file counts. Of two quorate parts one has to give way even if
-// nothing tells which is right, and both have to choose the same.
-bool outranks(const Statement& a, const Statement& b) {
-    const auto rank = [](const Statement& s) {
-        return std::tuple(s.quorate, s.terms.version, s.quorate ? std::string_view(s.terms.quorum) : std::string_view());
-    };
-    return rank(a) > rank(b);
+std::uint64_t newest_of(const std::vector<FileRule>& files) {
+    std::uint64_t newest = 0;
+    for (const FileRule& file : files) newest = std::max(newest, file.version);
+    return newest;
+}
+
+// A ring that is at work keeps its files. Of two, the same one does as if they had only heard each other.
+bool prevails(const Statement& a, const Statement& b) {
+    const auto ring = [](const Statement& s) { return wire::QuorateRing{{newest_of(s.in_force), 0, {}}, s.members}; };
+    return a.quorate && (!b.quorate || !ring(a).yields_to(ring(b)));
 }
 
 std::map<std::string_view, std::string_view> settings_in(std::string_view lines) {
@@ -57,120 +61,213 @@ std::string remedy(const Terms& own, NodeId node, const Terms& theirs) {
 
 }  // namespace
 
-std::optional<Statement> Comparison::state(const Terms& terms, bool quorate, bool due) {
-    if (terms.quorum.empty()) return std::nullopt;
-    const bool watched = std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.apart; });
-    const bool news = terms != told_.terms || overruled() != told_.overruled || (watched && quorate != told_.quorate);
-    if (!due && !news) return std::nullopt;
-    told_ = own_ = {.serial = told_.serial + 1, .quorate = quorate, .overruled = overruled(), .terms = terms};
-    return told_;
+Comparison::Comparison(NodeId self, const OwnFile& file) : own_{0, self, {}} { set_file(file); }
+
+void Comparison::set_file(const OwnFile& file) {
+    terms_ = file.terms;
+    const FileRule next{file.terms.version, own_.holder, file.rule};
+    if (std::exchange(own_, next) != next) forget_others();
 }
 
-void Comparison::on_ring(std::span<const NodeId> members, std::span<const NodeId> continuing) {
-    const auto along = [&](NodeId node) { return std::ranges::count(continuing, node) != 0; };
-    std::erase_if(peers_, [&](const auto& peer) { return !along(peer.first); });
-    newcomers_.clear();
-    for (const NodeId node : members)
-        if (!along(node)) newcomers_.push_back(node);
+void Comparison::forget_others() {
+    in_force_.clear();
+    heard_.reset();
+    merging_ = false;
+    put_in_force(own_);
+}
+
+// Beyond the maximum the oldest files go, and the same ones on all members.
+void Comparison::put_in_force(const FileRule& file) {
+    if (file.rule.nodes.empty() || own_.rule.nodes.empty()) return;
+    const auto same = std::ranges::find(in_force_, file.rule, &FileRule::rule);
+    if (same == in_force_.end())
+        in_force_.push_back(file);
+    else if (same->version < file.version)
+        *same = file;
+    std::ranges::sort(in_force_, [](const FileRule& a, const FileRule& b) {
+        return std::tie(a.version, a.rule) > std::tie(b.version, b.rule);
+    });
+    in_force_.resize(std::min(in_force_.size(), wire::kFilesInForceMax));
+}
+
+Statement Comparison::statement() {
+    ++told_.serial;
+    told_.terms = terms_;
+    told_.file = own_;
+    Statement out = told_;
+    out.heard = std::exchange(heard_, std::nullopt);
+    return out;
+}
+
+std::optional<Statement> Comparison::state_for_ring(std::uint32_t members) {
+    if (terms_.quorum.empty()) return std::nullopt;
+    told_.quorate = members != 0;
+    told_.members = members;
+    told_.in_force = in_force_;
+    merging_ = true;
+    return statement();
+}
+
+std::optional<Statement> Comparison::state_news(bool due) {
+    const bool news = terms_ != told_.terms || own_ != told_.file || heard_;
+    if (terms_.quorum.empty() || !(due || news)) return std::nullopt;
+    return statement();
+}
+
+void Comparison::on_ring(std::span<const NodeId> continuing) {
+    std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(continuing, peer.first) == 0; });
+    for (auto& [node, peer] : peers_) peer.awaited = true;
+    merging_ = false;
 }
 
 void Comparison::on_statement(NodeId from, const Statement& statement) {
-    if (from == self_ || own_.terms.quorum.empty() || (peers_.size() >= kNodesMax && !peers_.contains(from))) return;
+    if (from == own_.holder || terms_.quorum.empty() || (peers_.size() >= kNodesMax && !peers_.contains(from))) return;
     // One that had to wait for the end of a synchronisation comes after the newer one that was part of it.
     if (peers_.contains(from) && statement.serial < peers_[from].said.serial) return;
     Peer& peer = peers_[from];
     peer.said = statement;
-    if (std::erase(newcomers_, from) != 0) peer.apart = statement.overruled || statement.terms.quorum != own_.terms.quorum;
+    // Within a ring the files differ for a moment in every reload, and that changes no count.
+    const bool comparable = !statement.file.rule.nodes.empty() && !own_.rule.nodes.empty();
+    if (std::exchange(peer.awaited, false)) peer.differs = comparable && statement.file.rule != own_.rule;
+    if (statement.heard) put_in_force(*statement.heard);
 }
 
-std::vector<NodeId> Comparison::reconcile() {
-    std::vector<NodeId> back;
-    for (auto& [node, peer] : peers_) {
-        if (!peer.apart || peer.said.overruled || peer.said.terms.quorum != own_.terms.quorum) continue;
-        peer.apart = false;
-        back.push_back(node);
+// This node goes by what it has told, not by what it knows since: all members must come to the same result.
+void Comparison::merge() {
+    if (!std::exchange(merging_, false)) return;
+    std::vector<const Statement*> all{&told_};
+    for (const auto& [node, peer] : peers_)
+        if (!peer.awaited && !peer.said.in_force.empty()) all.push_back(&peer.said);
+    const Statement* first = all.front();
+    std::uint64_t newest = 0;
+    for (const Statement* said : all) {
+        if (prevails(*said, *first)) first = said;
+        newest = std::max(newest, said->file.version);
     }
-    return back;
-}
-
-// This node ranks by what it has told, not by what it knows since: both sides must compare the same.
-void Comparison::judge() {
-    const Statement* ours = &own_;
-    const std::pair<const NodeId, Peer>* theirs = nullptr;
-    bool backed = false;
-    for (const auto& entry : peers_) {
-        const Statement& said = entry.second.said;
-        if (overruled_by_ && overruled_by_->node == entry.first) overruled_by_->terms = said.terms;
-        if (said.overruled) continue;
-        if (said.terms.quorum == own_.terms.quorum) {
-            backed = backed || said.quorate;
-            if (outranks(said, *ours)) ours = &said;
-        } else if (entry.second.apart && (theirs == nullptr || outranks(said, theirs->second.said))) {
-            theirs = &entry;
-        }
+    in_force_.clear();
+    for (const Statement* said : all) {
+        if (prevails(*first, *said)) continue;
+        // A node that has missed a change, and is not at work with its old file, does not pass that on.
+        const bool outdated = !said->quorate && said->file.version < newest;
+        for (const FileRule& file : said->in_force)
+            if (!outdated || file.rule != said->file.rule) put_in_force(file);
     }
-    if (theirs != nullptr && outranks(theirs->second.said, *ours))
-        overruled_by_ = Winner{theirs->first, theirs->second.said.terms};
-    else if (overruled_by_ && (backed || overruled_by_->terms.quorum == own_.terms.quorum))
-        overruled_by_.reset();
+    // Two halves can both satisfy a file. If each had a further file of its own to be a quorum under, both would be
+    // quorate.
+    std::erase_if(
+        all, [&](const Statement* said) { return std::ranges::count(in_force_, said->file.rule, &FileRule::rule) != 0; });
+    if (std::ranges::any_of(all, [&](const Statement* said) { return said->file.rule != all.front()->file.rule; }))
+        for (const Statement* said : all) put_in_force(said->file);
 }
 
-bool Comparison::apart(NodeId node) const {
+void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present) {
+    const VotingRule& rule = other.file.rule;
+    if (own_.rule.nodes.empty() || rule.nodes.empty() || rule == own_.rule) return;
+    if (members != 0 && !wire::QuorateRing{own_, members}.yields_to(other)) return;
+    if (unsatisfied(present) != nullptr || rule.satisfied_by(present.nodes, present.device)) return;
+    put_in_force(other.file);
+    heard_ = other.file;
+}
+
+// Those who still have such a file are no quorum without a member of this ring, and learn the members' files when they meet
+// one. That does not hold for a newer file, whose holders would take the members' for outdated.
+void Comparison::retire(Present present) {
+    std::vector<const FileRule*> held{&own_};
+    for (const auto& [node, peer] : peers_) held.push_back(&peer.said.file);
+    const auto replaced = [&](const FileRule& file) {
+        return file.rule.satisfied_by(present.nodes, present.device) &&
+               std::ranges::none_of(held, [&](const FileRule* each) { return each->rule == file.rule; }) &&
+               std::ranges::any_of(held, [&](const FileRule* each) { return each->version >= file.version; });
+    };
+    if (std::erase_if(in_force_, replaced) == 0) return;
+    for (const FileRule* file : held) put_in_force(*file);
+}
+
+bool Comparison::reconcile() {
+    bool any = false;
+    for (auto& [node, peer] : peers_)
+        if (peer.said.file.rule == own_.rule) any = std::exchange(peer.differs, false) || any;
+    return any;
+}
+
+const FileRule* Comparison::unsatisfied(Present present) const {
+    const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
+        return file.rule != own_.rule && !file.rule.satisfied_by(present.nodes, present.device);
+    });
+    return found == in_force_.end() ? nullptr : &*found;
+}
+
+bool Comparison::differs(NodeId node) const {
     const auto found = peers_.find(node);
-    return found != peers_.end() && found->second.apart;
-}
-
-std::string Comparison::reason() const {
-    if (!overruled_by_) return {};
-    return "this node's file would decide quorum differently: " +
-           difference(own_.terms, overruled_by_->node, overruled_by_->terms);
+    return found != peers_.end() && found->second.differs;
 }
 
 std::vector<std::string> Comparison::troubles() const {
     std::vector<std::string> out;
-    if (overruled_by_) out.push_back(reason() + "; " + remedy(own_.terms, overruled_by_->node, overruled_by_->terms));
     for (const auto& [node, peer] : peers_) {
         if (out.size() == kTroublesMax) break;
-        const std::string found = difference(own_.terms, node, peer.said.terms);
-        if (found.empty() || (overruled_by_ && overruled_by_->node == node)) continue;
-        out.push_back("the files differ" +
-                      (peer.apart ? ", so the votes of node " + std::to_string(node) + " do not count" : "") + ": " +
-                      found + "; " + remedy(own_.terms, node, peer.said.terms));
+        const std::string found = difference(terms_, node, peer.said.terms);
+        if (!found.empty()) out.push_back("the files differ: " + found + "; " + remedy(terms_, node, peer.said.terms));
     }
     return out;
 }
 
 void Comparison::save(Bytes& out) const {
     Writer w(out);
-    write_statement(w, own_);
+    write_file_rule(w, own_);
+    write_terms(w, terms_);
+    write_files(w, in_force_);
     write_statement(w, told_);
-    w.u32(overruled_by_ ? overruled_by_->node : 0);
-    if (overruled_by_) write_terms(w, overruled_by_->terms);
-    w.u32(static_cast<std::uint32_t>(newcomers_.size()));
-    for (const NodeId node : newcomers_) w.u32(node);
+    write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
+    w.u8(merging_ ? 1 : 0);
     w.u32(static_cast<std::uint32_t>(peers_.size()));
     for (const auto& [node, peer] : peers_) {
         w.u32(node);
-        w.u8(peer.apart ? 1 : 0);
+        w.u8(peer.differs ? 1 : 0);
+        w.u8(peer.awaited ? 1 : 0);
         write_statement(w, peer.said);
     }
 }
 
 bool Comparison::restore(Reader& in) {
-    if (!read_statement(in, own_) || !read_statement(in, told_)) return false;
-    if (const NodeId winner = in.u32(); winner != 0) {
-        overruled_by_ = Winner{winner, {}};
-        if (!read_terms(in, overruled_by_->terms)) return false;
-    }
-    const std::uint32_t newcomers = in.u32();
-    if (newcomers > kNodesMax) return false;
-    for (std::uint32_t i = 0; i < newcomers; ++i) newcomers_.push_back(in.u32());
+    const NodeId self = own_.holder;
+    std::vector<FileRule> heard;
+    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, in_force_) ||
+        !read_statement(in, told_) || !read_files(in, heard))
+        return false;
+    if (!heard.empty()) heard_ = heard.front();
+    merging_ = in.u8() != 0;
     const std::uint32_t peers = in.u32();
     if (peers > kNodesMax) return false;
     for (std::uint32_t i = 0; i < peers; ++i) {
         Peer& peer = peers_[in.u32()];
-        peer.apart = in.u8() != 0;
+        peer.differs = in.u8() != 0;
+        peer.awaited = in.u8() != 0;
         if (!read_statement(in, peer.said)) return false;
+    }
+    return in.ok();
+}
+
+// It does not hold the rule of a file that has overruled this node. One that no votes satisfy takes its place, until the
+// node meets a quorate ring or gets another file.
+bool Comparison::restore_ranked(Reader& in) {
+    Statement own;
+    if (!read_statement_head(in, own) || !read_statement_head(in, told_)) return false;
+    if (const NodeId winner = in.u32(); winner != 0) {
+        Terms terms;
+        if (!read_terms(in, terms)) return false;
+        put_in_force({terms.version, winner, {.nodes = {{winner, 0}}, .needed = 1}});
+    }
+    const std::uint32_t newcomers = in.u32();
+    if (newcomers > kNodesMax) return false;
+    in.skip(newcomers * sizeof(NodeId));
+    const std::uint32_t peers = in.u32();
+    if (peers > kNodesMax) return false;
+    for (std::uint32_t i = 0; i < peers; ++i) {
+        Peer& peer = peers_[in.u32()];
+        peer.differs = in.u8() != 0;
+        peer.awaited = false;
+        if (!read_statement_head(in, peer.said)) return false;
     }
     return in.ok();
 }

@@ -1,8 +1,8 @@
-// Which members go by the same configuration as this node, and what follows where they do not. Pure.
+// Which files the members have, and which of them this node has to satisfy besides its own. Pure.
 //
-// Each node states its terms when a ring forms, and when they change. Two nodes that meet with different rules for quorum
-// do not count each other's votes, and the one whose rules rank lower is overruled: it has no quorum, in any ring, until
-// the difference is gone. Nodes that came along together are never set apart, as they differ for a moment in every reload.
+// A ring has a set of files in force: at first the node's own. When rings merge, the set of the quorate one stays; if none
+// is quorate, the sets are joined. A node is quorate only if its ring satisfies its own file and every file in force, so
+// nodes that have met never make two quorate parts, however their files differ. docs/quorum.md has the rules.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -13,57 +13,85 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
+#include "libs/base/time.h"
 #include "libs/wire/terms.h"
 
 namespace motet::quorum {
 
+using wire::FileRule;
 using wire::Statement;
 using wire::Terms;
+
+// This node's configuration, as far as it is no matter of the count.
+struct OwnFile {
+    Terms terms;  // empty: the node compares nothing
+    VotingRule rule;
+    Duration timeout;  // token + consensus
+};
+
+// The nodes whose votes are there.
+struct Present {
+    std::span<const NodeId> nodes;
+    bool device = false;
+};
 
 class Comparison {
 public:
     static constexpr std::size_t kTroublesMax = 16;
 
-    explicit Comparison(NodeId self) : self_(self) {}
+    Comparison(NodeId self, const OwnFile& file);
 
-    // What the others have to be told; nothing if they know all that matters to them and it is not `due` anyway.
-    std::optional<Statement> state(const Terms& terms, bool quorate, bool due);
-    void set_terms(const Terms& terms) { own_.terms = terms; }
+    // A file with another rule or version is an administrator's word, as forget_others() is.
+    void set_file(const OwnFile& file);
+    // Only the own file is in force from now on.
+    void forget_others();
 
-    void on_ring(std::span<const NodeId> members, std::span<const NodeId> continuing);
+    // What this node says in a synchronisation. `members`: of the ring that it comes from; 0 if that is not quorate.
+    std::optional<Statement> state_for_ring(std::uint32_t members);
+    // What it has to say in between; mostly nothing.
+    std::optional<Statement> state_news(bool due);
+
+    void on_ring(std::span<const NodeId> continuing);
     void on_statement(NodeId from, const Statement& statement);
-    // Whoever has said nothing by now runs Corosync or an older release, and counts as ever.
-    void on_complete() { newcomers_.clear(); }
-    // Members that are no longer apart; they have not been listened to, nor have they listened.
-    std::vector<NodeId> reconcile();
-    // With the statements of a whole ring only: half of them may say the opposite.
-    void judge();
+    // Once for each ring, when all its members have spoken.
+    void merge();
+    // A quorate ring is heard outside of this one. `members`: as above.
+    void on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present);
+    // Drops the files that have been replaced.
+    void retire(Present present);
+    // Whether a member has come to have this node's rule: then they have to count each other anew.
+    bool reconcile();
 
-    bool apart(NodeId node) const;
-    bool overruled() const { return overruled_by_.has_value(); }
-    // Why it is overruled.
-    std::string reason() const;
+    // The first file in force, other than the own, that these votes do not satisfy.
+    const FileRule* unsatisfied(Present present) const;
+    // Whether a member has another rule: then its votes are those that this node's file gives it.
+    bool differs(NodeId node) const;
+    const std::vector<FileRule>& in_force() const { return in_force_; }
+    const VotingRule& rule() const { return own_.rule; }
     // A line for each member with other settings: the first key that differs, and the remedy.
     std::vector<std::string> troubles() const;
 
     void save(Bytes& out) const;
     bool restore(Reader& in);
+    bool restore_ranked(Reader& in);  // the form in the snapshot MQU5
 
 private:
     struct Peer {
         Statement said;
-        bool apart = false;
-    };
-    struct Winner {
-        NodeId node = 0;
-        Terms terms;
+        bool differs = false;
+        bool awaited = true;  // it has not spoken in the present ring
     };
 
-    NodeId self_;
-    Statement own_, told_;
-    std::map<NodeId, Peer> peers_;  // members that have stated their terms
-    std::vector<NodeId> newcomers_;
-    std::optional<Winner> overruled_by_;
+    Statement statement();
+    void put_in_force(const FileRule& file);
+
+    FileRule own_;
+    Terms terms_;
+    std::vector<FileRule> in_force_;  // no two with one rule; empty only without a rule of one's own
+    Statement told_;
+    std::optional<FileRule> heard_;  // outside, and the members have not been told
+    bool merging_ = false;           // from state_for_ring() to merge(), unless an administrator speaks in between
+    std::map<NodeId, Peer> peers_;   // members that have stated their terms
 };
 
 }  // namespace motet::quorum

@@ -172,7 +172,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
 
 void Votes::note_decision(Effects& out) const {
     const std::uint32_t total = total_votes();
-    const char* why = withheld_ ? ", but this node's file would decide quorum differently" : !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
+    const char* why = withheld_ ? ", but too few under another node's file" : !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
     out.note_quorum(quorate_, std::to_string(total) + " of " + std::to_string(us().expected_votes) + " votes present, " + std::to_string(quorum_) + " needed" + why);
 }
 
@@ -203,7 +203,7 @@ bool Votes::wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highes
 }
 
 // A count that is under way is incomplete: what held before it is used. The device's vote counts as long as it is cast.
-bool Votes::carried_by(std::span<const NodeId> nodes) const {
+bool Votes::carried_by(std::span<const NodeId> nodes, std::span<const NodeId> granting) const {
     std::uint32_t total = (us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0;
     bool all = true;
     for (const NodeId id : settled_) {
@@ -212,7 +212,10 @@ bool Votes::carried_by(std::span<const NodeId> nodes) const {
         else if (voter != nullptr) total += bounded(voter->votes);
     }
     const Counted counted = in_sync_ ? counted_ : now();
-    if (all || total >= counted.quorum || device_master_wins()) return true;
+    if (device_master_wins()) return true;
+    const auto still_here = static_cast<std::size_t>(std::ranges::count_if(uncounted_, [&](NodeId id) { return among(granting, id); }));
+    if (still_here < uncounted_.size() && (total < counted.quorum || (counted.expected_votes < floor_ && still_here * 2 <= uncounted_.size()))) return false;
+    if (all || total >= counted.quorum) return true;
     return settings_.breaks_ties() && total * 2 == counted.expected_votes && wins_tie(nodes, counted.low, counted.high);
 }
 
@@ -224,8 +227,8 @@ void Votes::lose_ring() {
     counted_ = now();
 }
 
-void Votes::set_apart(NodeId node) {
-    if (Voter* voter = find(node)) *voter = {.id = node, .state = NodeState::dead};
+void Votes::assign(NodeId node, std::uint32_t votes) {
+    if (Voter* voter = find(node)) voter->votes = votes;
 }
 
 void Votes::withhold(bool on, Effects& out) {

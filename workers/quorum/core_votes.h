@@ -13,6 +13,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/base/voting_rule.h"
 #include "libs/wire/votequorum.h"
 #include "workers/quorum/core_settings.h"
 
@@ -93,17 +94,19 @@ public:
     void complete(bool all_motet) { all_motet_ = all_motet; }
     // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Announces nothing.
     void lose_ring();
-    // A member whose votes do not count until it is heard again. During a synchronisation only.
-    void set_apart(NodeId node);
+    // A member with another file has these votes from the next count on.
+    void assign(NodeId node, std::uint32_t votes);
     // While it is withheld, no count gives quorum. Outside of a synchronisation the votes are counted again.
     void withhold(bool on, Effects& out);
-    // For members that have not listened so far.
+    bool withheld() const { return withheld_; }
+    // For members that have counted this node by another file so far.
     void repeat(Effects& out);
-    // Whether these nodes alone carry the decision that was counted last.
-    bool carried_by(std::span<const NodeId> nodes) const;
+    // Whether these nodes alone carry the decision that was counted last. `granting`: they, and the new members that grant leases.
+    bool carried_by(std::span<const NodeId> nodes, std::span<const NodeId> granting) const;
 
     // A service message of this or another node, from its header on. False: it made no sense and was dropped.
-    bool message(NodeId from, ByteView body, bool foreign_order, Effects& out);
+    // `instead`: the sender has another file, and what it says of votes gives way to this rule.
+    bool message(NodeId from, ByteView body, bool foreign_order, Effects& out, const VotingRule* instead = nullptr);
 
     Instant deadline() const;
     void on_time(Instant now, Effects& out);
@@ -175,10 +178,11 @@ private:
     bool device_master_wins() const;
     void note_decision(Effects& out) const;
     void set_wait(bool on);
+    bool companions_carry() const;
     void lose_reduced_quorum();
     void adopt_settings(const Settings& settings);
 
-    void on_nodeinfo(NodeId from, const wire::votequorum::NodeInfo& info, Effects& out);
+    void on_nodeinfo(NodeId from, wire::votequorum::NodeInfo info, const VotingRule* instead, Effects& out);
     void on_device_votes(NodeId from, std::uint32_t votes, Effects& out);
     void on_reconfigure(NodeId from, const wire::votequorum::Reconfigure& change, Effects& out);
     void on_last_man_window(NodeId from, const wire::votequorum::Reconfigure& change, Effects& out);
@@ -200,6 +204,9 @@ private:
     std::vector<NodeId> members_;
     std::vector<NodeId> settled_;     // members of the last ring whose votes were counted
     std::vector<NodeId> companions_;  // those of them that came with this node all the way since
+    // The members of rings with newcomers that others may have counted since, although this node has not. A tie or lowered
+    // expected votes are then judged by another ring there.
+    std::vector<NodeId> uncounted_;
     std::uint32_t quorum_ = 0, device_votes_ = 0;
     std::uint32_t floor_ = 0;      // expected votes as configured or set by hand: what wait_for_all waits for
     std::uint32_t tracked_ = 0;    // highest expected votes seen
@@ -222,7 +229,7 @@ private:
     bool all_motet_ = false;       // in the last ring that was synchronised
     bool in_sync_ = false, announced_ = false;
     bool withheld_ = false;
-    bool catching_up_ = false;     // members are heard whose words the synchronisation of this ring has passed over
+    bool catching_up_ = false;     // members are heard again, outside of a synchronisation
     bool taught_ = false;          // in this synchronisation, that nobody has to wait
     bool counting_ = false;        // between the start of a synchronisation and its count: what comes in is incomplete
     bool tie_allowed_ = false;     // all members come together from a ring in which this node was quorate

@@ -31,7 +31,7 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
     }
     // A ring that was given up before its votes were counted decided nothing: the one before it is what we come from.
     std::erase_if(companions_, [&](NodeId id) { return !among(continuing, id); });
-    tie_allowed_ = quorate_ && std::all_of(members.begin(), members.end(), [&](NodeId id) { return among(companions_, id); });
+    tie_allowed_ = quorate_ && uncounted_.empty() && std::all_of(members.begin(), members.end(), [&](NodeId id) { return among(companions_, id); });
     lose_reduced_quorum();
     if (standing_) {
         const bool enough = members.size() >= quorum_;
@@ -60,14 +60,23 @@ void Votes::back_to(const Counted& counted) {
 
 // With expected votes below those configured, a majority is a majority of this node's last quorate ring and no other. What
 // comes along from there has to carry it alone, or a part of the old ring and strangers would be a second one.
-void Votes::lose_reduced_quorum() {
-    if (!quorate_ || us().expected_votes >= floor_) return;
+bool Votes::companions_carry() const {
+    // Other members may have lowered theirs without this node hearing of it.
+    if (standing_ && settled_.size() < floor_) {
+        const bool half = companions_.size() * 2 == settled_.size() && settings_.breaks_ties() && wins_tie(companions_, settled_.front(), settled_.back());
+        if (companions_.size() * 2 <= settled_.size() && !half) return false;
+    }
+    if (us().expected_votes >= floor_) return true;
     std::uint32_t votes = 0;
     for (const NodeId id : companions_)
         if (const Voter* voter = find(id)) votes += std::min(voter->votes, kExpectedMax);
     if ((us().flags & wire_vq::kQdeviceCastVote) != 0) votes += std::min(device_votes_, kExpectedMax);
     const bool half = settings_.breaks_ties() && tie_allowed_ && votes * 2 == us().expected_votes;
-    if (votes >= quorum_ || half) return;
+    return (votes >= quorum_ && companions_.size() * 2 > uncounted_.size()) || half;
+}
+
+void Votes::lose_reduced_quorum() {
+    if (!quorate_ || settled_.empty() || companions_carry()) return;
     quorate_ = false;
     us().flags &= ~wire_vq::kQuorate;
     if (settings_.wait_for_all) set_wait(true);
@@ -75,6 +84,9 @@ void Votes::lose_reduced_quorum() {
 
 bool Votes::process(Effects& out) {
     step_open_ = true;
+    if (std::ranges::any_of(members_, [&](NodeId id) { return std::ranges::count(companions_, id) == 0; }))
+        for (const NodeId id : members_)
+            if (std::ranges::count(uncounted_, id) == 0 && uncounted_.size() < kNodesMax) uncounted_.push_back(id);
     if (device_waits_) device_timer_.start(settings_.device.sync_timeout);
     send_own(out);
     send_device(out);
@@ -93,6 +105,7 @@ void Votes::activate(Effects& out) {
     recalculate(agree_on_expected(), false, out);
     in_sync_ = false;
     settled_ = companions_ = members_;
+    uncounted_.clear();
     if (published_ != quorate_) note_decision(out);
     published_ = quorate_;
     out.decided();
@@ -133,7 +146,7 @@ void Votes::send_reconfigure(wire_vq::Parameter what, NodeId node, std::uint32_t
     out.send(bytes);
 }
 
-bool Votes::message(NodeId from, ByteView body, bool foreign_order, Effects& out) {
+bool Votes::message(NodeId from, ByteView body, bool foreign_order, Effects& out, const VotingRule* instead) {
     const auto header = wire::decode_service_header(body, foreign_order);
     if (!header) return false;
     switch (static_cast<wire_vq::Function>(header->function())) {
@@ -141,7 +154,8 @@ bool Votes::message(NodeId from, ByteView body, bool foreign_order, Effects& out
             if (const auto info = wire_vq::decode_nodeinfo(body, foreign_order)) {
                 if (info->nodeid != 0 && info->nodeid != from) return false;
                 if (info->nodeid == 0 && find(from) == nullptr) return false;
-                info->nodeid == 0 ? on_device_votes(from, info->votes, out) : on_nodeinfo(from, *info, out);
+                if (info->nodeid != 0) on_nodeinfo(from, *info, instead, out);
+                else if (instead == nullptr) on_device_votes(from, info->votes, out);
                 return true;
             }
             return false;
@@ -168,12 +182,16 @@ bool Votes::message(NodeId from, ByteView body, bool foreign_order, Effects& out
     return false;
 }
 
-void Votes::on_nodeinfo(NodeId from, const wire_vq::NodeInfo& info, Effects& out) {
+void Votes::on_nodeinfo(NodeId from, wire_vq::NodeInfo info, const VotingRule* instead, Effects& out) {
+    if (instead != nullptr) {
+        if (const VotingRule::Node* listed = instead->find(from)) info.votes = listed->votes;
+        info.expected_votes = us().expected_votes;
+    }
     Voter* voter = find(from);
     const bool fresh = voter == nullptr;
     if (fresh) voter = &insert(from);
     const Voter before = *voter;
-    if (counting_ && !claimed_.by_hand) {
+    if (counting_ && !claimed_.by_hand && instead == nullptr) {
         claimed_.any = std::max(claimed_.any, info.expected_votes);
         if ((info.flags & wire_vq::kQuorate) != 0) claimed_.quorate = std::max(claimed_.quorate, info.expected_votes);
     }

@@ -23,7 +23,7 @@ enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_
 
 }  // namespace
 
-QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(read(settings.config, settings.self), terms_of(settings.config)), born_with_(settings.config) {}
+QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(read(settings.config, settings.self), own_file(settings.config)), born_with_(settings.config) {}
 
 void QuorumEngine::on_init(const feed::Init& init) {
     core_.on_init(init.service, init.round, init.ring, init.members, init.continuing);
@@ -66,7 +66,7 @@ void QuorumEngine::on_config(ByteView bytes, bool reload) {
         MOTET_LOG(error, "quorum: the new configuration cannot be read: %s", config.error().text.c_str());
         return;
     }
-    core_.on_terms(terms_of(*config));
+    core_.on_file(own_file(*config));
     if (reload) return core_.on_settings(read(*config, core_.self()), *this);
     std::vector<std::string> said_before;
     core_.on_settings_seen(settings_from(*config, core_.self(), said_before), *this);

@@ -79,4 +79,9 @@ wire::Terms terms_of(const config::Snapshot& in_force) {
     return {totem.config_version, text_of(of_quorum(file, totem.nodes)), text_of(of_others(file, totem.nodes))};
 }
 
+OwnFile own_file(const config::Snapshot& in_force) {
+    const config::TotemSettings totem = config::derive(in_force);
+    return {terms_of(in_force), totem.rule, totem.token + totem.consensus};
+}
+
 }  // namespace motet::quorum

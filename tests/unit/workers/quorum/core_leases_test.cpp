@@ -7,9 +7,10 @@ namespace motet::quorum::test {
 namespace {
 
 constexpr Instant kUntil{seconds(100).ns};
+constexpr Duration kLease = seconds(8);
 
 void lease(Node& node, const Nodes& holders, bool ringless = false) {
-    wire::LeaseTable table{1, ringless, {}};
+    wire::LeaseTable table{1, ringless, {}, {}, {}};
     for (const NodeId id : holders) table.entries.push_back({id, kUntil});
     node.core.on_leases(table, node.notes);
 }
@@ -55,11 +56,14 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
     ASSERT_EQ(node.track(7, 2), kOk);
     lease(node, {1, 2, 3});
+    node.core.on_file({{}, {}, kLease});
     EXPECT_EQ(node.core.expires(), kUntil);
+    node.core.on_time(node.core.deadline(), node.notes);
     node.core.on_time(kUntil, node.notes);
     EXPECT_EQ(node.notes.events[7].back(), "quorum 0 1.4 [1 2 3]");
     EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true, .stalled = true}));
-    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain);
+    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain) << "so sbd asks";
+    EXPECT_EQ(node.ask(8, Request::info, record(3u)), kOk) << "so corosync-quorumtool asks";
     lease(node, {1, 2, 3});
     EXPECT_FALSE(c.quorate(3));
     replace_worker(node, c.settings(3));
@@ -114,11 +118,68 @@ TEST(Leases, AfterTheEndOfMembershipANodeOfAPairWaitsForAll) {
 }
 
 TEST(Leases, AWorkerThatHasStoodStillItselfDoesNotCallMembershipStalled) {
-    Cluster c(3);
-    c.ring({1, 2, 3});
-    lease(c.node(1), {1, 2, 3});
-    c.node(1).core.on_time(kUntil + seconds(1), c.node(1).notes);
-    EXPECT_EQ(c.node(1).core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true}));
+    for (const Instant woken : {kUntil - milliseconds(100), kUntil, kUntil + milliseconds(100), kUntil + seconds(1)}) {
+        Cluster c(3);
+        c.ring({1, 2, 3});
+        Node& node = c.node(1);
+        node.core.on_file({{}, {}, kLease});
+        lease(node, {1, 2, 3});
+        node.core.on_time(woken, node.notes);
+        node.core.on_time(std::max(woken, kUntil), node.notes);
+        EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true}));
+    }
+}
+
+TEST(Leases, ANodeThatWasAloneDoesNotStayAloneAfterAStall) {
+    Settings s;
+    s.two_node = s.wait_for_all = true;
+    Cluster c(2, s);
+    c.ring({1, 2});
+    c.ring({1});
+    Node& node = c.node(1);
+    node.core.on_file({{}, {}, kLease});
+    lease(node, {1});
+    node.core.on_time(node.core.deadline(), node.notes);
+    node.core.on_time(kUntil, node.notes);
+    EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .lapsed = true}));
+    lease(node, {1});
+    c.ring({1});
+    EXPECT_TRUE(c.quorate(1));
+}
+
+TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
+    Settings s;
+    s.device = {.configured = true, .votes = 1};
+    s.expected_votes = 3;
+    Cluster c(2, s);
+    c.ring({1, 2});
+    Node& node = c.node(1);
+    lease(node, {1});
+    ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
+    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain);
+    node.ask(8, Request::device_register, record(device_name("Qdevice")));
+    c.deliver({1, 2});
+    replace_worker(node, c.settings(1));
+    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
+}
+
+// Node 1 may have finished the count, and then the other half wins the tie.
+TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
+    Settings s;
+    s.auto_tie_breaker = true;
+    Cluster c(4, s);
+    c.ring({2, 3, 4});
+    c.begin(first(4));
+    Node& node = c.node(2);
+    node.core.on_process(kVotequorumService, 2, node.notes);
+    node.core.on_leases({1, false, {{2, kUntil}, {3, kUntil}, {4, kUntil}}, {{1, kUntil}}, {}}, node.notes);
+    replace_worker(node, c.settings(2));
+    EXPECT_TRUE(c.quorate(2));
+    lease(node, {2, 3});
+    EXPECT_FALSE(c.quorate(2));
+    node.notes.sent.clear();
+    c.ring({2, 3});
+    EXPECT_FALSE(c.quorate(2));
 }
 
 // Membership of an older release tells of no leases.

@@ -321,7 +321,7 @@ TEST(Report, SaysWhyAndWhatWouldChangeIt) {
     EXPECT_NE(c.node(1).core.status_json().find("\"why\":\"3 votes of 3 present, 2 needed\",\"change\":\"the loss of 2 votes\""),
               std::string::npos) << c.node(1).core.status_json();
     c.ring({1});
-    EXPECT_NE(c.node(1).core.status_json().find("\"change\":\"1 more vote, that is node 2 or 3 back\""), std::string::npos)
+    EXPECT_NE(c.node(1).core.status_json().find("\"change\":\"1 more vote, that is node 2 or 3 back; if all nodes that are not here are off: corosync-quorumtool -e"), std::string::npos)
         << c.node(1).core.status_json();
 }
 

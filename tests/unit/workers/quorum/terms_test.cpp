@@ -34,13 +34,13 @@ struct Site : Cluster {
     void boot(NodeId id, const config::Snapshot& file) {
         take(id, file);
         start(id);
-        node(id).core.on_terms(terms_of(file));
+        node(id).core.on_file(own_file(file));
     }
     // One node after the other, with what each sends delivered in between.
     void reload(const Nodes& members, const config::Snapshot& file) {
         for (const NodeId id : members) {
             take(id, file);
-            node(id).core.on_terms(terms_of(file));
+            node(id).core.on_file(own_file(file));
             node(id).core.on_settings(settings(id), node(id).notes);
             deliver(members);
         }
@@ -79,11 +79,89 @@ TEST(Terms, TheLargestClusterFitsAndItsLastNodeCounts) {
 
 TEST(Terms, ACutStatementIsNone) {
     Bytes message;
-    wire::encode_statement(wire::Service::votequorum, {7, true, false, terms_of(file_of(3))}, message);
+    wire::encode_statement(wire::Service::votequorum, {7, true, terms_of(file_of(3)), {}, {}, 0, {}}, message);
     EXPECT_EQ(wire::decode_statement(message, false)->terms, terms_of(file_of(3)));
     EXPECT_TRUE(vq::decode_reconfigure(message, false)) << "older releases must not count it as malformed";
     for (std::size_t size = 0; size < message.size(); ++size)
         EXPECT_FALSE(wire::decode_statement(ByteView(message).first(size), false));
+}
+
+TEST(VotingRule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
+    const auto satisfied = [](NodeId nodes, const Keys& more, const Nodes& some, bool device = false) {
+        return own_file(file_of(nodes, more)).rule.satisfied_by(some, device);
+    };
+    EXPECT_TRUE(satisfied(5, {}, {1, 2, 5}));
+    EXPECT_FALSE(satisfied(5, {}, {1, 2, 6}));
+    EXPECT_TRUE(satisfied(4, {}, {3, 4}));
+    EXPECT_TRUE(satisfied(2, kPair, {2}));
+    EXPECT_FALSE(satisfied(2, kHeavyFirst, {2}));
+    const Keys tie{{"quorum.auto_tie_breaker", "1"}, {"quorum.auto_tie_breaker_node", "9 3 1"}};
+    EXPECT_TRUE(satisfied(4, tie, {3, 4}));
+    EXPECT_FALSE(satisfied(4, tie, {1, 2}));
+    const Keys device{{"quorum.device.model", "net"}};
+    EXPECT_TRUE(satisfied(2, device, {2}, true));
+    EXPECT_FALSE(satisfied(2, device, {2}, false));
+}
+
+TEST(RollingRestart, WithANewFileCostsNoQuorum) {
+    const Nodes all{1, 2, 3, 4, 5};
+    for (const config::Snapshot& next : {file_of(5, {{"quorum.wait_for_all", "1"}}), file_of(6), file_of(5, kHeavyFirst)}) {
+        Site site(file_of(5), 5);
+        site.ring(all);
+        for (const NodeId id : all) {
+            Nodes others = all;
+            std::erase(others, id);
+            site.ring(others);
+            for (const NodeId other : others) EXPECT_FALSE(site.ever_lost_quorum(other));
+            site.boot(id, next);
+            site.ring({id});
+            site.ring(all);
+            EXPECT_TRUE(site.quorate(id));
+        }
+        EXPECT_EQ(site.troubles(1), "");
+        ASSERT_EQ(site.node(1).core.files_in_force().size(), 1U);
+        EXPECT_EQ(site.node(1).core.files_in_force()[0].rule, own_file(next).rule);
+    }
+}
+
+TEST(MissedChange, AFileThatWasNeverRolledOutBindsUntilTheVotesAreSetByHand) {
+    Site site(file_of(3, {{"totem.config_version", "5"}}), 3);
+    site.boot(3, file_of(5, {{"totem.config_version", "6"}}));
+    site.ring({1, 2, 3});
+    EXPECT_TRUE(site.quorate(1) && site.quorate(3));
+    site.ring({1, 2});
+    site.reload({1, 2}, file_of(3, {{"totem.config_version", "5"}}));
+    EXPECT_FALSE(site.quorate(1)) << "nodes 3, 4 and 5 may be at work";
+    EXPECT_NE(site.troubles(1).find("corosync-quorumtool -e"), std::string::npos) << site.troubles(1);
+    ASSERT_EQ(site.node(1).open(8, client::Interface::votequorum), kOk);
+    ASSERT_EQ(site.node(1).ask(8, Request::set_expected, record(2U)), kOk);
+    site.deliver({1, 2});
+    EXPECT_TRUE(site.quorate(1) && site.quorate(2));
+}
+
+TEST(MissedChange, ANodeThatIsQuorateByItsOldVotesGivesWayToTwoAtWork) {
+    Site site(file_of(3), 3);
+    site.ring({1, 2});
+    site.boot(3, file_of(3, {{"nodelist.node.2.quorum_votes", "3"}}));
+    site.ring({3});
+    ASSERT_TRUE(site.quorate(3));
+    site.ring({1, 2, 3});
+    site.ring({1, 2});
+    site.ring({3});
+    EXPECT_FALSE(site.ever_lost_quorum(1) || site.ever_lost_quorum(2) || site.quorate(3));
+}
+
+TEST(MissedChange, AQuorateRingThatIsOnlyHeardBindsAllMembers) {
+    Site site(file_of(5, {{"totem.config_version", "1"}}), 5);
+    site.ring({3, 4, 5});
+    wire::LeaseTable table{1, false, {{3, kNever}, {4, kNever}, {5, kNever}}, {}, {}};
+    table.outside = {{0, 1, own_file(file_of(3)).rule}, 2};
+    site.node(3).core.on_leases(table, site.node(3).notes);
+    EXPECT_TRUE(site.quorate(3)) << "that file is older";
+    table.outside->file.version = 2;
+    site.node(3).core.on_leases(table, site.node(3).notes);
+    site.deliver({3, 4, 5});
+    EXPECT_FALSE(site.quorate(3) || site.quorate(4) || site.quorate(5));
 }
 
 TEST(MissedChange, TheNodeWithTwoNodeHasNoQuorumAfterTheNextCutEither) {
@@ -94,7 +172,7 @@ TEST(MissedChange, TheNodeWithTwoNodeHasNoQuorumAfterTheNextCutEither) {
     site.boot(2, file_of(2, kPair));
     site.ring({2});
     site.ring({1, 2});
-    EXPECT_FALSE(site.quorate(2));
+    EXPECT_TRUE(site.quorate(2));
     for (const NodeId id : {1U, 2U})
         EXPECT_NE(site.troubles(id).find("quorum.two_node is"), std::string::npos) << site.troubles(id);
     replace_worker(site.node(2), site.settings(2));
@@ -133,7 +211,11 @@ TEST(MissedChange, ANewerFileDoesNotStopAQuoratePart) {
     const config::Snapshot newer = file_of(4, {{"totem.config_version", "2"}});
     site.boot(3, newer);
     site.ring({1, 2, 3});
-    EXPECT_FALSE(site.quorate(3) || site.ever_lost_quorum(1) || site.ever_lost_quorum(2));
+    EXPECT_TRUE(site.quorate(3));
+    site.ring({1, 2});
+    site.ring({3});
+    site.ring({1, 2, 3});
+    EXPECT_FALSE(site.ever_lost_quorum(1) || site.ever_lost_quorum(2));
     site.reload({1, 2, 3}, newer);
     EXPECT_TRUE(site.quorate(1) && site.quorate(2) && site.quorate(3));
 }
@@ -142,10 +224,12 @@ TEST(MissedChange, AfterAFullStopTheNewerFileCounts) {
     Site site(file_of(3, {{"totem.config_version", "2"}}), 3);
     site.boot(1, file_of(3, {{"totem.config_version", "1"}, {"nodelist.node.0.quorum_votes", "9"}}));
     site.ring({1, 2, 3});
+    site.ring({1});
+    site.ring({2, 3});
     EXPECT_TRUE(!site.quorate(1) && site.quorate(2) && site.quorate(3));
 }
 
-TEST(MissedChange, AReloadOfTheWholeRingOverrulesNobody) {
+TEST(MissedChange, AReloadOfTheWholeRingCostsNoQuorum) {
     Site site(file_of(3, {{"totem.config_version", "1"}}), 3);
     site.ring({1, 2, 3});
     site.reload({1, 2, 3}, file_of(4, {{"totem.config_version", "2"}}));
@@ -157,7 +241,7 @@ TEST(MissedChange, AMendedNodeNeedNotWaitForAll) {
     Site site(file, 5);
     site.ring({1, 2, 3, 4, 5});
     site.ring({1, 2, 3});
-    site.boot(4, file_of(6, {{"quorum.wait_for_all", "1"}}));
+    site.boot(4, file_of(9, {{"quorum.wait_for_all", "1"}}));
     site.ring({1, 2, 3, 4});
     ASSERT_FALSE(site.quorate(4));
     site.reload({1, 2, 3, 4}, file);
@@ -169,7 +253,10 @@ TEST(MissedChange, ProvidersWithoutVotesCompareToo) {
     Site site(five, 3);
     site.boot(3, file_of(3, {{"quorum.provider", "majority"}, {"totem.config_version", "1"}}));
     site.ring({1, 2, 3});
+    EXPECT_TRUE(site.quorate(1) && site.quorate(3));
+    site.ring({1, 3});
     EXPECT_FALSE(site.quorate(1) || site.quorate(3));
+    site.ring({1, 2, 3});
     site.reload({1, 2, 3}, five);
     EXPECT_TRUE(site.quorate(1) && site.quorate(2) && site.quorate(3));
 }
@@ -204,7 +291,7 @@ TEST(MissedChange, AfterAllHaveMetNoTwoPartsAreQuorate) {
         site.reload(all, file_of(4, {{"totem.config_version", "3"}}));
         for (const NodeId id : all)
             ASSERT_TRUE(site.quorate(id) && site.troubles(id).empty())
-                << "seed " << seed << " node " << id << site.troubles(id);
+                << "seed " << seed << " node " << id << site.node(id).core.status_json();
     }
 }
 
