@@ -22,7 +22,7 @@ Decoded<ServiceBuild> decode_service_build(ByteView message, bool swap) {
     out->ring = read_ring_id(in);
     in.skip(4);
     const std::uint32_t entries = in.u32();
-    in.skip(4);
+    out->features = in.u32();
     if (entries > kServiceBuildEntriesMax) return {{}, Malformed::count};
     for (std::uint32_t i = 0; i < entries; ++i) {
         const std::uint32_t service = in.u32();
@@ -45,7 +45,7 @@ void encode_service_build(const ServiceBuild& build, Bytes& out) {
     write_ring_id(w, build.ring);
     w.zeros(4);
     w.u32(static_cast<std::uint32_t>(build.services.size()));
-    w.zeros(4);
+    w.u32(build.features);
     for (const std::uint32_t service : build.services) w.u32(service);
     w.zeros((kServiceBuildEntriesMax - build.services.size()) * sizeof(std::uint32_t));
 }

@@ -118,7 +118,7 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     held_ = {service, round};
     held_since_ = now_;
     if (service == sync::kMotet) return heartbeats_.publish(now_, true);
-    for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.is_motet(member));
+    for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.

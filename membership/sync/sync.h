@@ -11,10 +11,18 @@
 
 namespace motet::sync {
 
-// Service ids of Corosync that take part in synchronisation, and ours. A node that lists kMotet in its service
-// build restarts cut messages after a ring change; only if all members do, everybody drops half-assembled ones. It also
-// takes part in heartbeats. Older releases list 40 instead, and would go on too early without a node that they took for their like.
+// Service ids of Corosync that take part in synchronisation, and ours. Releases 0.1 and 0.2 list 40 instead of kMotet,
+// and would go on too early without a node that they took for their like.
 inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 31;
+
+// What a node can do beyond Corosync. It states each in its service build, so that a new one needs no new service id, and
+// a ring of two releases keeps all that both have. A bit never changes its meaning.
+enum Feature : std::uint32_t {
+    kLeases = 1,       // it takes part in heartbeats
+    kMotetRing = 2,    // if all members do: cut messages are restarted, losses repaired quickly, and reloads agreed on
+};
+inline constexpr std::uint32_t kOwnFeatures = kLeases | kMotetRing;
+inline constexpr std::uint32_t kImpliedFeatures = kLeases | kMotetRing;   // of release 0.3, which lists kMotet and states none
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.
 using Round = std::uint64_t;
@@ -55,9 +63,9 @@ public:
     std::uint64_t dropped() const;
     // "complete", or "waiting in step 2 (process) for nodes 1 3": for status and logs.
     std::string describe() const;
-    // Nodes whose service build of the present or last completed ring lists kMotet.
-    bool all_motet() const;
-    bool is_motet(NodeId member) const;
+    // By the service builds of the present or last completed ring.
+    bool all_have(Feature feature) const;
+    bool has(NodeId member, Feature feature) const;
 
 private:
     enum class Phase : std::uint8_t { idle, build, process, barrier };
@@ -69,7 +77,7 @@ private:
     struct Member {
         NodeId node = 0;
         bool heard = false;                  // in the present phase
-        bool motet = false;                  // its service build lists kMotet
+        std::uint32_t features = 0;
     };
 
     void on_build(Member& from, ByteView body, bool foreign_order, Output& out);

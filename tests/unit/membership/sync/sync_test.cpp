@@ -67,9 +67,9 @@ Bytes barrier(RingId ring) {
     wire::encode_sync_barrier({ring}, out);
     return out;
 }
-Bytes build(RingId ring, std::initializer_list<std::uint32_t> services) {
+Bytes build(RingId ring, std::initializer_list<std::uint32_t> services, std::uint32_t features = 0) {
     Bytes out;
-    wire::ServiceBuild b{ring, {}};
+    wire::ServiceBuild b{ring, {}, features};
     for (const std::uint32_t s : services) b.services.push(s);
     wire::encode_service_build(b, out);
     return out;
@@ -150,6 +150,7 @@ TEST(Sync, TheServiceBuildIsByteForByteTheRecordedOneWithOurIdAdded) {
     wire::ServiceBuild build = *theirs;
     build.ring = {1, 5};
     build.services.push(kMotet);
+    build.features = kOwnFeatures;
     wire::encode_service_build(build, expected);
     ASSERT_EQ(node.sent.size(), 1u);
     EXPECT_EQ(node.sent.front(), expected);
@@ -180,7 +181,7 @@ TEST(Sync, StepsOfServicesNobodyServesHereGetABarrierAtOnce) {
     }
     EXPECT_EQ(node.sent.size(), 6u);
     EXPECT_EQ(node.log.back(), "complete 8 mixed");
-    EXPECT_FALSE(node.sync.all_motet());
+    EXPECT_FALSE(node.sync.all_have(kMotetRing));
 }
 
 TEST(Sync, ABarrierWaitsForTheServiceAndIgnoresLateAnswers) {
@@ -326,13 +327,13 @@ TEST(Sync, RestartIsAskedForOnlyIfEveryMemberListsIt) {
     Cluster cluster(2, {kCpg});
     cluster.form(4, {1, 2}, {});
     cluster.run({1, 2});
-    EXPECT_TRUE(cluster[1].sync.all_motet());
+    EXPECT_TRUE(cluster[1].sync.all_have(kMotetRing));
     TestNode& node = cluster[1];
     const Nodes members = {1, 2};
     const RingId ring{1, 8};
     node.sync.transitional({1, 4}, members, node);
     node.sync.regular(ring, members, node);
-    EXPECT_FALSE(node.sync.all_motet());
+    EXPECT_FALSE(node.sync.all_have(kMotetRing));
     node.sync.deliver(1, build(ring, {2, 40}), false, node);
     node.sync.deliver(2, build(ring, {2}), false, node);
     for (int step = 0; step < 2; ++step) {
@@ -340,6 +341,18 @@ TEST(Sync, RestartIsAskedForOnlyIfEveryMemberListsIt) {
         node.sync.deliver(2, barrier(ring), false, node);
     }
     EXPECT_EQ(node.log.back(), "complete 8 mixed");
+}
+
+TEST(Sync, FeaturesAreAgreedOnOneByOne) {
+    TestNode node(1, {kCpg});
+    const Nodes members = {1, 2, 3, 4};
+    const RingId ring{1, 8};
+    node.sync.regular(ring, members, node);
+    node.sync.deliver(2, build(ring, {2, kMotet}), false, node);                   // release 0.3
+    node.sync.deliver(3, build(ring, {2, kMotet}, kLeases | 0x100), false, node);  // a later one
+    node.sync.deliver(4, build(ring, {2}, kOwnFeatures), false, node);             // Corosync, with whatever was in those bytes
+    EXPECT_TRUE(node.sync.has(2, kLeases) && node.sync.has(2, kMotetRing) && node.sync.has(3, kLeases));
+    EXPECT_FALSE(node.sync.has(3, kMotetRing) || node.sync.has(4, kLeases));
 }
 
 }  // namespace
