@@ -30,8 +30,7 @@ totem:
   # a lower one than the ring has, outdated_node says.
   #config_version: 0
   # What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or
-  # stay, without quorum if its file would decide quorum differently, so that a reload can mend it.
-  # [stop|stay]
+  # stay, so that a reload can mend it. [stop|stay]
   #outdated_node: stop
   # Clears the top bit of node ids derived from addresses. [yes|no]
   #clear_node_high_bit: no
@@ -89,7 +88,8 @@ totem:
   #consensus:
   # Idle time after which a ring looks for other rings. [ms, 30 or more]
   #merge: 200
-  # Rotations of the token without progress before a new membership is formed. [rotations, 1 or more]
+  # Rotations of the token in which a node misses one message before it leaves the ring. It never leaves
+  # before token + consensus has passed. [rotations, 1 or more]
   #fail_recv_const: 2500
   # Rotations without a message before the token is held; not set, a ring of Motet nodes alone holds it after
   # three. [rotations, 1 or more]

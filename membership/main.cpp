@@ -1,5 +1,5 @@
 // motet-membership: started by the supervisor, with its control socket as descriptor 3.
-//   motet-membership --state-dir DIR [--node NAME-or-ID] [--become UID:GID] [--log-level LEVEL]
+//   motet-membership --state-dir DIR [--runtime-dir DIR] [--node NAME-or-ID] [--become UID:GID] [--log-level LEVEL]
 #include <getopt.h>
 
 #include <algorithm>
@@ -21,8 +21,9 @@ void log_to_supervisor(motet::log::Level level, std::string_view line, const mot
 }  // namespace
 
 int main(int argc, char** argv) {
-    motet::Process::Options options{.state_dir = MOTET_STATEDIR, .node = {}, .become = {}};
+    motet::Process::Options options{.state_dir = MOTET_STATEDIR, .runtime_dir = {}, .node = {}, .become = {}};
     const option known[] = {{"state-dir", required_argument, nullptr, 's'},
+                            {"runtime-dir", required_argument, nullptr, 'r'},
                             {"node", required_argument, nullptr, 'n'},
                             {"become", required_argument, nullptr, 'b'},
                             {"unprotected", required_argument, nullptr, 'u'},
@@ -31,6 +32,7 @@ int main(int argc, char** argv) {
     for (int c; (c = getopt_long(argc, argv, "", known, nullptr)) != -1;) {
         motet::log::Level level;
         if (c == 's') options.state_dir = optarg;
+        else if (c == 'r') options.runtime_dir = optarg;
         else if (c == 'n') options.node = optarg;
         else if (c == 'u') options.protect = std::string_view(optarg) != "yes";
         else if (c == 'l' && motet::log::parse_level(optarg, level)) motet::log::set_level(level);

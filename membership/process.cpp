@@ -83,6 +83,10 @@ bool Process::store_ring_sequence(std::uint64_t seq) {
     return stored;
 }
 
+void Process::store_grant(NodeId to, Instant until) {
+    if (grant_file_) grant_file_->store(to, until);
+}
+
 Process::Ended Process::wait_for_start() {
     // While there is one thread and nothing was read: of its namespaces only the root waits, for what is still to be opened.
     const Result<std::string> room = options_.protect ? sandbox::enter_room(sandbox::Entering::rest) : std::string();
@@ -130,6 +134,11 @@ Process::Ended Process::start(control::Message& message) {
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
+    if (!options_.runtime_dir.empty()) {
+        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir);
+        if (!grants) return {3, grants.error().text};
+        grant_file_.emplace(std::move(*grants));
+    }
     // The kernel denies RDMA devices to a process whose rights changed since it opened them: that transport comes last.
     const bool devices = settings_.transport == config::Transport::rdma;
     if (const Status ready = devices ? prepare_devices() : open_transport(); !ready) return {3, ready.error().text};
@@ -155,6 +164,9 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
+    const Duration longest = detector::GrantedLease::longest(settings_.token + settings_.consensus);
+    for (const NodeId node : config.totem.nodes)
+        if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
     config.rounds_from = message.header.a << 32;     // rounds of an earlier process are in the workers' rings
     if (const auto services = config::foreign_services(*snapshot))
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
@@ -587,14 +599,21 @@ void Process::tell_event(const std::string& text, const EventFields& fields) {
     control::send_line(control::Type::event, 0, text, fields);
 }
 
+// An orderly stop has lines of its own.
+void Process::tell_departure(NodeId node, wire::Departure departure, const std::string& detail) {
+    if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now_))) return;
+    const std::string reason = wire::reason_of(departure) + (detail.empty() ? "" : "; " + detail);
+    const std::string text = (node == settings_.self().id ? "this node" : "node " + std::to_string(node)) + " leaves the ring: " + reason;
+    MOTET_LOG(warning, "%s", text.c_str());
+    tell_event(text, EventFields(EventKind::view).number("stepped_aside", node).text("reason", reason));
+}
+
 void Process::log_events() {
     if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
         MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
     }
-    if (const std::string why = node_->take_departure(); !why.empty()) {
-        MOTET_LOG(warning, "%s", why.c_str());
-        tell_event(why, EventFields(EventKind::view));
-    }
+    if (const node::Node::Departed departed = node_->take_departure(); departed.reason != wire::Departure::none)
+        tell_departure(settings_.self().id, departed.reason, departed.detail);
     for (const node::Event& e : node_->take_events()) {
         members_.note(e);
         const auto seq = static_cast<unsigned long long>(e.ring.seq);
@@ -604,8 +623,8 @@ void Process::log_events() {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
                     const detector::Peers& peers = node_->heartbeats().peers();
                     for (const NodeId id : e.left)
-                        if (const auto peer = peers.find(id); peer != peers.end() && peer->second.report.stepped_aside && !heard_.leave_recent(now_))
-                            tell_event("node " + std::to_string(id) + " has stepped aside", EventFields(EventKind::view).number("stepped_aside", id));
+                        if (const auto peer = peers.find(id); peer != peers.end() && peer->second.report.departure != wire::Departure::none)
+                            tell_departure(id, peer->second.report.departure, {});
                     tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_),
                                EventFields(EventKind::view).numbers("left", e.left).numbers("silent_ms", heard_.silent_ms(e.left, now_)).flag("announced", heard_.leave_recent(now_)));
                 }

@@ -14,6 +14,7 @@
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
 #include "membership/yield_policy.h"
+#include "membership/grant_file.h"
 #include "membership/heard.h"
 #include "membership/link.h"
 #include "membership/ring_file.h"
@@ -31,6 +32,7 @@ class Process final : public node::Transport {
 public:
     struct Options {
         std::string state_dir;
+        std::string runtime_dir;   // a supervisor of release 0.3 names none
         std::string node;           // name or id of the local node, empty: found by name or address
         std::optional<sandbox::Identity> become;   // the user to become once the network is open; none: stay
         bool protect = true;        // false: keep every right, for measuring
@@ -49,6 +51,7 @@ private:
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
     bool store_ring_sequence(std::uint64_t seq) override;
+    void store_grant(NodeId to, Instant until) override;
 
     Ended start(control::Message& message);
     Status prepare_devices();
@@ -89,6 +92,7 @@ private:
     void tell(const control::Header& header);
     void tell_owed();
     void tell_event(const std::string& text, const EventFields& fields);
+    void tell_departure(NodeId node, wire::Departure departure, const std::string& detail);
     void log_events();
     void publish_status();
     void dump();
@@ -99,6 +103,7 @@ private:
     std::unique_ptr<transport::Transport> transport_;
     std::uint64_t stalls_told_ = 0;
     std::unique_ptr<RingFile> ring_file_;
+    std::optional<GrantFile> grant_file_;
     std::unique_ptr<node::Node> node_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order

@@ -30,6 +30,7 @@ node::Config node_config(const config::TotemSettings& s) {
     c.votequorum = s.votequorum;
     c.votes = s.votes;
     for (const config::NodeSettings& n : s.nodes) c.votes_of[n.id] = n.votes;
+    c.rule = s.rule;
     c.expected_votes = s.expected_votes;
     c.config_version = s.config_version;
     return c;

@@ -31,6 +31,7 @@ constexpr Field kFields[] = {
     {EventKind::view, "silent_ms", Type::numbers},
     {EventKind::view, "announced", Type::flag},
     {EventKind::view, "stepped_aside", Type::number},
+    {EventKind::view, "reason", Type::text},
     {EventKind::quorum, "quorate", Type::flag},
     {EventKind::quorum, "reason", Type::text},
     {EventKind::client, "client_pid", Type::number},

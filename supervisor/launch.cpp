@@ -75,7 +75,8 @@ void Supervisor::launch(std::size_t index) {
     for (const std::string& argument : quarters_[index].arguments()) request.arguments.push_back(argument);
     if (start_.options.unprotected) request.arguments.insert(request.arguments.end(), {"--unprotected", "yes"});
     if (!is_worker(index)) {
-        request.arguments.insert(request.arguments.end(), {"--state-dir", start_.options.state_dir});
+        request.arguments.insert(request.arguments.end(),
+                                 {"--state-dir", start_.options.state_dir, "--runtime-dir", start_.options.runtime_dir});
         if (!start_.options.node.empty())
             request.arguments.insert(request.arguments.end(), {"--node", start_.options.node});
     }

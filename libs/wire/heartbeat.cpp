@@ -31,7 +31,6 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     beat.wants_lease = (flags & kWantsLease) != 0;
     beat.released = (flags & kReleased) != 0;
     beat.admits = (flags & kAdmits) != 0;
-    beat.stepped_aside = (flags & kSteppedAside) != 0;
     beat.session = in.u64();
     beat.probe.session = in.u64();
     beat.probe.number = in.u64();
@@ -42,6 +41,13 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     if (count > kNodesMax) return {{}, Malformed::count};
     if (in.remaining() < count * sizeof(NodeId)) return {{}, Malformed::truncated};
     for (std::uint32_t i = 0; i < count; ++i) beat.reachable.push_back(in.u32());
+    // A heartbeat of release 0.3 ends here.
+    Departure reason = Departure::unknown;
+    if (in.remaining() != 0) {
+        reason = static_cast<Departure>(in.u8());
+        if (!read_quorate_ring(in, beat.quorate_ring)) return {{}, Malformed::value};
+    }
+    if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     const bool ascending = std::ranges::adjacent_find(beat.reachable, std::greater_equal{}) == beat.reachable.end();
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0 || !ascending) return {{}, Malformed::value};
     return out;
@@ -52,7 +58,7 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     Writer w(out);
     write_ring_id(w, kTag);
     w.u8((beat.answer ? kAnswer : 0) | (beat.wants_lease ? kWantsLease : 0) | (beat.released ? kReleased : 0) |
-         (beat.admits ? kAdmits : 0) | (beat.stepped_aside ? kSteppedAside : 0));
+         (beat.admits ? kAdmits : 0) | (beat.departure != Departure::none ? kSteppedAside : 0));
     w.u64(beat.session);
     w.u64(beat.probe.session);
     w.u64(beat.probe.number);
@@ -60,6 +66,8 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     w.u32(beat.lease_ms);
     w.u32(static_cast<std::uint32_t>(beat.reachable.size()));
     for (const NodeId node : beat.reachable) w.u32(node);
+    w.u8(static_cast<std::uint8_t>(beat.departure));
+    write_quorate_ring(w, beat.quorate_ring);
 }
 
 }  // namespace motet::wire

@@ -4,9 +4,12 @@
 // releases of Motet drop it without a word.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "libs/base/time.h"
+#include "libs/wire/departure.h"
+#include "libs/wire/file_rule.h"
 #include "libs/wire/header.h"
 
 namespace motet::wire {
@@ -24,14 +27,15 @@ struct Heartbeat {
 
     Header header{.type = FrameType::hold_cancel};
     bool answer = false;
-    bool wants_lease = false;    // of a probe
-    bool released = false;       // the sender's quorum rests on no lease of the receiver, and its clients can read that
-    bool admits = false;         // the sender's ring would merge with the receiver
-    bool stepped_aside = false;  // the sender has left the ring that it shared with the receiver
-    std::uint64_t session = 0;   // tells the sender's process from those before and after it; never 0
+    bool wants_lease = false;  // of a probe
+    bool released = false;     // the sender's quorum rests on no lease of the receiver, and its clients can read that
+    bool admits = false;       // the sender's ring would merge with the receiver
+    Departure departure = Departure::none;  // the sender has left the ring that it shared with the receiver
+    std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
-    std::uint32_t lease_ms = 0;     // of an answer: granted for so long from Probe::sent; 0: not granted
-    std::vector<NodeId> reachable;  // the nodes to which the sender has a good link, ascending
+    std::uint32_t lease_ms = 0;               // of an answer: granted for so long from Probe::sent; 0: not granted
+    std::vector<NodeId> reachable;            // the nodes to which the sender has a good link, ascending
+    std::optional<QuorateRing> quorate_ring;  // the sender's, if that was counted without the receiver
 };
 
 bool is_heartbeat(ByteView frame);

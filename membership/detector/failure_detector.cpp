@@ -37,6 +37,19 @@ bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
     });
 }
 
+bool FailureDetector::dispensable() const {
+    std::uint64_t votes = 0;
+    for (const auto& suspect : peers_) {
+        const Peer& peer = suspect.second;
+        const auto reaches = [&](const auto& each) {
+            return is_observer(each.second, peer) && each.second.report.reaches(suspect.first);
+        };
+        if (peer.considered() && (!peer.heartbeats || peer.link.usable() || std::ranges::any_of(peers_, reaches)))
+            votes += peer.votes;
+    }
+    return votes >= needed_;
+}
+
 bool FailureDetector::good(NodeId node) const {
     const auto found = peers_.find(node);
     return found != peers_.end() && found->second.link.good();

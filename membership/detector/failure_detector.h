@@ -12,9 +12,16 @@ namespace motet::detector {
 
 class FailureDetector {
 public:
-    // `timeout`: token + consensus.
-    FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, Duration timeout, Instant now)
-        : peers_(peers), self_(self), votes_(votes), timeout_(timeout), now_(now), usable_(all_members_report(peers)) {}
+    // `needed`: the votes of nodes that make a quorum. `timeout`: token + consensus.
+    FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, std::uint64_t needed, Duration timeout,
+                    Instant now)
+        : peers_(peers),
+          self_(self),
+          votes_(votes),
+          needed_(needed),
+          timeout_(timeout),
+          now_(now),
+          usable_(all_members_report(peers)) {}
 
     // The considered nodes whose link has been losing too much for the whole time-out, and those of them that it has not
     // reached.
@@ -24,6 +31,9 @@ public:
     // Whether this node has to step aside rather than give up these nodes. It has if an observer still reaches one of them,
     // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the higher id.
     bool at_fault(std::span<const NodeId> suspects) const;
+
+    // Whether the considered nodes that somebody reaches have a quorum without this node.
+    bool dispensable() const;
 
     // Whether to take over that `accuser` has given up `accused`: not against a good link from behind a bad one.
     bool believes(NodeId accuser, NodeId accused) const;
@@ -36,6 +46,7 @@ private:
     const Peers& peers_;
     NodeId self_;
     std::uint32_t votes_;
+    std::uint64_t needed_;
     Duration timeout_;
     Instant now_;
     bool usable_;

@@ -49,6 +49,10 @@ void Heartbeats::forget_removed(Instant now) {
     });
 }
 
+void Heartbeats::inherit(NodeId node, Instant until) {
+    if (Peer* const known = peer(node)) known->granted.inherit(until);
+}
+
 void Heartbeats::takes_part(NodeId node, bool heartbeats) {
     if (Peer* const known = peer(node)) known->heartbeats = heartbeats;
 }
@@ -59,8 +63,13 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     Peer* const from = peer(beat.header.nodeid);
     if (from == nullptr) return false;
     from->heartbeats = true;
+    const Instant granted = from->granted.until();
     const bool fresh = beat.answer ? on_answer(*from, beat, now) : on_probe(beat.header.nodeid, *from, beat, now);
-    if (fresh) from->report = {now, beat.admits, beat.stepped_aside, beat.reachable};
+    if (fresh) from->report = {now, beat.admits, beat.departure, beat.reachable, beat.quorate_ring};
+    // Whoever counted on an earlier process of this node is in that ring, or has lost quorum before the ring gained it.
+    if (fresh && beat.quorate_ring)
+        for (auto& [node, peer] : peers_) peer.granted.inherit({});
+    if (from->granted.until() < granted) out_.granted(beat.header.nodeid, from->granted.until());
     schedule();
     return fresh;
 }
@@ -81,6 +90,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     if (beat.released) peer.granted.release();
     if (beat.wants_lease && peer.member && peer.link.usable()) {
         peer.granted.grant(now, config_.timeout, peer.link.sent());
+        out_.granted(from, peer.granted.until());
         answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
     }
     // It has come to count this node as a member, so it will grant what it has refused before.
@@ -160,7 +170,9 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
     beat.session = session_;
     beat.released = peer.held.released(quorum_.epoch);
     beat.admits = merge_policy().admits(to);
-    beat.stepped_aside = peer.left;
+    beat.departure = peer.left;
+    if (counted_ && quorum_.quorate && !peer.member && peer.link.usable())
+        beat.quorate_ring = {config_.file, static_cast<std::uint32_t>(members().size())};
     for (const auto& [node, each] : peers_)
         if (each.link.good()) beat.reachable.push_back(node);
     frame_.clear();
@@ -173,21 +185,16 @@ void Heartbeats::tell_non_members() {
     for (auto& [node, peer] : peers_) peer.urgent |= !peer.member && peer.link.usable();
 }
 
-void Heartbeats::step_aside(Instant now) {
+void Heartbeats::depart(wire::Departure reason, Instant now) {
+    MOTET_ASSERT(reason != wire::Departure::none);
     for (auto& [node, peer] : peers_) {
-        peer.left |= peer.considered();
+        if (peer.considered() || closed()) peer.left = reason;
         if (peer.considered()) send_probe(node, peer, now);
     }
 }
 
-void Heartbeats::stay_alone(Instant until) {
-    closed_until_ = until;
-    for (auto& [node, peer] : peers_) peer.left = true;
-}
-
 void Heartbeats::farewell(Instant now) {
     MOTET_ASSERT(ringless_);
-    stay_alone(kNever);
     for (auto& [node, peer] : peers_) {
         // Twice: a peer that misses it waits until the lease has run out.
         send_probe(node, peer, now);
@@ -206,7 +213,7 @@ void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
         peer.member = member;
         if (member) {
             peer.held.ask(peer.link.sent() + 1);
-            peer.left = false;
+            peer.left = wire::Departure::none;
             peer.urgent = true;
         } else {
             peer.held.drop(epoch_ + 1);
@@ -235,7 +242,7 @@ void Heartbeats::ring_begins(Instant now) {
 
 void Heartbeats::publish(Instant now, bool to_be_confirmed) {
     if (to_be_confirmed) ++epoch_;
-    wire::LeaseTable table{epoch_, ringless_, {}};
+    wire::LeaseTable table{epoch_, ringless_, {}, {}, ring_outside(now)};
     // A member without heartbeats grants nothing. Its vote counts as long as this process runs and keeps it in the ring.
     const Instant running = now + config_.timeout;
     if (!ringless_) table.entries.push_back({config_.self, running});
@@ -243,11 +250,31 @@ void Heartbeats::publish(Instant now, bool to_be_confirmed) {
         MOTET_ASSERT(peer.held.wanted() == peer.member);
         const Instant until = peer.heartbeats ? peer.held.counts_until() : running;
         if (peer.member && until > now) table.entries.push_back({node, until});
+        if (peer.member && until <= now && peer.held.until() > now) table.pending.push_back({node, peer.held.until()});
     }
     // The next one comes just after the next round of probes, so that it has their answers.
     table_due_ = ringless_ ? kNever : next_multiple(now, config_.timeout / kProbesPerLease) + kCoalesce;
     out_.lease_table(table);
     schedule();
+}
+
+std::vector<NodeId> Heartbeats::members() const {
+    std::vector<NodeId> nodes{config_.self};
+    for (const auto& [node, peer] : peers_)
+        if (peer.member) nodes.push_back(node);
+    return nodes;
+}
+
+// Nodes whose lists differ may never form a ring, so this is where they learn of each other's file.
+std::optional<wire::QuorateRing> Heartbeats::ring_outside(Instant now) const {
+    std::optional<wire::QuorateRing> found;
+    for (const auto& [node, peer] : peers_) {
+        const std::optional<wire::QuorateRing>& ring = peer.report.quorate_ring;
+        if (peer.member || !ring || peer.report.at < now - config_.timeout / 4 || ring->file.rule == config_.file.rule)
+            continue;
+        if (!found || found->yields_to(*ring)) found = ring;
+    }
+    return found;
 }
 
 void Heartbeats::on_quorum_state(const wire::QuorumState& state) {
@@ -270,10 +297,14 @@ bool Heartbeats::needs_new_ring(Instant now) const {
     return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
 }
 
+// A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait, or it would meet the
+// others late.
 Instant Heartbeats::granted_to_others_until() const {
+    const VotingRule& rule = config_.file.rule;
+    const bool majority = all_members_report(peers_) && rule.votes_of(members()) * 2 > rule.node_votes();
     Instant until;
     for (const auto& [node, peer] : peers_)
-        if (!peer.member) until = std::max(until, peer.granted.until());
+        if (!peer.member) until = std::max(until, majority ? peer.granted.until() : peer.granted.own_until());
     return until;
 }
 

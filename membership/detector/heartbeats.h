@@ -21,6 +21,8 @@ struct Config {
     Duration timeout;  // token + consensus: the length of a lease
     Duration join;     // a link in doubt is probed at least as often as Totem sends joins over it,
     Duration merge;    // and a silent non-member as often as Totem looks for other rings
+    wire::FileRule file;
+    std::uint64_t needed = 0;  // the votes of nodes that make a quorum, if a quorum device votes for them
 };
 
 class Output {
@@ -28,6 +30,8 @@ public:
     virtual ~Output() = default;
     virtual void unicast(NodeId to, ByteView frame) = 0;
     virtual void lease_table(const wire::LeaseTable& table) = 0;
+    // For the next process of this node; before the frame that grants it.
+    virtual void granted(NodeId /*to*/, Instant /*until*/) {}
 };
 
 class Heartbeats {
@@ -35,6 +39,9 @@ public:
     // `session`: not 0, and not that of another process of this node. `epoch`: above all that the worker has seen.
     Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out);
     void reconfigure(const Config& config);
+
+    // What an earlier process of this node has granted.
+    void inherit(NodeId node, Instant until);
 
     // False if it is old, repeated or of an unconfirmed session: then nothing in it may be believed.
     bool on_heartbeat(const wire::Heartbeat& beat, Instant now);
@@ -50,11 +57,13 @@ public:
     void set_considered(std::span<const NodeId> nodes, Instant now);
     // The node is in no ring: it drops all leases and its own vote, until set_members().
     void withdraw(Instant now);
-    // The members are told that this node leaves them.
-    void step_aside(Instant now);
-    // The node leaves all others, and merges with nobody until then.
-    void stay_alone(Instant until);
-    // The last heartbeats of this process, after withdraw().
+    // Whether the quorum worker's decision is about a ring of exactly the members.
+    void set_counted(bool counted) { counted_ = counted; }
+    // The others are told that this node leaves them, and why.
+    void depart(wire::Departure reason, Instant now);
+    // The node merges with nobody until then.
+    void stay_alone(Instant until) { closed_until_ = until; }
+    // The last heartbeats of this process, after withdraw() and depart().
     void farewell(Instant now);
 
     // Quorum is about to be decided for a ring of the members: all leases that they have granted count from now on.
@@ -71,7 +80,9 @@ public:
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
-    FailureDetector detector(Instant now) const { return {peers_, config_.self, config_.votes, config_.timeout, now}; }
+    FailureDetector detector(Instant now) const {
+        return {peers_, config_.self, config_.votes, config_.needed, config_.timeout, now};
+    }
     MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
 
 private:
@@ -84,6 +95,8 @@ private:
     bool on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now);
     void send_probe(NodeId to, Peer& peer, Instant now);
     void send(NodeId to, const Peer& peer, wire::Heartbeat beat);
+    std::vector<NodeId> members() const;  // this node too
+    std::optional<wire::QuorateRing> ring_outside(Instant now) const;
     void forget_removed(Instant now);
     void tell_non_members();
     Instant probe_due(const Peer& peer) const;
@@ -95,7 +108,7 @@ private:
     Peers peers_;
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
-    bool ringless_ = true;
+    bool ringless_ = true, counted_ = false;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, deadline_;
     Bytes frame_;

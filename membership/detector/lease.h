@@ -56,23 +56,26 @@ private:
 class GrantedLease {
 public:
     // The holder's quorum worker needs a moment to tell its clients, and the two clocks may differ by 0.2 %.
-    static constexpr Duration margin(Duration length) { return milliseconds(250) + length / 500; }
+    static constexpr Duration longest(Duration length) { return length + milliseconds(250) + length / 500; }
 
     // `probes_sent`: by this node to the holder, so far.
     void grant(Instant now, Duration length, std::uint64_t probes_sent) {
-        until_ = std::max(until_, now + length + margin(length));
+        until_ = std::max(until_, now + longest(length));
         probes_sent_ = probes_sent;
     }
+    // An earlier process of this node has granted it, or may have.
+    void inherit(Instant until) { inherited_until_ = until; }
     // The holder gives it back in a probe that is later than all of its others.
-    void release() { until_ = {}; }
+    void release() { until_ = inherited_until_ = {}; }
     // The holder gives it back in an answer. That counts only if our probe left after the last grant.
     void release(std::uint64_t answered_probe) {
         if (answered_probe > probes_sent_) release();
     }
-    Instant until() const { return until_; }
+    Instant until() const { return std::max(until_, inherited_until_); }
+    Instant own_until() const { return until_; }
 
 private:
-    Instant until_;
+    Instant until_, inherited_until_;
     std::uint64_t probes_sent_ = 0;
 };
 

@@ -13,10 +13,11 @@ public:
     MergePolicy(const Peers& peers, bool quorate, bool closed)
         : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {}
 
-    // This node's half of the decision, which it tells the peer: the link is good, and the peer reaches every member that
-    // this node reaches.
+    // This node's half of the decision, which it tells the peer: for a quorate ring the link is good, and the peer
+    // reaches every member that this node reaches.
     bool admits(NodeId node) const {
-        if (closed_ || !peers_.at(node).link.good()) return false;
+        const LinkMonitor& link = peers_.at(node).link;
+        if (closed_ || !(quorate_ ? link.good() : link.usable())) return false;
         if (!usable_ || !quorate_) return true;
         const Report& report = peers_.at(node).report;
         return std::ranges::all_of(peers_, [&](const auto& each) {

@@ -2,9 +2,11 @@
 #pragma once
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "libs/base/ids.h"
+#include "libs/wire/heartbeat.h"
 #include "membership/detector/lease.h"
 #include "membership/detector/link_monitor.h"
 
@@ -13,8 +15,10 @@ namespace motet::detector {
 // What a peer said in its last heartbeat.
 struct Report {
     Instant at;
-    bool admits = false, stepped_aside = false;
+    bool admits = false;
+    wire::Departure departure = wire::Departure::none;
     std::vector<NodeId> reachable;  // ascending
+    std::optional<wire::QuorateRing> quorate_ring;
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };
@@ -29,8 +33,9 @@ struct Peer {
     bool considered() const { return considered_since != kNever; }
     std::uint32_t votes = 1;
     bool heartbeats = false;  // false for Corosync, older releases of Motet, and nodes that have never been heard
-    bool left = false;        // this node has stepped aside from a ring with it, and has shared none with it since
     bool urgent = false;      // there is news for it: the next probe does not wait for its turn
+    // Why this node has left a ring with it, if it has shared none with it since.
+    wire::Departure left = wire::Departure::none;
 
     std::uint64_t session = 0;       // of its process, as confirmed by an answer; 0: none yet
     std::uint64_t session_from = 0;  // only a probe of ours with a higher number can confirm another one

@@ -31,7 +31,12 @@ detector::Config detector_config(const Config& config) {
     const totem::Config& t = config.totem;
     std::map<NodeId, std::uint32_t> nodes = config.votes_of;
     for (const NodeId node : t.nodes) nodes.emplace(node, 1);
-    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge};
+    // quorum.expected_votes may ask for more than the rule, and is all that is known without a node list.
+    const VotingRule& rule = config.rule;
+    const bool expects_more = config.votequorum && config.expected_votes > rule.node_votes() + rule.device_votes;
+    const std::uint32_t needed = expects_more ? config.expected_votes / 2 + 1 : rule.needed;
+    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge,
+            {config.config_version, t.self, rule}, needed - std::min(needed, rule.device_votes)};
 }
 
 }  // namespace
@@ -50,7 +55,9 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
       sync_(config.totem.self, ascending(synchronised_), config.rounds_from),
       heartbeats_(detector_config(config), config.session, config.rounds_from + 1, *this),
       services_(wire::kServicesMax, nullptr),
-      told_(wire::kServicesMax, 0) {}
+      told_(wire::kServicesMax, 0) {
+    for (const auto& [node, until] : config.granted) heartbeats_.inherit(node, until);
+}
 
 Node::~Node() = default;
 
@@ -142,7 +149,10 @@ Instant Node::deadline() const {
 }
 
 void Node::leave(Instant now) {
+    now_ = now;
     totem_.leave(*this);
+    heartbeats_.stay_alone(kNever);
+    depart(wire::Departure::stop);
     heartbeats_.farewell(now);
 }
 
@@ -152,6 +162,7 @@ void Node::reconfigure(const Config& config) {
     config_.votes = config.votes;
     config_.votes_of = config.votes_of;
     config_.expected_votes = config.expected_votes;
+    config_.rule = config.rule;
     config_.config_version = config.config_version;
     totem_.reconfigure(config.totem);
     heartbeats_.reconfigure(detector_config(config_));
@@ -230,7 +241,9 @@ void Node::loop_back(ByteView frame) { transport_.loop_back(frame); }
 bool Node::store_ring_sequence(std::uint64_t seq) {
     if (transport_.store_ring_sequence(seq)) return true;
     // Clients must not go on as if the last ring still stood.
-    if (!ringless_) withdraw(now_);
+    if (ringless_) return false;
+    depart(wire::Departure::disk);
+    withdraw(now_);
     return false;
 }
 

@@ -53,6 +53,8 @@ public:
     virtual void unicast(NodeId to, ByteView frame) = 0;
     virtual void loop_back(ByteView frame) = 0;
     virtual bool store_ring_sequence(std::uint64_t seq) = 0;
+    // Keeps what the next process of this node needs for Config::granted. It must not wait for a disk.
+    virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
 };
 
 struct Config {
@@ -60,6 +62,8 @@ struct Config {
     bool votequorum = true;             // announce votes (service 5) although no worker serves it here
     std::uint32_t votes = 1, expected_votes = 1;
     std::map<NodeId, std::uint32_t> votes_of;   // of the configured nodes; one that is missing has 1
+    VotingRule rule;
+    std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
     // After membership has stalled. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
@@ -126,8 +130,12 @@ public:
     void repeat_token(Instant now);
     std::size_t room() const;
 
-    // Why this node has left its ring of its own accord since the last call, for the log; mostly empty.
-    std::string take_departure() { return std::exchange(departure_, {}); }
+    // Why this node has left its ring of its own accord since the last call, for the log; mostly none.
+    struct Departed {
+        wire::Departure reason = wire::Departure::none;
+        std::string detail;
+    };
+    Departed take_departure() { return std::exchange(departure_, {}); }
     const totem::Totem& totem() const { return totem_; }
     const sync::Sync& sync() const { return sync_; }
     const detector::Heartbeats& heartbeats() const { return heartbeats_; }
@@ -148,7 +156,9 @@ private:
     bool may_merge(NodeId node) override { return heartbeats_.merge_policy().may_merge(node); }
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool steps_aside(std::span<const NodeId> suspects) override;
+    bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }
     void lease_table(const wire::LeaseTable& table) override;
+    void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
 
     void send_sync(ByteView message) override;
     void service_init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
@@ -162,6 +172,7 @@ private:
     // node_leases.cpp
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
+    bool depart(wire::Departure reason, std::string detail = {});
     void detect_failures();
     void follow_totem();
     void hold_step(std::uint32_t service, sync::Round round);
@@ -198,7 +209,7 @@ private:
     bool deliver_alone(std::uint32_t service, ByteView header, ByteView rest, const Service* by, std::uint64_t position);
     Service* owner(std::uint16_t owner) const;
     std::vector<Event> events_;
-    std::string departure_;
+    Departed departure_;
     std::uint64_t unknown_messages_ = 0;
     // What came up inside a step of Totem or of the synchronisation and must wait until that step is over.
     struct Deferred {

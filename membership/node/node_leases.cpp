@@ -50,7 +50,7 @@ void Node::on_heartbeat(ByteView frame) {
     const NodeId from = beat->header.nodeid;
     if (!heartbeats_.peers().at(from).considered()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
-    } else if (beat->stepped_aside && !may_merge(from)) {
+    } else if (beat->departure != wire::Departure::none && !may_merge(from)) {
         totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
     }
 }
@@ -64,18 +64,26 @@ void Node::detect_failures() {
         totem_.start(now_, *this);
 }
 
-bool Node::steps_aside(std::span<const NodeId> suspects) {
-    const detector::FailureDetector detector = heartbeats_.detector(now_);
-    if (!detector.at_fault(suspects)) return false;
-    heartbeats_.step_aside(now_);
-    departure_ = "this node leaves the ring: others reach node";
-    for (const NodeId node : suspects)
-        if (detector.at_fault({&node, 1})) departure_ += " " + std::to_string(node);
-    departure_ += ", and it does not; it comes back when its links are good";
+// Every way out of the ring. False: the node stays, since it may, and the others would have no quorum without it.
+bool Node::depart(wire::Departure reason, std::string detail) {
+    const bool may_stay = reason == wire::Departure::bad_links || reason == wire::Departure::missing_frames;
+    if (may_stay && !heartbeats_.detector(now_).dispensable()) return false;
+    heartbeats_.depart(reason, now_);
+    departure_ = {reason, std::move(detail)};
     return true;
 }
 
+bool Node::steps_aside(std::span<const NodeId> suspects) {
+    const detector::FailureDetector detector = heartbeats_.detector(now_);
+    std::string unreached;
+    for (const NodeId node : suspects)
+        if (detector.at_fault({&node, 1})) unreached += " " + std::to_string(node);
+    return !unreached.empty() && depart(wire::Departure::bad_links,
+                                        "it does not reach node" + unreached + ", and comes back when its links are good");
+}
+
 void Node::follow_totem() {
+    heartbeats_.set_counted(totem_.state() == totem::State::operational && sync_.complete());
     const totem::Counters& count = totem_.counters();
     const std::uint64_t changes = count.gather_entered + count.commit_entered + count.operational_entered;
     if (std::exchange(followed_, changes) == changes || ringless_) return;
@@ -98,9 +106,9 @@ void Node::lease_table(const wire::LeaseTable& table) {
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
     now_ = now;
     if (state.stalled && !heartbeats_.closed() && !ringless_) {
-        departure_ = "membership has stood still for longer than token + consensus: this node stays alone for " +
-                     std::to_string(config_.stay_alone.ms()) + " ms, so that what runs here stops";
         heartbeats_.stay_alone(now + config_.stay_alone);
+        depart(wire::Departure::stalled,
+               "it stays alone for " + std::to_string(config_.stay_alone.ms()) + " ms, so that what runs here stops");
         withdraw(now);
         if (started_) totem_.step_aside(now, *this);
     }

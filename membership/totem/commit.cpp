@@ -92,7 +92,7 @@ void Core::send_commit_token(wire::CommitToken& token, NodeId to) {
     wire::encode_commit_token(token, kept_token_);
     ++counters_.commits_sent;
     out_->unicast(to, kept_token_);
-    restart(Timer::token_retransmit, std::min(config_.token_retransmit, config_.join));
+    restart(Timer::token_retransmit, repeat_after());
 }
 
 void Core::on_commit_token(ByteView frame) {
@@ -143,7 +143,7 @@ void Core::start_ring() {
     ++counters_.tokens_sent;
     out_->unicast(next_, kept_token_);
     restart(Timer::token, config_.token);
-    restart(Timer::token_retransmit, config_.token_retransmit);
+    restart(Timer::token_retransmit, repeat_after());
 }
 
 }  // namespace motet::totem

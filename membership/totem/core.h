@@ -93,6 +93,10 @@ private:
     bool fails_to_receive(const wire::Token& token, std::uint32_t aru_before);
     void pass_on(wire::Token& token, bool forward);
     void send_kept_token();
+    // Until a ring is synchronised nothing else repairs a lost token, and forming it takes dozens of rotations.
+    Duration repeat_after() const {
+        return state_ == State::operational && !wta_receive_ ? config_.token_retransmit : std::min(config_.token_retransmit, config_.join);
+    }
     void release_hold();
     void resume_visit();
     bool may_keep(std::uint32_t sent) const;
@@ -197,6 +201,8 @@ private:
     // that it comes, and ask for it if it does not come within this time.
     static constexpr std::uint32_t kIdleDoubt = 1, kSoleDoubt = 3;
     static constexpr Duration kDoubtful = milliseconds(1);
+    // A node that has asked for a frame in vain for longer than `hold` keeps the token so long at each visit.
+    static constexpr Duration kStalledHold = milliseconds(2);
     // Between two joins of a node, for each node that it considers: more than a join costs its receivers.
     static constexpr Duration kJoinPause = microseconds(20);
 
@@ -269,6 +275,7 @@ private:
     bool rests_here_ = false;           // when it is held, then by this node: the representative, or whoever sent last
     std::uint32_t last_token_seq_, last_seq_ = 0, unchanged_ = 0;
     std::uint32_t last_aru_ = 0, aru_count_ = 0;
+    Instant aru_moved_at_{};            // the last visit at which the ring was not waiting for a frame
     Flow flow_;
     Congestion congestion_;
     RotationTimer rotation_timer_;

@@ -60,6 +60,8 @@ public:
     virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
     // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.
     virtual bool steps_aside(std::span<const NodeId>) { return false; }
+    // This node has missed a frame for too long. True: it leaves the others; false: the ring goes on waiting for it.
+    virtual bool leaves_for_missing_frames() { return true; }
 };
 
 }  // namespace motet::totem

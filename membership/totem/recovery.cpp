@@ -42,7 +42,7 @@ void Core::enter_recovery(wire::CommitToken& token) {
     rf_set_ = held_ = holding_ = nobody_holds_ = false;
     last_seq_ = last_aru_ = ring_start_;
     restart(Timer::token, config_.token);
-    restart(Timer::token_retransmit, config_.token_retransmit);
+    restart(Timer::token_retransmit, repeat_after());
 }
 
 // If anyone who comes along misses something: all we hold above what everybody surely has is sent again.

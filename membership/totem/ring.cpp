@@ -81,7 +81,9 @@ void Core::on_token(ByteView frame) {
     ++token.token_seq;
     if (recovering) track_recovery(token);
     unconfirmed_ = repeated + sent > 0 || token.aru != token.seq;
-    pass_on(token, forward);
+    const bool stalled = forward && !recovering && now_ - aru_moved_at_ > config_.hold && token.aru_addr == config_.self;
+    pass_on(token, forward && !stalled);
+    if (stalled) restart(Timer::hold, kStalledHold);
     if (keeps) keep_token();
     if (state_ == State::operational) deliver_ready();
 }
@@ -195,11 +197,14 @@ void Core::set_aru(wire::Token& token) const {
     }
 }
 
-// A node accuses only itself: it has held the ring's aru down for too long.
+// A node accuses only itself: it has held the ring's aru down for too long. A fast token makes its visits within a second, so they
+// alone decide nothing.
 bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) {
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
     if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++counters_.stalls;
+    if (aru_count_ == 0) aru_moved_at_ = now_;
     if (aru_count_ <= config_.fail_recv_const || token.aru_addr != config_.self) return false;
+    if (now_ - aru_moved_at_ < config_.token + config_.consensus || !out_->leaves_for_missing_frames()) return false;
     ++counters_.fail_to_receive;
     failed_to_recv_ = true;
     failed_.add(config_.self);
@@ -223,7 +228,7 @@ void Core::pass_on(wire::Token& token, bool forward) {
     }
     token_from_ = held_ && forward ? now_ + config_.hold : now_;
     restart(Timer::token, config_.token);
-    restart(Timer::token_retransmit, config_.token_retransmit);
+    restart(Timer::token_retransmit, repeat_after());
     const Duration heartbeat = config_.token_retransmit * config_.heartbeat_failures_allowed + config_.max_network_delay;
     if (config_.heartbeat_failures_allowed > 0 && heartbeat < config_.token) {
         if (forward) restart(Timer::heartbeat, heartbeat); else stop(Timer::heartbeat);
@@ -272,7 +277,7 @@ void Core::resume_visit() {
     if (!keeps || !keep_token()) {
         if (keeps_until_ != Instant{}) held_ = false;   // it comes back by itself, and need not be asked for
         send_kept_token();
-        restart(Timer::token_retransmit, config_.token_retransmit);
+        restart(Timer::token_retransmit, repeat_after());
     }
     deliver_ready();
 }

@@ -149,7 +149,7 @@ void Core::run(Timer timer) {
             if (state_ == State::gather) return;
             ++counters_.tokens_retransmitted;
             send_kept_token();
-            return restart(Timer::token_retransmit, state_ == State::commit ? config_.join : config_.token_retransmit);
+            return restart(Timer::token_retransmit, repeat_after());
         case Timer::hold:
             if (holding_ && quick()) resume_visit();
             else if (holding_) send_kept_token();
@@ -205,7 +205,7 @@ void Core::on_hold_cancel(ByteView frame) {
     if (!holding_ || state_ == State::gather || state_ == State::commit) return;
     if (quick()) return resume_visit();
     send_kept_token();
-    restart(Timer::token_retransmit, config_.token_retransmit);
+    restart(Timer::token_retransmit, repeat_after());
 }
 
 void Core::on_merge_detect(ByteView frame) {

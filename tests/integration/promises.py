@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-# Runs first: a dozen clusters, some of which wait for time-outs.
+# Runs first: many clusters, some of which wait for time-outs.
 """What fencing relies on, with real processes and real faults.
 
 Order: when a client reads "quorate" for a ring without a node, that node's clients can already read "not quorate".
 Patience: a short outage costs no member, and the side that keeps quorum never says otherwise.
 Progress: when all bad links touch one node, the others have a quorate ring within twice token + consensus, and it stays.
+Availability: nodes that reach each other and are a quorum are quorate.
 
 Without arguments each case runs over one transport; with MOTET_LONG=1 over both.
 """
@@ -22,7 +23,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from harness import Checks, Cluster, binary, has_knet, need_namespaces, skip, tree, verdict, wait_for
+from harness import Checks, Cluster, Member, binary, has_knet, need_namespaces, skip, tree, verdict, wait_for
 from harness.cases import side_by_side
 from harness.qdevice import start_arbiter, start_device, voting
 from harness.quorum import field, tool
@@ -328,6 +329,70 @@ def slow_device(t: Trial) -> None:
         t.patience(everybody)
 
 
+def restart(t: Trial) -> None:
+    """A node is cut off. The one whose lease it holds is restarted, and makes a new majority with the third."""
+    with t.ring(3, token=2000) as (first, second, victim):
+        t.cluster.node(1).cable(plugged=False)
+        wait_together([second, victim])
+        wait_not_quorate(first)
+        t.cluster.node(3).cable(plugged=False)
+        t.cluster.node(1).cable(plugged=True)
+        t.all.remove(second)
+        t.cluster.node(2).stop()
+        t.cluster.node(2).start()
+        wait_for("a new majority", lambda: (word := first.last()) and word.quorate and word.members == (1, 2), 40)
+        wait_not_quorate(victim)
+
+
+def long_packets(t: Trial) -> None:
+    """A node gets the token and no long packets: first for less than the token time, then for good."""
+    with t.ring(3, token=2000) as (*others, _):
+        Member(t.cluster.node(1), "node 1", seconds=60, rate=20, big_every=2)
+        drop = table("iif eth0 meta length > 600 drop")
+        t.cluster.must(3, "sh", "-ec", f"nft '{drop}'; sleep 1.2; nft delete table ip test")
+        took = time.monotonic() - t.struck
+        time.sleep(1)
+        if t.in_time("the packets were back within the token time", took < t.token, took):
+            t.patience(t.all)
+        t.cluster.must(3, "nft", drop)
+        for node, text in ((3, "which stepped aside: it gets the token"), (1, "stepped aside: it gets the token")):
+            wait_for(f"node {node} to tell why", lambda: text in t.cluster.node(node).ctl("why").stdout, 40)
+        t.patience(others)
+
+
+def paused(t: Trial) -> None:
+    """All machines stand still for about the length of a lease, as under a snapshot."""
+    with t.ring(3):
+        pids = [int(pid) for node in (1, 2, 3) for pid in t.cluster.sh("pids", node).split()]
+        for length in (t.timeout, t.timeout + 0.1):
+            for number in (signal.SIGSTOP, signal.SIGCONT):
+                for pid in pids:
+                    os.kill(pid, number)
+                time.sleep(length)
+            wait_together(t.all)
+        alone = [node for node in (1, 2, 3) if "stays alone" in t.cluster.log(node)]
+        t.that("no node takes that for a hung membership process", not alone, alone)
+
+
+def new_file(t: Trial) -> None:
+    """A file with wait_for_all and other votes is copied to all nodes, and they are restarted one after the other."""
+    with t.ring(3):
+        for node in (1, 2, 3):
+            file = Path(t.cluster.node(node).config)
+            waiting = file.read_text().replace("quorum {\n", "quorum {\n  wait_for_all: 1\n")
+            file.write_text(waiting.replace("    nodeid:", "    quorum_votes: 2\n    nodeid:"))
+        for node in (1, 2, 3):
+            t.struck = time.monotonic()
+            t.all.pop(0)
+            t.cluster.node(node).stop()
+            t.cluster.node(node).start()
+            t.cluster.wait_members(3)
+            t.all.append(Witness(t.cluster, node, True, 0))
+            wait_together(t.all)
+            t.patience(t.all[:2])
+        t.that("the new file counts", total_votes(t, 1) == "6", total_votes(t, 1))
+
+
 # The longest first, each with the transport of the short run.
 CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "slow-device": (slow_device, "udps"),
@@ -342,6 +407,10 @@ CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "hang": (hang, "udps"),
     "stopped-worker": (stopped_worker, "knet"),
     "address": (address, "udps"),
+    "restart": (restart, "udps"),
+    "long-packets": (long_packets, "udps"),
+    "paused": (paused, "knet"),
+    "new-file": (new_file, "knet"),
 }
 
 

@@ -106,8 +106,12 @@ std::string departure(const History& here, const Departure& one, const RingChang
     const std::string who = "  " + capital(called(one.node, names));
     for (const Json& event : here.events) {
         if (std::abs(number_of(event, "time_ms") - change.time_ms) >= kSameChangeMs) continue;
-        if (number_of(event, "stepped_aside") == one.node)
-            return who + " stepped aside: it has bad links to other members, or its membership process stood still.\n";
+        const std::string reason = event.contains("reason")
+                                       ? text_of(event, "reason")
+                                       : "it has bad links to other members, or its membership process stood still";
+        if (number_of(event, "stepped_aside") == one.node) return who + " stepped aside: " + reason + ".\n";
+        if (number_of(event, "stepped_aside", -1) == here.node)
+            return who + " went on without this node, which stepped aside: " + reason + ".\n";
         if (number_of(event, "ended") == one.node)  // only in events of 355fe9d
             return who + " ended: its machine answers, but no motet-membership runs there.\n";
     }

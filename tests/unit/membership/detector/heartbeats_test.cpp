@@ -16,7 +16,7 @@ constexpr NodeId kBoth[] = {1, 2};
 struct End final : Output {
     End(NodeId id, std::uint64_t session, Duration timeout = kTimeout)
         : self(id),
-          beats({id, {{1, 1}, {2, 1}}, true, 1, timeout, milliseconds(50), milliseconds(200)}, session, 1, *this) {}
+          beats({id, {{1, 1}, {2, 1}}, true, 1, timeout, milliseconds(50), milliseconds(200), {}}, session, 1, *this) {}
     void unicast(NodeId, ByteView frame) override { sent.push_back(*wire::decode_heartbeat(frame)); }
     void lease_table(const wire::LeaseTable& told) override { table = told; }
     void confirm() { beats.on_quorum_state({.epoch = table.epoch}); }

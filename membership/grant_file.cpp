@@ -1,0 +1,63 @@
+#include "membership/grant_file.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <utility>
+
+#include "libs/base/unique_fd.h"
+
+namespace motet {
+
+struct GrantFile::Page {
+    struct Entry {
+        std::uint64_t node;
+        std::int64_t until_ns;
+    };
+    std::array<char, 40> boot_id;  // for a directory that is on a disk after all
+    std::array<Entry, kNodesMax> entries;
+};
+
+Result<GrantFile> GrantFile::open(const std::string& runtime_dir) {
+    const std::string path = runtime_dir + "/leases";
+    const UniqueFd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    const int failure = fd ? ::posix_fallocate(fd.get(), 0, sizeof(Page)) : errno;
+    void* mapped =
+        failure == 0 ? ::mmap(nullptr, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0) : MAP_FAILED;
+    if (mapped == MAP_FAILED)
+        return error("%s: cannot be written: %s; make room in that directory, or remove what is in its place", path.c_str(),
+                     std::strerror(failure != 0 ? failure : errno));
+    auto* page = static_cast<Page*>(mapped);
+    Page fresh{};
+    std::ifstream("/proc/sys/kernel/random/boot_id").read(fresh.boot_id.data(), fresh.boot_id.size());
+    if (page->boot_id != fresh.boot_id) *page = fresh;
+    return GrantFile(page);
+}
+
+GrantFile::GrantFile(GrantFile&& other) noexcept : page_(std::exchange(other.page_, nullptr)) {}
+
+GrantFile::~GrantFile() {
+    if (page_ != nullptr) ::munmap(page_, sizeof(Page));
+}
+
+// What was granted before the boot has ended one lease after it. No content of the file holds the node up for longer than
+// one lease.
+Instant GrantFile::granted(NodeId node, Instant now, Duration longest) const {
+    const auto* found = std::ranges::find(page_->entries, node, &Page::Entry::node);
+    return found == page_->entries.end() ? Instant{} + longest : std::min(Instant{found->until_ns}, now + longest);
+}
+
+void GrantFile::store(NodeId node, Instant until) {
+    auto* entry = std::ranges::find(page_->entries, node, &Page::Entry::node);
+    if (entry == page_->entries.end()) entry = std::ranges::find(page_->entries, 0, &Page::Entry::node);
+    if (entry == page_->entries.end()) entry = std::ranges::min_element(page_->entries, {}, &Page::Entry::until_ns);
+    *entry = {node, until.ns};
+}
+
+}  // namespace motet

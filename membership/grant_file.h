@@ -1,0 +1,32 @@
+// Until when this node has granted a lease to each other node: <runtime_dir>/leases, so that its next process waits them
+// out too. The file is mapped, and the directory is in memory, so a grant costs one store. It lasts until the machine
+// boots, and so do its times.
+#pragma once
+#include <string>
+
+#include "libs/base/ids.h"
+#include "libs/base/result.h"
+#include "libs/base/time.h"
+
+namespace motet {
+
+class GrantFile {
+public:
+    // Opens or creates the file.
+    static Result<GrantFile> open(const std::string& runtime_dir);
+    GrantFile(GrantFile&& other) noexcept;
+    GrantFile& operator=(GrantFile&&) = delete;
+    ~GrantFile();
+
+    // What earlier processes have granted to this node. `longest`: of a lease by the present configuration.
+    Instant granted(NodeId node, Instant now, Duration longest) const;
+    // With all places taken, the one that ends first is used again.
+    void store(NodeId node, Instant until);
+
+private:
+    struct Page;
+    explicit GrantFile(Page* page) : page_(page) {}
+    Page* page_;
+};
+
+}  // namespace motet
