@@ -306,6 +306,7 @@ private:
 
 Plan draw_plan(std::uint64_t seed) {
     if (seed % 50 == 0) return draw_load(seed);
+    if (seed % 4 == 3) return draw_operation(seed);
     return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw();
 }
 

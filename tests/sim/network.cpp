@@ -83,6 +83,14 @@ void Network::set_deaf(NodeId node, bool deaf) {
     if (node <= nodes_) deaf_[node] = deaf;
 }
 
+bool Network::is_dead(NodeId from, NodeId to) {
+    return component_[from] != component_[to] || link(from, to).cut || link(from, to).loss >= 1'000'000;
+}
+
+bool Network::carries(NodeId from, NodeId to, std::uint32_t loss) {
+    return !is_dead(from, to) && !deaf_[to] && link(from, to).mtu == 0 && link(from, to).loss <= loss;
+}
+
 void Network::heal() {
     deaf_.assign(deaf_.size(), false);
     for (auto& c : component_) c = 0;

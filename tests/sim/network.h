@@ -27,6 +27,9 @@ public:
     void set_deaf(NodeId node, bool deaf);
     void set_mtu(NodeId from, NodeId to, std::uint32_t bytes);          // to 0: all; 0 bytes: no limit
     void heal();    // also takes loss, duplication and reordering away
+    bool is_dead(NodeId from, NodeId to);
+    // Frames of every kind pass, but for at most so many in a million.
+    bool carries(NodeId from, NodeId to, std::uint32_t loss);
     std::uint64_t frames() const { return frames_; }
 
 private:

@@ -15,9 +15,9 @@ struct Word {
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss},
-                          {"slow", Act::slow}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"join", Act::join}, {"leave", Act::leave},
+                          {"slow", Act::slow}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
-constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending"};
+constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
 
 const char* name(Act act) {
     for (const Word& w : kActs)
@@ -57,7 +57,8 @@ struct Setting {
 constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::clients_per_node}, {"token", &Plan::token_ms}, {"coefficient", &Plan::coefficient_ms},
                                  {"heavy", &Plan::heavy}, {"tie-breaker", &Plan::tie_breaker}, {"by-list", &Plan::by_list}, {"netmtu", &Plan::netmtu},
                                  {"window", &Plan::window}, {"max-messages", &Plan::max_messages}, {"miss-count", &Plan::miss_count},
-                                 {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us}};
+                                 {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
+                                 {"stay-alone", &Plan::stay_alone_ms}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -109,7 +110,10 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::loss: case Act::mtu:
         if (!next(node) || !next(other) || !next(s.a)) return false;
         break;
-    case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works:
+    case Act::give:
+        if (!next(node) || !next(s.a)) return false;
+        break;
+    case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works:
         if (!next(node)) return false;
         break;
     case Act::join:
@@ -178,6 +182,7 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
         }
         return words.size() > 2 && millis(words[1], plan.keep_from_us);
     }
+    if (words[0] == "file") return parse_file({words.begin() + 1, words.end()}, plan.files.emplace_back());
     if (words[0] == "reuse-pids") return plan.reuse_pids = true;
     if (words[0] == "cancel-hold") return plan.cancel_hold = true;
     if (words[0] == "link" && words.size() == 2 && words[1] == "unordered") {
@@ -195,6 +200,8 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
     if (words.size() != 2) return false;
     if (words[0] == "seed") return number(words[1], plan.seed);
     if (words[0] == "steady") return millis(words[1], plan.steady_from_us);
+    if (words[0] == "keep-until") return millis(words[1], plan.keep_until_us);
+    if (words[0] == "met") return millis(words[1], plan.met_us);
     if (words[0] == "end") return millis(words[1], plan.end_us);
     for (const Setting& s : kSettings)
         if (words[0] == s.name) {
@@ -206,6 +213,13 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
 }
 
 }  // namespace
+
+File Plan::file(std::size_t number) const {
+    if (number != 0) return files[number - 1];
+    File first{.nodes = {}, .heavy = heavy, .tie_breaker = tie_breaker, .by_list = files.empty() ? by_list : files[0].by_list};
+    for (NodeId id = 1; id <= nodes; ++id) first.nodes.push_back(id);
+    return first;
+}
 
 std::uint32_t Plan::votes_of(const std::vector<std::uint32_t>& some) const {
     return static_cast<std::uint32_t>(some.size() + std::count(some.begin(), some.end(), heavy));
@@ -227,7 +241,8 @@ std::string to_text(const Step& s) {
     case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::loss: case Act::mtu: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
-    case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
+    case Act::give: out << ' ' << s.node << ' ' << s.a; break;
+    case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;
     case Act::leave: case Act::finalize: case Act::disconnect: out << ' ' << s.node << '.' << s.client; break;
     case Act::multicast: case Act::parts:
@@ -260,6 +275,9 @@ std::string to_text(const Plan& plan) {
         for (const std::uint32_t n : plan.keep) out << ' ' << n;
         out << '\n';
     }
+    for (const File& file : plan.files) out << "file " << to_text(file) << '\n';
+    if (plan.keep_until_us != 0) out << "keep-until " << millis(plan.keep_until_us) << '\n';
+    if (plan.met_us != 0) out << "met " << millis(plan.met_us) << '\n';
     if (plan.steady_from_us != 0) out << "steady " << millis(plan.steady_from_us) << '\n';
     for (const Step& s : plan.steps) out << to_text(s) << '\n';
     out << "end " << millis(plan.end_us) << '\n';
@@ -279,6 +297,7 @@ Result<Plan> parse_plan(std::string_view text) {
     }
     if (plan.nodes < 1 || plan.nodes > 64 || plan.clients_per_node > 16) return error("1 to 64 nodes with up to 16 clients each");
     if (std::any_of(plan.keep.begin(), plan.keep.end(), [&](std::uint32_t n) { return n < 1 || n > plan.nodes; })) return error("keep names a node that is not there");
+    if (std::ranges::any_of(plan.steps, [&](const Step& s) { return s.act == Act::give && s.a > plan.files.size(); })) return error("give names a file that is not there");
     if (plan.token_ms < 100) return error("a token timeout below 100 ms leaves no room for the other timers");
     std::stable_sort(plan.steps.begin(), plan.steps.end(), [](const Step& a, const Step& b) { return a.at_us < b.at_us; });
     if (plan.end_us == 0) plan.end_us = (plan.steps.empty() ? 0 : plan.steps.back().at_us) + 1000000;

@@ -8,6 +8,7 @@
 
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "tests/sim/file.h"
 
 namespace motet::sim {
 
@@ -28,6 +29,8 @@ enum class Act : std::uint8_t {
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
     replace_membership,  // node, a: the membership process dies; so many microseconds later another serves the worker
     new_key,         // node: all nodes have a new key in their files, and this one reloads
+    give,            // node, a: this file is on its disk from now on
+    reload,          // node: the members of its ring put their files into force
     join, leave, finalize, disconnect,   // node.client (join: a = group)
     multicast,       // node.client: a bytes, b times, c flags
     parts,           // node.client: a bytes in all, b bytes per part, c flags
@@ -35,7 +38,7 @@ enum class Act : std::uint8_t {
 inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2;   // SAFE; with a reply (zero-copy send)
 
 // A step may wait for a situation of a node once its time has come.
-enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending };
+enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted };
 
 struct Step {
     std::int64_t at_us = 0;
@@ -74,6 +77,8 @@ struct Plan {
     bool reuse_pids = false;                 // a client keeps its pid when it connects again
     std::uint32_t socket_frames = 400;       // a paused node's socket buffer
     std::uint32_t worker_delay_us = 40;
+    std::uint32_t stay_alone_ms = 0;         // after membership has hung; 0: token + consensus, which a healed cluster has time for
+    std::vector<File> files;                 // numbered from 1; file 0, which all have at first, follows from the settings above
     std::vector<std::uint32_t> late;         // nodes that no step-less start touches
     LinkProfile link;
     std::int64_t end_us = 0;                 // then everything is healed
@@ -81,20 +86,25 @@ struct Plan {
     std::vector<Expectation> expect;
     // Patience: from then on these nodes stay together and quorate.
     std::vector<std::uint32_t> keep;
-    std::int64_t keep_from_us = 0;
+    std::int64_t keep_from_us = 0, keep_until_us = 0;   // 0: to the end
+    // Order, in a plan with files: from then on, when the nodes have met. 0: not promised.
+    std::int64_t met_us = 0;
     // Progress: from then on one quorate ring of all nodes but one stands. 0: not promised.
     std::int64_t steady_from_us = 0;
 
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
     Duration timeout() const { return token() + consensus(); }
+    Duration stay_alone() const { return stay_alone_ms != 0 ? milliseconds(stay_alone_ms) : timeout(); }
+    File file(std::size_t number) const;
     std::uint32_t votes_of(const std::vector<std::uint32_t>& some) const;
     std::uint32_t votes_in_all() const { return nodes + (heavy != 0 ? 1 : 0); }
 };
 
 Plan draw_plan(std::uint64_t seed);
 Plan draw_load(std::uint64_t seed);            // for every fiftieth
-Plan draw_lasting_fault(std::uint64_t seed);   // what draw_plan() gives for every third seed
+Plan draw_operation(std::uint64_t seed);       // for every fourth
+Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);
 Result<Plan> parse_plan(std::string_view text);

@@ -8,12 +8,10 @@ namespace {
 bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 long long ms(Instant at) { return static_cast<long long>(at.ns / 1'000'000); }
 
-// A simulated worker reads its clock at most so late.
-constexpr Duration kWorkerLate = milliseconds(5);
-
 }  // namespace
 
 bool Promises::kept(NodeId node, Instant now) const {
+    if (plan_.keep_until_us != 0 && now >= Instant{} + microseconds(plan_.keep_until_us)) return false;
     return !healed_ && among(plan_.keep, node) && now >= Instant{} + microseconds(plan_.keep_from_us);
 }
 
@@ -21,31 +19,43 @@ void Promises::notified(NodeId node, Notice notice, Instant now) {
     if (kept(node, now) && !notice.quorate)
         history_.violate("Patience", "node %u reads 'not quorate' at %lld ms", node, ms(now));
     if (among(steady_, node)) history_.violate("Progress", "node %u reads of a change at %lld ms", node, ms(now));
-    if (notice.quorate) {
-        Instant excused = now;
-        for (const NodeId member : notice.members)
-            if (const Instant forgot = nodes_[member].forgot_at; forgot != kNever)
-                excused = std::max(excused, forgot + plan_.timeout() + kWorkerLate);
-        for (NodeId id = 1; id < nodes_.size(); ++id) {
-            Node& other = nodes_[id];
-            if (among(notice.members, id) || other.excluded_by.seq >= notice.ring.seq) continue;
-            const bool waiting = other.notice.quorate && other.notice.ring.seq <= other.excluded_by.seq;
-            other.excused_until = waiting ? std::min(other.excused_until, excused) : excused;
-            other.excluded_by = notice.ring;
-        }
-    }
+    if (among(available_, node) && !notice.quorate)
+        history_.violate("Availability", "node %u loses quorum at %lld ms", node, ms(now));
+    for (NodeId id = 1; id < nodes_.size() && notice.quorate; ++id)
+        if (!among(notice.members, id) && nodes_[id].excluded_by.seq < notice.ring.seq)
+            nodes_[id].excluded_by = notice.ring;
     nodes_[node].notice = std::move(notice);
     judge_order(now);
 }
 
+void Promises::available(std::vector<NodeId> nodes, Instant now) {
+    available_ = std::move(nodes);
+    for (const NodeId node : available_)
+        if (!nodes_[node].notice.quorate)
+            history_.violate("Availability", "node %u is not quorate at %lld ms, 2 T after the last fault", node, ms(now));
+}
+
 void Promises::judge_order(Instant now) {
-    for (NodeId id = 1; id < nodes_.size(); ++id) {
-        Node& node = nodes_[id];
+    if (!plan_.files.empty()) return judge_parts(now);
+    for (NodeId id = 1; id < nodes_.size() && !disordered_; ++id) {
+        const Node& node = nodes_[id];
         if (!node.notice.quorate || node.still || node.notice.ring.seq > node.excluded_by.seq) continue;
-        if (now < node.excused_until) continue;
         history_.violate("Order", "at %lld ms node %u reads 'quorate' for ring %s, and ring %s without it is quorate",
                          ms(now), id, text(node.notice.ring).c_str(), text(node.excluded_by).c_str());
-        node.excused_until = kNever;  // said once
+        disordered_ = true;
+    }
+}
+
+// Parts that were quorate by different files have ring sequences that say nothing of which came first.
+void Promises::judge_parts(Instant now) {
+    if (plan_.met_us == 0 || now < Instant{} + microseconds(plan_.met_us) || healed_) return;
+    const auto at_work = [this](NodeId id) { return nodes_[id].notice.quorate && !nodes_[id].still; };
+    for (NodeId a = 1; a < nodes_.size(); ++a) {
+        for (NodeId b = 1; b < a && at_work(a) && !disordered_; ++b) {
+            if (!at_work(b) || among(nodes_[a].notice.members, b) || among(nodes_[b].notice.members, a)) continue;
+            history_.violate("Order", "at %lld ms nodes %u and %u are quorate without each other", ms(now), b, a);
+            disordered_ = true;
+        }
     }
 }
 
@@ -62,6 +72,7 @@ void Promises::ring_left(NodeId node, Instant now) {
 
 void Promises::delivered(NodeId node, RingId ring, const std::vector<NodeId>& members) {
     const Notice& notice = nodes_[node].notice;
+    if (!plan_.files.empty()) return;
     if (!notice.quorate || notice.ring.seq >= ring.seq || plan_.votes_of(members) * 2 >= plan_.votes_in_all()) return;
     history_.violate("Order", "node %u gets a message of ring %s, a minority, and still reads 'quorate' for ring %s", node,
                      text(ring).c_str(), text(notice.ring).c_str());

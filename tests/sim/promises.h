@@ -1,8 +1,9 @@
-// The three promises on which fencing rests (docs/fencing.md), judged by what one quorum client on each node can read.
+// The four promises on which fencing rests (docs/fencing.md), judged by what one quorum client on each node can read.
 //
-//   Order     holds in every run.
-//   Patience  holds for the nodes that a plan names with `keep`.
-//   Progress  holds from the moment that a plan names with `steady`.
+//   Order         holds in every run; where files differ, from the moment that a plan names with `met`.
+//   Patience      holds for the nodes that a plan names with `keep`.
+//   Progress      holds from the moment that a plan names with `steady`.
+//   Availability  holds in every run, for the nodes that the world names whenever nothing has happened for 2 T.
 #pragma once
 #include <vector>
 
@@ -24,8 +25,8 @@ public:
     Promises(const Plan& plan, History& history) : plan_(plan), history_(history), nodes_(plan.nodes + 1) {}
 
     void notified(NodeId node, Notice notice, Instant now);
-    // The node's membership process has ended, and with it the memory of the leases that it has granted.
-    void forgot(NodeId node, Instant now) { nodes_[node].forgot_at = now; }
+    // These nodes have to be quorate, until the next call.
+    void available(std::vector<NodeId> nodes, Instant now);
     // Its quorum worker stands still, or has had its first turn since.
     void stands_still(NodeId node, bool still) { nodes_[node].still = still; }
     // Totem has entered a ring, or has left it to form another one.
@@ -35,20 +36,18 @@ public:
     void delivered(NodeId node, RingId ring, const std::vector<NodeId>& members);
     // To be called before time moves on to `now`.
     void judge(Instant now);
-    // The faults are taken away: only Order holds from here on.
+    // The faults are taken away: only Order and Availability hold from here on.
     void healed(Instant now);
 
 private:
     struct Node {
         Notice notice;
         bool still = false;
-        Instant forgot_at = kNever;
-        // The last quorate ring without this node, and until when the node may still be quorate for an earlier one.
-        RingId excluded_by;
-        Instant excused_until;
+        RingId excluded_by;  // the last quorate ring without this node
     };
 
     void judge_order(Instant now);
+    void judge_parts(Instant now);
     void find_steady_ring();
     bool kept(NodeId node, Instant now) const;
 
@@ -56,6 +55,8 @@ private:
     History& history_;
     std::vector<Node> nodes_;     // by id
     std::vector<NodeId> steady_;  // the members of the ring that has to last
+    std::vector<NodeId> available_;
+    bool disordered_ = false;  // said once
     bool began_ = false, due_ = false, healed_ = false;
 };
 

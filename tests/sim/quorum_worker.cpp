@@ -3,21 +3,25 @@
 #include <cstring>
 #include <utility>
 
+#include "workers/quorum/settings.h"
+#include "workers/quorum/terms.h"
+
 namespace motet::sim {
 namespace {
 
 namespace client = wire::quorum_client;
 constexpr quorum::ConnId kClient = 1;
 
-quorum::Settings settings_of(NodeId self, const Plan& plan) {
-    quorum::Settings settings;
-    settings.self = self;
-    settings.provider = plan.by_list != 0 ? quorum::Provider::majority : quorum::Provider::votequorum;
-    settings.listed = plan.nodes;
-    settings.votes = plan.votes_of({self});
-    settings.expected_votes = plan.votes_in_all();
-    settings.auto_tie_breaker = plan.tie_breaker != 0;
-    return settings;
+config::Snapshot with_times(const File& file, const Plan& plan) {
+    config::Snapshot snapshot = file.snapshot();
+    snapshot.set("totem.token", std::to_string(plan.token().ms()));
+    snapshot.set("totem.token_coefficient", "0");
+    return snapshot;
+}
+
+quorum::Settings settings_of(NodeId self, const File& file) {
+    std::vector<std::string> remarks;
+    return quorum::settings_from(file.snapshot(), self, remarks);
 }
 
 template <class T>
@@ -27,8 +31,19 @@ ByteView bytes_of(const T& value) {
 
 }  // namespace
 
-QuorumWorker::QuorumWorker(NodeId self, const Plan& plan, Promises& promises, Mutator* mutator)
-    : self_(self), promises_(promises), mutator_(mutator), core_(settings_of(self, plan)) {}
+QuorumWorker::QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Mutator* mutator)
+    : self_(self),
+      plan_(plan),
+      promises_(promises),
+      mutator_(mutator),
+      core_(settings_of(self, file), quorum::own_file(with_times(file, plan))) {}
+
+void QuorumWorker::reload(const File& file) {
+    inputs_.emplace_back([this, file] {
+        core_.on_file(quorum::own_file(with_times(file, plan_)));
+        core_.on_settings(settings_of(self_, file), *this);
+    });
+}
 
 void QuorumWorker::work(unsigned deliveries, Instant now) {
     now_ = now;
@@ -116,6 +131,7 @@ void QuorumWorker::event(quorum::ConnId, client::Event type, std::span<const Byt
     Promises::Notice notice{event.quorate != 0, {event.rep, event.seq}, {}};
     Reader members(pieces[1]);
     for (std::uint32_t i = 0; i < event.members; ++i) notice.members.push_back(members.u32());
+    members_ = event.members;
     promises_.notified(self_, std::move(notice), now_);
 }
 

@@ -14,7 +14,7 @@ class QuorumWorker final : public node::Service, private quorum::Output {
 public:
     static constexpr ServiceSet kServices = service_set(sync::kQuorum) | service_set(sync::kVotequorum);
 
-    QuorumWorker(NodeId self, const Plan& plan, Promises& promises, Mutator* mutator);
+    QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Mutator* mutator);
 
     // When work() has something to do.
     Instant due(Instant now) const { return inputs_.empty() ? std::max(now, core_.deadline()) : now; }
@@ -24,6 +24,8 @@ public:
     void submit_to(node::Node& node, Instant now);
     // The membership process has been replaced: what the one before had not taken belongs to rounds that are over.
     void take_over() { outputs_.clear(); }
+    void reload(const File& file);
+    std::size_t members() const { return members_; }  // of the ring that the client has heard of last
     bool quorate() const { return core_.quorate(); }
     wire::QuorumState state() const { return state_; }
 
@@ -51,6 +53,7 @@ private:
     void subscribe();
 
     NodeId self_;
+    const Plan& plan_;
     Promises& promises_;
     Mutator* mutator_;
     quorum::Core core_;
@@ -63,6 +66,7 @@ private:
     std::deque<std::function<void(node::Node&, Instant)>> outputs_;
     wire::QuorumState state_, told_;  // as the clients can read it; as membership has read it
     Instant now_;
+    std::size_t members_ = 0;
     bool subscribed_ = false;
 };
 

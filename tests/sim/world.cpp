@@ -14,6 +14,7 @@ World::World(const Plan& plan, History& history, Mutator* mutator, int trace)
     for (NodeId id = 1; id <= plan.nodes; ++id) {
         nodes_.push_back(std::make_unique<SimNode>(*this, id, plan.seed));
         nodes_.back()->worker_delay_us_ = plan.worker_delay_us;
+        nodes_.back()->on_disk_ = nodes_.back()->in_force_ = plan.file(0);
         for (std::uint32_t slot = 1; slot <= plan.clients_per_node; ++slot) {
             clients_.emplace_back(id, slot);
             clients_.back().reuse_pid = plan.reuse_pids;
@@ -40,6 +41,7 @@ void World::run() {
         queue_.at(Instant{} + microseconds(plan_.steps[i].at_us), {Event::Kind::step, i, 0, nullptr});
     for (NodeId id = 1; id <= plan_.nodes; ++id)
         if (std::find(plan_.late.begin(), plan_.late.end(), id) == plan_.late.end()) start(at(id));
+    disturb();
     run_until(Instant{} + microseconds(plan_.end_us));
     finish();
     history_.figures.frames = network_.frames();
@@ -54,6 +56,7 @@ void World::run() {
 void World::run_until(Instant end) {
     constexpr std::uint64_t kEventsMax = 4000000;
     while (!over_ && !queue_.empty() && queue_.next() <= end) {
+        if (availability_due_ <= queue_.next()) judge_availability();
         promises_.judge(queue_.next());
         dispatch(queue_.take());
         if (++history_.figures.events == kEventsMax) {

@@ -24,7 +24,7 @@ namespace motet::sim {
 
 class World;
 
-// One machine. Its disk (the ring sequence) survives a crash, nothing else does.
+// One machine. Its disk (the ring sequence and the file) survives a crash, nothing else does.
 class SimNode final : public node::Transport, public node::Service {
 public:
     SimNode(World& world, NodeId id, std::uint64_t seed) : world_(world), id_(id), keys_delay_(seed, 100 + id) {}
@@ -40,6 +40,7 @@ private:
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override;
     bool store_ring_sequence(std::uint64_t seq) override;
+    void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void sync_started() override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
               std::span<const NodeId> continuing) override;
@@ -64,6 +65,8 @@ private:
     Instant timer_at_ = kNever, quorum_at_ = kNever;
     std::uint64_t quorum_generation_ = 0;
     bool hangs_ = false;        // paused, but the quorum worker runs
+    std::map<NodeId, Instant> granted_;
+    File on_disk_, in_force_;
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
     bool booting_ = false;      // the membership process is there and has not begun
@@ -94,6 +97,7 @@ private:
     void schedule_quorum(SimNode& n);
     void pump(std::uint32_t client);
 
+    node::Config node_config(const SimNode& n) const;
     std::unique_ptr<node::Node> make_node(SimNode& n);
     void attach(SimNode& n);
     void start(SimNode& n);
@@ -108,6 +112,17 @@ private:
     bool holds(const Step& step);
     Client& client(NodeId node, std::uint32_t slot);
     std::uint32_t index(const Client& c) const;
+
+    // world_files.cpp
+    static bool list_each_other(const SimNode& a, const SimNode& b);
+    void take_file(SimNode& n);
+    void reload(SimNode& asked);
+    void reload_alone(SimNode& n);
+    void disturb(Duration lasting = {});   // the time of Availability begins anew when this is over
+    static bool runs(const SimNode& n);
+    bool is_island(const std::vector<NodeId>& nodes);
+    bool is_owed_quorum(const std::vector<NodeId>& nodes);
+    void judge_availability();
 
     void finish();                   // heal, E1 to E3 and E5
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
@@ -139,6 +154,8 @@ private:
     std::vector<std::uint32_t> waiting_steps_;
     std::uint32_t conns_ = 0, pids_ = 0, key_ = 1;
     Instant reloaded_at_{};
+    std::vector<File> ever_in_force_;
+    Instant calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps
 };

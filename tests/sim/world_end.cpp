@@ -12,11 +12,20 @@ void World::finish() {
     promises_.healed(Instant{} + microseconds(plan_.end_us));
     waiting_steps_.clear();
     network_.heal();
+    disturb();
     trace("healed: the cluster must become one ring");
     for (const auto& n : nodes_) {
         n->worker_delay_us_ = 40;
         n->disk_fails_ = false;
         if (n->alive() && n->paused_) resume(*n);
+    }
+    if (!plan_.files.empty()) {
+        File for_all = plan_.file(0);
+        for_all.version = 100;
+        for (const auto& n : nodes_) {
+            n->on_disk_ = for_all;
+            reload_alone(*n);
+        }
     }
     // D of the properties: ten token times and five seconds.
     const Duration bound = plan_.token() * 10 + seconds(5);
@@ -121,7 +130,7 @@ bool World::converged(std::string* why) {
                        return !each.second.member || (each.second.link.good() && each.second.held.unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
-        } else if (plan_.votes_of(live) * 2 > plan_.votes_in_all() && !n->quorum_->quorate()) {
+        } else if (n->in_force_.is_quorum(live) && !n->quorum_->quorate()) {
             *why = name + " is not quorate";
         } else {
             ring = core.totem().ring();

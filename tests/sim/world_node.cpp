@@ -1,6 +1,7 @@
 // What happens to single nodes: frames, timers, start, crash, pause, and the steps of a plan; see world.h.
 #include <algorithm>
 
+#include "libs/config/totem_settings.h"
 #include "libs/wire/join.h"
 #include "libs/wire/mcast.h"
 #include "libs/wire/service.h"
@@ -162,9 +163,9 @@ void World::settle(SimNode& n) {
         n.booting_ = n.withdrawing_ = false;
         n.node_->start(queue_.now());
     }
-    if (const std::string why = n.node_->take_departure(); !why.empty()) {
-        ++history_.figures.stepped_aside;
-        trace("node %u: %s", n.id_, why.c_str());
+    if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
+        if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled) ++history_.figures.stepped_aside;
+        trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
         n.keys_scheduled_ = true;
@@ -226,16 +227,18 @@ bool World::holds(const Step& step) {
     case When::commit: return state == totem::State::commit;
     case When::recovery: return state == totem::State::recovery;
     case When::operational: return state == totem::State::operational && n.node_->sync().complete();
+    case When::counted: return n.quorum_ && n.quorum_->quorate() && n.quorum_->members() == plan_.nodes;
     case When::sending: return n.worker_ && !n.worker_->drained();
     }
     return false;
 }
 
-std::unique_ptr<node::Node> World::make_node(SimNode& n) {
+node::Config World::node_config(const SimNode& n) const {
+    const File& file = n.in_force_;
     node::Config config;
     totem::Config& t = config.totem;
     t.self = n.id_;
-    for (NodeId id = 1; id <= plan_.nodes; ++id) t.nodes.push_back(id);
+    t.nodes = file.nodes;
     t.token = plan_.token();
     t.token_retransmit = milliseconds(t.token.ms() * 10 / 42);
     t.hold = milliseconds(std::max<std::int64_t>(14, t.token_retransmit.ms() * 8 / 10 - 10));
@@ -252,13 +255,21 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     t.netmtu = plan_.netmtu;
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
     t.random_seed = plan_.seed * 64 + n.id_;
-    config.expected_votes = plan_.nodes;
+    config.expected_votes = file.votes_of(file.nodes);
+    for (const NodeId id : file.nodes) config.votes_of[id] = file.votes_of({id});
+    config.votequorum = file.by_list == 0;
+    config.stay_alone = plan_.stay_alone();
+    config.votes = file.votes_of({n.id_});
+    config.config_version = file.version;
+    config.rule = config::derive(file.snapshot()).rule;
+    return config;
+}
+
+std::unique_ptr<node::Node> World::make_node(SimNode& n) {
+    node::Config config = node_config(n);
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
-    if (plan_.heavy != 0) config.votes_of[plan_.heavy] = 2;
-    config.votequorum = plan_.by_list == 0;
-    config.stay_alone = plan_.timeout();    // within the time that a healed cluster gets
-    config.votes = plan_.votes_of({n.id_});
+    config.granted = n.granted_;
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;
@@ -280,14 +291,13 @@ void World::start(SimNode& n) {
     trace("node %u starts", n.id_);
     ++n.worker_generation_;
     n.paused_ = n.stopping_ = n.booting_ = n.worker_scheduled_ = n.keys_scheduled_ = n.ready_ = n.transitional_ = false;
+    take_file(n);
     n.node_ = make_node(n);
     observer_.node_reset(n.id_);
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
-    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, plan_, promises_, mutator_);
+    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, plan_, promises_, mutator_);
     n.quorum_at_ = kNever;
-    std::vector<NodeId> all;
-    for (NodeId id = 1; id <= plan_.nodes; ++id) all.push_back(id);
-    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, std::move(all), key_, mutator_);
+    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_);
     attach(n);
     n.booting_ = n.withdrawing_ = true;
     n.node_->withdraw(queue_.now());
@@ -307,7 +317,6 @@ void World::stop(SimNode& n) {
     n.keys_.reset();
     n.quorum_.reset();
     promises_.notified(n.id_, {}, queue_.now());
-    promises_.forgot(n.id_, queue_.now());
     n.inbox_.clear();
     ++n.generation_;
     ++n.timer_generation_;
@@ -338,7 +347,6 @@ void World::replace_membership(SimNode& n, Duration gap) {
     n.node_ = make_node(n);
     observer_.membership_reset(n.id_);
     n.transitional_ = true;
-    promises_.forgot(n.id_, queue_.now());
     n.quorum_->take_over();
     const unsigned again = n.worker_->take_over();
     trace("node %u: the membership process is replaced; %u own messages are given again", n.id_, again);
@@ -354,6 +362,7 @@ void World::replace_membership(SimNode& n, Duration gap) {
 }
 
 bool World::understands(const SimNode& to, const SimNode& from) {
+    if (!list_each_other(to, from)) return false;
     if (!to.alive() || !from.keys_ || to.keys_->accepts(from.keys_->sends())) return true;
     ++history_.figures.refused_frames;
     const totem::Totem &a = to.node_->totem(), &b = from.node_->totem();
@@ -391,6 +400,8 @@ void World::take_step(const Step& step) {
     if (step.act != Act::partition && step.act != Act::heal && !in_range(step.node)) return;
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
+    const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::replace_membership;
+    if (!about_client) disturb((lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{}) + (step.act == Act::hang ? plan_.stay_alone() : Duration{}));
     const auto ask = [&](Op op) {
         Client& c = client(step.node, step.client);
         if (!at(step.node).alive()) return;
@@ -399,7 +410,12 @@ void World::take_step(const Step& step) {
     };
     switch (step.act) {
     case Act::start: start(at(step.node)); break;
-    case Act::crash: stop(at(step.node)); break;
+    case Act::crash:
+        stop(at(step.node));
+        // Either the machine boots now, and knows only that it granted nothing later, or just the processes were killed.
+        if (plan_.seed / 4 % 2 == 0)
+            for (NodeId id = 1; id <= plan_.nodes; ++id) at(step.node).granted_[id] = queue_.now() + detector::GrantedLease::longest(plan_.timeout());
+        break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
@@ -453,6 +469,8 @@ void World::take_step(const Step& step) {
         settle(n);
         break;
     }
+    case Act::give: at(step.node).on_disk_ = plan_.file(step.a); break;
+    case Act::reload: reload(at(step.node)); break;
     case Act::join: ask({.kind = Op::Kind::join, .group = "g" + std::to_string(step.a)}); break;
     case Act::leave: ask({.kind = Op::Kind::leave, .group = ""}); break;
     case Act::finalize: ask({.kind = Op::Kind::finalize, .group = ""}); break;

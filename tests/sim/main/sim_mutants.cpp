@@ -279,6 +279,17 @@ struct HideBadLinks : Mutator {
     void heartbeat(wire::Heartbeat& beat) override { beat.reachable = {1, 2, 3, 4, 5, 6, 7, 8, 9}; }
 };
 
+// No ring admits a node.
+struct AdmitNobody : Mutator {
+    explicit AdmitNobody(std::uint64_t) {}
+    void heartbeat(wire::Heartbeat& beat) override { beat.admits = false; }
+};
+// A node that hears a quorate ring outside does not learn its file.
+struct HideRingOutside : Mutator {
+    explicit HideRingOutside(std::uint64_t) {}
+    void leases(wire::LeaseTable& table) override { table.outside.reset(); }
+};
+
 struct Mutant {
     const char* name;
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
@@ -323,6 +334,8 @@ int main(int argc, char** argv) {
         mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}),
+        mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
+        mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}),
     };
     int missed = 0;
     for (const Mutant& m : all) {

@@ -1,0 +1,318 @@
+// Draws the plans that test Availability: the default times, and what happens to clusters in ordinary operation. Files
+// change by reload and by restart, nodes miss a change, machines pause, links lose a little.
+#include <algorithm>
+#include <numeric>
+
+#include "tests/sim/plan.h"
+#include "tests/sim/prng.h"
+
+namespace motet::sim {
+namespace {
+
+using Ids = std::vector<NodeId>;
+
+Ids up_to(std::uint32_t last) {
+    Ids nodes(last);
+    std::iota(nodes.begin(), nodes.end(), 1);
+    return nodes;
+}
+
+class Operation {
+public:
+    explicit Operation(std::uint64_t seed) : chance_(seed, 7) { plan_.seed = seed; }
+
+    Plan draw() {
+        plan_.clients_per_node = 1;
+        plan_.token_ms = chance_.percent(50) ? 3000 : 1000;
+        plan_.stay_alone_ms = 30'000;
+        plan_.link.delay_us = number(50, 500);
+        plan_.worker_delay_us = chance_.percent(30) ? 3000 : 40;
+        timeout_us_ = plan_.timeout().us();
+        using Story = void (Operation::*)();
+        static constexpr Story kStories[] = {&Operation::pauses,           &Operation::light_loss,
+                                             &Operation::frames_held_up,   &Operation::rolling_restart,
+                                             &Operation::visitor,          &Operation::missed_change,
+                                             &Operation::granter_restarts, &Operation::split_during_count,
+                                             &Operation::any_history,      &Operation::any_history};
+        (this->*kStories[chance_.below(std::size(kStories))])();
+        plan_.end_us = now_us_ + 3 * timeout_us_;
+        for (const NodeId node : up_to(plan_.nodes)) {
+            Step& join = add(Act::join, node);
+            join.at_us = 500'000;
+            join.client = join.a = 1;
+        }
+        std::ranges::stable_sort(plan_.steps, {}, &Step::at_us);
+        return std::move(plan_);
+    }
+
+private:
+    // Whole machines stand still, mostly for about the length of a lease.
+    void pauses() {
+        plan_.nodes = number(2, 5);
+        const bool survivor = plan_.nodes == 2;
+        if (survivor) {
+            boot({1, 2}, file({.nodes = {1, 2}, .two_node = 1}));
+            add(Act::leave_ring, 2);
+            pass(1'000'000);
+        }
+        for (std::uint32_t n = number(1, 3); n > 0; --n) {
+            const std::int64_t length_us = timeout_us_ * number(90, chance_.percent(80) ? 110 : 300) / 100;
+            for (const NodeId node : chance_.percent(50) ? up_to(plan_.nodes) : some(plan_.nodes, number(1, plan_.nodes)))
+                add(Act::pause, node).a = static_cast<std::uint64_t>(length_us);
+            pass(length_us + chance_.between(0, 3 * timeout_us_));
+        }
+        if (survivor) keep({1}, now_us_ + 2 * timeout_us_);
+    }
+
+    // No vote can be spared, and links lose some packets, from the start or later.
+    void light_loss() {
+        plan_.nodes = number(3, 5);
+        const Ids running = some(plan_.nodes, plan_.nodes / 2 + 1);
+        plan_.late = without(up_to(plan_.nodes), running);
+        if (chance_.percent(50)) now_us_ = 0;
+        const bool all_links = chance_.percent(30);
+        const std::uint64_t loss = number(20'000, all_links ? 150'000 : 200'000);
+        for (const NodeId from : running) {
+            for (const NodeId to : running) {
+                if (from == to || (!all_links && std::max(from, to) > running[1])) continue;
+                Step& step = add(Act::loss, from);
+                step.other = to;
+                step.a = loss;
+            }
+        }
+        send(running.back(), 20, timeout_us_ / 4);
+    }
+
+    // For less than `token` one node gets no long packets, or no multicasts, while a fast token goes round.
+    void frames_held_up() {
+        plan_.nodes = number(2, 4);
+        plan_.token_ms = 1000;
+        plan_.link.delay_us = number(20, 60);
+        plan_.link.jitter_us = 5;
+        keep(up_to(plan_.nodes), now_us_);
+        const NodeId node = number(2, plan_.nodes);
+        if (chance_.percent(50)) {
+            add(Act::deaf, node);
+        } else {
+            for (const NodeId from : up_to(plan_.nodes)) {
+                Step& step = add(Act::mtu, from);
+                step.other = node;
+                step.a = 600;
+            }
+        }
+        send(1, 2, number(300'000, 490'000));
+        add(Act::heal);
+    }
+
+    // A new file is copied to all nodes, and they are restarted one after the other.
+    void rolling_restart() {
+        const std::uint32_t size = number(3, 6);
+        plan_.nodes = size + 1;
+        const File before{.version = number(0, 1), .nodes = up_to(size)};
+        File after = before;
+        after.version *= 2;
+        switch (chance_.below(4)) {
+            case 0: after.wait_for_all = 1; break;
+            case 1: after.tie_breaker = 1; break;
+            case 2: after.heavy = size > 3 ? number(1, size) : 0; break;
+            default: after.nodes = up_to(size > 3 ? size + 1 : size); break;
+        }
+        boot(before.nodes, file(before));
+        const std::uint32_t next = file(after);
+        const Ids order = shuffled(before.nodes);
+        for (const NodeId node : order) {
+            if (node == order.back()) plan_.keep_until_us = now_us_;
+            restart(node, next);
+        }
+        keep({order.back()}, kStandsUs);
+    }
+
+    // A node with another file comes to a side that is at work, and goes again.
+    void visitor() {
+        const std::uint32_t size = number(3, 5);
+        plan_.nodes = size + 2;
+        const File right{.version = number(0, 1) * 2, .nodes = up_to(size), .by_list = chance_.percent(15)};
+        const Ids working = up_to(size / 2 + 1);
+        boot(working, file(right));
+        keep(working, now_us_);
+        File other = right;
+        other.version = right.version == 0 ? 0 : chance_.percent(50) ? 1 : 3;
+        if (right.by_list != 0 || chance_.percent(50)) {
+            other.nodes = up_to(size + number(1, 2));
+        } else {
+            // Enough to be quorate alone, unless its file is the newer one: then it would be the side at work.
+            other.heavy = size;
+            other.heavy_votes = other.version > right.version ? 2 : number(2, 7);
+        }
+        const bool alone_first = chance_.percent(50);
+        if (alone_first) add(Act::partition).components = {{size}};
+        start(size, file(other));
+        if (alone_first) pass(timeout_us_), add(Act::heal);
+        pass(timeout_us_);
+        plan_.met_us = now_us_;
+        if (chance_.percent(40))
+            add(Act::partition).components = {{size}};
+        else
+            add(chance_.percent(50) ? Act::leave_ring : Act::crash, size);
+    }
+
+    // The node list changes while some nodes are off. They return, meet the others, and the network splits in any way.
+    void missed_change() {
+        plan_.nodes = number(5, 7);
+        const std::uint32_t fewer = number(3, plan_.nodes - 1);
+        const bool grows = chance_.percent(50);
+        const std::uint32_t version = number(0, 1);
+        const File before{.version = version, .nodes = up_to(grows ? fewer : plan_.nodes)};
+        const File after{.version = version * 2, .nodes = up_to(grows ? plan_.nodes : fewer)};
+        const std::uint32_t old_file = file(before), new_file = file(after);
+        const Ids reached = up_to(fewer - 1), missed = without(before.nodes, reached);
+        boot(before.nodes, old_file);
+        for (const NodeId node : missed) add(Act::crash, node);
+        pass(2 * timeout_us_);
+        for (const NodeId node : reached) add(Act::give, node).a = new_file;
+        add(Act::reload, 1);
+        pass(timeout_us_);
+        for (const NodeId node : without(after.nodes, before.nodes)) start(node, new_file);
+        pass(timeout_us_);
+        if (chance_.percent(50)) add(Act::partition).components = {missed};
+        for (const NodeId node : missed) start(node, old_file);
+        pass(timeout_us_);
+        add(Act::heal);
+        pass(2 * timeout_us_);
+        plan_.met_us = now_us_;
+        for (std::uint32_t n = number(0, 2); n > 0; --n, pass(2 * timeout_us_))
+            add(Act::partition).components = {some(plan_.nodes, number(1, plan_.nodes - 1))};
+    }
+
+    // Order: a node is cut off, and the one whose lease it holds starts anew and joins the rest.
+    void granter_restarts() {
+        plan_.nodes = 3;
+        plan_.late = {1};
+        add(Act::partition).components = {{3}};
+        add(Act::start, 1);
+        if (chance_.percent(30)) return void(add(Act::replace_membership, 2).a = number(1000, 100'000));
+        add(chance_.percent(50) ? Act::leave_ring : Act::crash, 2);
+        pass(number(30'000, 500'000));
+        add(Act::start, 2);
+    }
+
+    // Order: the node that breaks ties returns, and the network splits while the votes are counted.
+    void split_during_count() {
+        plan_.nodes = 4;
+        plan_.tie_breaker = 1;
+        plan_.late = {1};
+        add(Act::start, 1);
+        Step& split = add(Act::partition);
+        const NodeId ahead = number(2, 4);
+        split.components = {{1, ahead}};
+        split.when = When::counted;
+        split.when_node = chance_.percent(50) ? 1 : ahead;
+    }
+
+    // Only Order and Availability are promised here.
+    void any_history() {
+        plan_.nodes = number(2, 6);
+        File first{.nodes = up_to(plan_.nodes), .tie_breaker = chance_.percent(20)};
+        if (chance_.percent(20)) first.heavy = number(1, plan_.nodes);
+        File second = first;
+        second.wait_for_all = chance_.percent(30);
+        if (chance_.percent(30)) second.heavy = number(1, plan_.nodes);
+        boot(first.nodes, file(first));
+        if (second.heavy == first.heavy) plan_.met_us = 1;
+        const std::uint32_t next = file(second);
+        for (std::uint32_t n = number(2, 8); n > 0; --n) {
+            any_step(next);
+            pass(chance_.between(0, chance_.percent(50) ? timeout_us_ / 4 : 3 * timeout_us_));
+        }
+    }
+
+    void any_step(std::uint32_t next_file) {
+        const NodeId node = number(1, plan_.nodes);
+        switch (chance_.below(9)) {
+            case 0: add(Act::crash, node); break;
+            case 1: add(Act::leave_ring, node); break;
+            case 2: add(Act::pause, node).a = static_cast<std::uint64_t>(chance_.between(1000, 2 * timeout_us_)); break;
+            case 3: add(Act::partition).components = {some(plan_.nodes, number(1, plan_.nodes - 1))}; break;
+            case 4: add(Act::heal); break;
+            case 5: add(Act::replace_membership, node).a = number(1000, 500'000); break;
+            case 6: restart(node, next_file); break;
+            case 7:
+                for (const NodeId each : up_to(plan_.nodes)) add(Act::give, each).a = next_file;
+                add(Act::reload, node);
+                break;
+            default:
+                for (const NodeId each : up_to(plan_.nodes)) add(Act::start, each);
+        }
+    }
+
+    std::uint32_t file(File file) {
+        plan_.files.push_back(std::move(file));
+        return static_cast<std::uint32_t>(plan_.files.size());
+    }
+    // Only these nodes run at first.
+    void boot(const Ids& nodes, std::uint32_t file) {
+        plan_.late = up_to(plan_.nodes);
+        now_us_ = 0;
+        for (const NodeId node : nodes) start(node, file);
+        now_us_ = kStandsUs;
+    }
+    void start(NodeId node, std::uint32_t file) {
+        add(Act::give, node).a = file;
+        add(Act::start, node);
+    }
+    void restart(NodeId node, std::uint32_t file) {
+        add(Act::leave_ring, node);
+        pass(number(30'000, 2'000'000));
+        start(node, file);
+        pass(number(1'000'000, 2'000'000));
+    }
+    void send(NodeId node, unsigned times, std::int64_t every_us) {
+        for (; times > 0; --times, pass(every_us)) {
+            Step& step = add(Act::multicast, node);
+            step.client = step.b = 1;
+            step.a = 1024;
+        }
+    }
+    void keep(Ids nodes, std::int64_t from_us) {
+        plan_.keep = std::move(nodes);
+        plan_.keep_from_us = from_us;
+    }
+    Step& add(Act act, NodeId node = 0) {
+        Step& step = plan_.steps.emplace_back();
+        step.at_us = now_us_;
+        step.act = act;
+        step.node = node;
+        return step;
+    }
+    void pass(std::int64_t us) { now_us_ += us; }
+
+    std::uint32_t number(std::uint32_t least, std::uint32_t most) {
+        return static_cast<std::uint32_t>(chance_.between(least, most));
+    }
+    Ids shuffled(Ids nodes) {
+        for (std::size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[chance_.below(i)]);
+        return nodes;
+    }
+    Ids some(std::uint32_t of, std::uint32_t count) {
+        Ids nodes = shuffled(up_to(of));
+        nodes.resize(count);
+        std::ranges::sort(nodes);
+        return nodes;
+    }
+    static Ids without(Ids nodes, const Ids& others) {
+        std::erase_if(nodes, [&](NodeId node) { return std::ranges::count(others, node) != 0; });
+        return nodes;
+    }
+
+    static constexpr std::int64_t kStandsUs = 2'000'000;  // by then the first ring stands
+
+    Prng chance_;
+    Plan plan_;
+    std::int64_t now_us_ = kStandsUs, timeout_us_ = 0;
+};
+
+}  // namespace
+
+Plan draw_operation(std::uint64_t seed) { return Operation(seed).draw(); }
+
+}  // namespace motet::sim

@@ -1,0 +1,91 @@
+// The files of the nodes, and whom the promise Availability covers; see world.h.
+#include <algorithm>
+
+#include "tests/sim/world.h"
+
+namespace motet::sim {
+
+bool World::list_each_other(const SimNode& a, const SimNode& b) {
+    return a.in_force_.lists(b.id_) && b.in_force_.lists(a.id_);
+}
+
+void World::take_file(SimNode& n) {
+    n.in_force_ = n.on_disk_;
+    ever_in_force_.push_back(n.in_force_);
+}
+
+// A reload is decided by the whole ring, and reaches each member in its place among the deliveries.
+void World::reload(SimNode& asked) {
+    if (!asked.alive() || asked.booting_) return;
+    const std::span<const NodeId> ring = asked.node_->totem().members();
+    for (const NodeId member : std::vector(ring.begin(), ring.end())) reload_alone(at(member));
+}
+
+void World::reload_alone(SimNode& n) {
+    if (!n.alive() || !n.quorum_ || !n.on_disk_.lists(n.id_)) return;
+    take_file(n);
+    n.node_->reconfigure(node_config(n));
+    n.quorum_->reload(n.in_force_);
+    if (!n.paused_) settle(n);
+}
+
+void World::disturb(Duration lasting) {
+    calm_from_ = std::max(calm_from_, queue_.now() + lasting);
+    availability_due_ = calm_from_ + plan_.timeout() * 2;
+    promises_.available({}, queue_.now());
+}
+
+bool World::runs(const SimNode& n) { return n.alive() && !n.paused_ && !n.booting_ && !n.stopping_; }
+
+// Whether each of these nodes reaches each other one, and no further node is heard by some of them.
+bool World::is_island(const std::vector<NodeId>& nodes) {
+    // Timers of a few hundred milliseconds are for networks that lose next to nothing.
+    const std::uint32_t light_loss = plan_.token_ms >= 1000 ? 200'000 : 20'000;
+    for (const NodeId id : nodes) {
+        const SimNode& n = at(id);
+        if (n.disk_fails_ || n.worker_delay_us_ > plan_.worker_delay_us) return false;
+        for (const auto& other : nodes_) {
+            if (other->id_ == id || !runs(*other)) continue;
+            const bool listed = list_each_other(n, *other);
+            if (std::ranges::count(nodes, other->id_) != 0) {
+                if (!listed || !network_.carries(id, other->id_, light_loss)) return false;
+            } else if (listed && !(network_.is_dead(id, other->id_) && network_.is_dead(other->id_, id))) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+// The exceptions are those of docs/fencing.md. A plan asks for more with `keep`.
+bool World::is_owed_quorum(const std::vector<NodeId>& nodes) {
+    const auto met = [&](NodeId id) {
+        const File& file = at(id).in_force_;
+        return file.is_quorum(nodes) && (!file.waits_for_all() || file.votes_of(nodes) == file.votes_of(file.nodes));
+    };
+    const auto rival = [&](const File& file) {
+        const std::uint32_t here = file.votes_of(nodes), all = file.votes_of(file.nodes);
+        return !file.is_quorum(nodes) && (here * 2 < all || file.tie_breaker != 0);
+    };
+    return std::ranges::all_of(nodes, met) && std::ranges::none_of(ever_in_force_, rival);
+}
+
+void World::judge_availability() {
+    const Instant due = std::exchange(availability_due_, kNever);
+    // A node that missed a new key needs an administrator.
+    if (key_ != 1) return;
+    std::vector<NodeId> owed;
+    for (const auto& n : nodes_) {
+        if (!runs(*n)) continue;
+        std::vector<NodeId> nodes;
+        for (const auto& other : nodes_) {
+            const bool reached = list_each_other(*n, *other) && !network_.is_dead(n->id_, other->id_);
+            if (other == n || (runs(*other) && reached)) nodes.push_back(other->id_);
+        }
+        if (is_island(nodes) && is_owed_quorum(nodes)) owed.push_back(n->id_);
+    }
+    history_.figures.owed_quorum += owed.size();
+    promises_.available(owed, due);
+}
+
+}  // namespace motet::sim
