@@ -73,8 +73,11 @@ class World:
         """With any packet at all."""
         return any(Loss(sender, receiver, link=link) not in self.losses for link in range(self.links))
 
+    def list_each_other(self, a, b):
+        return a in self.loaded[b].votes and b in self.loaded[a].votes
+
     def can_meet(self, a, b):
-        return a == b or (self.least_lost(a, b) < 1 and a in self.loaded[b].votes and b in self.loaded[a].votes)
+        return a == b or (self.least_lost(a, b) < 1 and self.list_each_other(a, b))
 
     def around(self, node):
         """The running nodes that it can meet, itself among them."""
@@ -155,7 +158,7 @@ class Kill(Step):
 
 @dataclass(frozen=True)
 class Crash(Step):
-    """The engine is killed, and its service manager starts it again."""
+    """The engine is killed, and is back before the others have given it up."""
 
     node: int
 

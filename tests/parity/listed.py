@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from compare import LAPSE, LEFT, MEMBERS, QUORUM, Difference
-from history import IDLE_T, T, Pause, Step, World
+from history import IDLE_T, T, Cut, Heal, Kill, Pause, Start, Step, Stop, World
 from seen import View
 
 BAD_SHARE = 0.3  # of round trips lost, from which docs/fencing.md lets a node be put out
@@ -18,8 +18,9 @@ class Case:
 
     difference: Difference
     step: Step
-    world: World  # after the step
-    corosync: dict[int, View]  # likewise
+    world_before: World
+    world: World
+    corosync: dict[int, View]  # after the step
     before: dict[int, View]  # Motet's
     after: dict[int, View]
 
@@ -52,18 +53,34 @@ def lease_ran_out(case):
     return needs_them and case.view.lapse <= step.seconds - LEASE_SECONDS + 2 * T
 
 
-def bad_link(case):
-    world, difference = case.world, case.difference
+def _is_put_out(case, has_cause):
+    """Whether the difference is about one node that is outside a ring at work, and `has_cause(node, ring)`."""
+    difference = case.difference
     if difference.kind not in (QUORUM, MEMBERS, LAPSE, LEFT):
         return False
-    for out in {difference.node} | (difference.about if len(difference.about) == 1 else set()):
+    for out in ({difference.node} | (difference.about if len(difference.about) == 1 else set())) & case.world.running:
         for ring in (view.members - {out} for node, view in case.after.items() if node != out and view.quorate):
-            is_bad = any(world.least_lost(out, node) >= BAD_SHARE for node in ring)
-            is_cut_off = not any(world.reaches(out, node) or world.reaches(node, out) for node in ring)
             works = all(node in case.after and case.after[node].quorate and case.after[node].heard >= ring for node in ring)
-            if is_bad and not is_cut_off and works:
+            is_cut_off = not any(case.world.reaches(out, node) or case.world.reaches(node, out) for node in ring)
+            if works and not is_cut_off and has_cause(out, ring):
                 return True
     return False
+
+
+def bad_link(case):
+    return _is_put_out(case, lambda out, ring: any(case.world.least_lost(out, node) >= BAD_SHARE for node in ring))
+
+
+def lists_differ(case):
+    return _is_put_out(case, lambda out, ring: not all(case.world.list_each_other(out, node) for node in ring))
+
+
+def called_back(case):
+    node = case.difference.node
+    if not (case.difference.kind == LAPSE and isinstance(case.step, (Stop, Kill, Cut)) and case.view.lapse <= 2 * T):
+        return False
+    stayed = case.view.members & case.before[node].members
+    return not case.world_before.is_plain() and stayed != case.view.members and case.file.surplus(stayed) <= 0
 
 
 def tie_not_gained(case):
@@ -95,17 +112,27 @@ def other_file(case):
         return False
     members = case.view.members & case.world.running
     files = [file for node in members for file in (*case.world.own_files(node), *case.world.met[node])]
-    return len({file.edition for file in files}) > 1 and any(_is_no_quorum(file, members) for file in files)
+    if len({file.edition for file in files}) == 1:
+        return False
+    if not _may_be_quorum(case.file, members):
+        return True
+    # A side at work keeps quorum when nodes without quorum come.
+    at_work = {case.before[node].members for node in members if case.brought_quorum(node)}
+    if len(at_work) == 1 and isinstance(case.step, (Start, Heal)) and case.brought_quorum(case.difference.node):
+        return False
+    return any(file.surplus(members) <= 0 and _may_be_quorum(file, set(file.votes) - members) for file in files)
 
 
-def _is_no_quorum(file, members):
-    surplus = file.surplus(members, device=True)
-    return surplus < 0 or (surplus == 0 and not file.options & {"two_node", "auto_tie_breaker"})
+def _may_be_quorum(file, nodes):
+    surplus = file.surplus(nodes, device=True)
+    return surplus > 0 or (surplus == 0 and bool(file.options & {"two_node", "auto_tie_breaker"}))
 
 
 RULES = {
     "lease-ran-out": lease_ran_out,
     "bad-link": bad_link,
+    "lists-differ": lists_differ,
+    "called-back": called_back,
     "tie-not-gained": tie_not_gained,
     "odd-tie": odd_tie,
     "last-man-waits": last_man_waits,

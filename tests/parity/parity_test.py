@@ -134,6 +134,15 @@ def rules():
     halves = history(file("1234", "auto_tie_breaker"), Cut((nodes("12"), nodes("34"))))
     expect("the wrong half wins after a cut", UNLISTED, halves, "12+ 34-", "12- 34+")
 
+    grown = file("1234", edition=2)
+    stale = history(file("123"), Stop(3), Reload(1, grown), Start(nodes("4"), grown), Start(nodes("3")))
+    expect("a node that does not list a member stays out", "lists-differ", stale, "1234+", "124+ 3-", earlier="124+")
+    expect("and nobody has quorum", UNLISTED, stale, "1234+", "123- 4-", earlier="124+")
+    dead, moment = Spoil(3, nodes("4"), 100), rings("123+", on="12", lapse=0.1)
+    needed = history(file("1234"), dead, Stop(4))
+    expect("a node that was put out is needed again", "called-back", needed, "123+", moment, earlier="124+ 3-")
+    expect("a node that never was", UNLISTED, needed, "123+", moment)
+
     tie = history(file("1234", "auto_tie_breaker"), Kill(nodes("234")), Start(nodes("2")))
     expect("half of the votes come together", "tie-not-gained", tie, "12+", "12-", earlier="1-")
     expect("half of the votes stay together", UNLISTED, halves, "12+ 34-", "12- 34-")
@@ -151,7 +160,10 @@ def rules():
     def restarted_with(new):
         return history(file("123"), Stop(3), Stop(2), Start(nodes("2"), new))
 
-    expect("no quorum by one member's file", "other-file", restarted_with(file("1234", edition=2)), "12+", "12-", earlier="1-")
+    large = file("12345", edition=2)
+    expect("the absent nodes are a quorum by one file", "other-file", restarted_with(large), "12+", "12-", earlier="1-")
+    comes = history(file("123"), Stop(3), Start(nodes("3"), file("1234567", edition=2)))
+    expect("a side at work loses quorum to such a file", UNLISTED, comes, "123+", "123-", earlier="12+")
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
