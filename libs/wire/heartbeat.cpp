@@ -8,7 +8,7 @@ namespace motet::wire {
 namespace {
 
 constexpr RingId kTag{0x4D484231, 0};  // no ring has the sequence 0
-enum : std::uint8_t { kAnswer = 1, kWantsLease = 2, kReleased = 4, kAdmits = 8, kSteppedAside = 16 };
+enum : std::uint8_t { kAnswer = 1, kWantsLease = 2, kReleased = 4, kAdmits = 8, kSteppedAside = 16, kQuorate = 32 };
 
 }  // namespace
 
@@ -31,6 +31,7 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     beat.wants_lease = (flags & kWantsLease) != 0;
     beat.released = (flags & kReleased) != 0;
     beat.admits = (flags & kAdmits) != 0;
+    beat.quorate = (flags & kQuorate) != 0;
     beat.session = in.u64();
     beat.probe.session = in.u64();
     beat.probe.number = in.u64();
@@ -58,7 +59,8 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     Writer w(out);
     write_ring_id(w, kTag);
     w.u8((beat.answer ? kAnswer : 0) | (beat.wants_lease ? kWantsLease : 0) | (beat.released ? kReleased : 0) |
-         (beat.admits ? kAdmits : 0) | (beat.departure != Departure::none ? kSteppedAside : 0));
+         (beat.admits ? kAdmits : 0) | (beat.departure != Departure::none ? kSteppedAside : 0) |
+         (beat.quorate ? kQuorate : 0));
     w.u64(beat.session);
     w.u64(beat.probe.session);
     w.u64(beat.probe.number);

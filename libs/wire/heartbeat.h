@@ -33,9 +33,12 @@ struct Heartbeat {
     Departure departure = Departure::none;  // the sender has left the ring that it shared with the receiver
     std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
-    std::uint32_t lease_ms = 0;               // of an answer: granted for so long from Probe::sent; 0: not granted
-    std::vector<NodeId> reachable;            // the nodes to which the sender has a good link, ascending
-    std::optional<QuorateRing> quorate_ring;  // the sender's, if that was counted without the receiver
+    std::uint32_t lease_ms = 0;     // of an answer: granted for so long from Probe::sent; 0: not granted
+    std::vector<NodeId> reachable;  // the nodes to which the sender has a good link, ascending
+    bool quorate = false;           // the sender is
+    // Of a quorate sender its own ring, while that stands and unless the receiver is quorate in it.
+    // Of another sender, a ring that it hears.
+    std::optional<QuorateRing> quorate_ring;
 };
 
 bool is_heartbeat(ByteView frame);

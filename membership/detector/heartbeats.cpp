@@ -65,9 +65,9 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     from->heartbeats = true;
     const Instant granted = from->granted.until();
     const bool fresh = beat.answer ? on_answer(*from, beat, now) : on_probe(beat.header.nodeid, *from, beat, now);
-    if (fresh) from->report = {now, beat.admits, beat.departure, beat.reachable, beat.quorate_ring};
+    if (fresh) from->report = {now, beat.admits, beat.departure, beat.reachable, beat.quorate, beat.quorate_ring};
     // Whoever counted on an earlier process of this node is in that ring, or has lost quorum before the ring gained it.
-    if (fresh && beat.quorate_ring)
+    if (fresh && beat.quorate && beat.quorate_ring && beat.released)
         for (auto& [node, peer] : peers_) peer.granted.inherit({});
     if (from->granted.until() < granted) out_.granted(beat.header.nodeid, from->granted.until());
     schedule();
@@ -109,6 +109,8 @@ bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
         peer.last_probe = 0;
         peer.urgent = true;
         peer.held.peer_restarted();
+        // The silence between two processes says nothing of the link.
+        if (peer.considered()) peer.considered_since = now;
     }
     peer.link.answered(beat.probe.number);
     peer.round_trip = now - beat.probe.sent;
@@ -171,8 +173,8 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
     beat.released = peer.held.released(quorum_.epoch);
     beat.admits = merge_policy().admits(to);
     beat.departure = peer.left;
-    if (counted_ && quorum_.quorate && !peer.member && peer.link.usable())
-        beat.quorate_ring = {config_.file, static_cast<std::uint32_t>(members().size())};
+    beat.quorate = quorum_.quorate;
+    beat.quorate_ring = ring_for(peer);
     for (const auto& [node, each] : peers_)
         if (each.link.good()) beat.reachable.push_back(node);
     frame_.clear();
@@ -242,7 +244,7 @@ void Heartbeats::ring_begins(Instant now) {
 
 void Heartbeats::publish(Instant now, bool to_be_confirmed) {
     if (to_be_confirmed) ++epoch_;
-    wire::LeaseTable table{epoch_, ringless_, {}, {}, ring_outside(now)};
+    wire::LeaseTable table{epoch_, ringless_, {}, {}, ring_outside()};
     // A member without heartbeats grants nothing. Its vote counts as long as this process runs and keeps it in the ring.
     const Instant running = now + config_.timeout;
     if (!ringless_) table.entries.push_back({config_.self, running});
@@ -265,13 +267,28 @@ std::vector<NodeId> Heartbeats::members() const {
     return nodes;
 }
 
-// Nodes whose lists differ may never form a ring, so this is where they learn of each other's file.
-std::optional<wire::QuorateRing> Heartbeats::ring_outside(Instant now) const {
+// Nodes whose lists differ may never form a ring, so this is how they learn of each other's file. A node without quorum may
+// be the only one that hears two quorate rings.
+std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer) const {
+    std::optional<wire::QuorateRing> found;
+    if (!peer.link.usable() || (peer.member && peer.report.quorate)) return found;
+    if (counted_ && quorum_.quorate) return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
+    if (quorum_.quorate || !peer.report.quorate) return found;
+    for (const auto& [node, each] : peers_) {
+        const std::optional<wire::QuorateRing>& ring = each.report.quorate_ring;
+        if (each.at_work() && ring && (!found || found->yields_to(*ring))) found = ring;
+    }
+    return found;
+}
+
+std::optional<wire::QuorateRing> Heartbeats::ring_outside() const {
     std::optional<wire::QuorateRing> found;
     for (const auto& [node, peer] : peers_) {
         const std::optional<wire::QuorateRing>& ring = peer.report.quorate_ring;
-        if (peer.member || !ring || peer.report.at < now - config_.timeout / 4 || ring->file.rule == config_.file.rule)
-            continue;
+        if (peer.member || !peer.link.usable() || !ring || ring->file.rule == config_.file.rule) continue;
+        // What a node says itself is more recent than what is passed on.
+        const auto holder = peers_.find(ring->file.holder);
+        if (ring->file.holder != node && holder != peers_.end() && holder->second.link.usable()) continue;
         if (!found || found->yields_to(*ring)) found = ring;
     }
     return found;

@@ -96,7 +96,8 @@ private:
     void send_probe(NodeId to, Peer& peer, Instant now);
     void send(NodeId to, const Peer& peer, wire::Heartbeat beat);
     std::vector<NodeId> members() const;  // this node too
-    std::optional<wire::QuorateRing> ring_outside(Instant now) const;
+    std::optional<wire::QuorateRing> ring_for(const Peer& peer) const;
+    std::optional<wire::QuorateRing> ring_outside() const;
     void forget_removed(Instant now);
     void tell_non_members();
     Instant probe_due(const Peer& peer) const;

@@ -1,7 +1,7 @@
 // Judges the link to one peer by how many probes are answered, so both directions count.
 //
-// The score is a cumulative sum (CUSUM): each probe adds 7 and each answer takes 10 away. It stays near 0 while fewer than
-// 30 % of the round trips fail, and climbs to its maximum when more do.
+// The score is a cumulative sum (CUSUM): each probe adds 13 and each answer takes 20 away. It stays near 0 while fewer than
+// 35 % of the round trips fail, and climbs to its maximum when more do.
 #pragma once
 #include <cstdint>
 
@@ -35,8 +35,8 @@ public:
 private:
     bool failing() const { return score_ >= kScoreFailing && !usable(); }
 
-    static constexpr int kPerProbe = 7, kPerAnswer = 10;
-    static constexpr int kScoreSuspect = 50, kScoreFailing = 140, kScoreMax = 160;
+    static constexpr int kPerProbe = 13, kPerAnswer = 20;
+    static constexpr int kScoreSuspect = 100, kScoreFailing = 260, kScoreMax = 300;
     // So many answers in a row end an outage at once. A link that loses half its packets does that once in 2^25 probes.
     static constexpr std::uint32_t kCleanStreak = 24, kUsableStreak = 2;
 

@@ -11,15 +11,18 @@ class MergePolicy {
 public:
     // `closed`: this node merges with nobody.
     MergePolicy(const Peers& peers, bool quorate, bool closed)
-        : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {}
+        : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {
+        // Where files differ, a ring can be at work although this node has no quorum in it.
+        for (const auto& [node, peer] : peers) quorate_ = quorate_ || (peer.member && peer.at_work());
+    }
 
     // This node's half of the decision, which it tells the peer: for a quorate ring the link is good, and the peer
     // reaches every member that this node reaches.
     bool admits(NodeId node) const {
-        const LinkMonitor& link = peers_.at(node).link;
-        if (closed_ || !(quorate_ ? link.good() : link.usable())) return false;
+        const Peer& asking = peers_.at(node);
+        if (closed_ || !(quorate_ ? asking.link.good() : asking.link.usable())) return false;
         if (!usable_ || !quorate_) return true;
-        const Report& report = peers_.at(node).report;
+        const Report& report = asking.report;
         return std::ranges::all_of(peers_, [&](const auto& each) {
             const auto& [id, peer] = each;
             return id == node || !peer.member || !peer.link.good() || report.reaches(id);
@@ -31,6 +34,15 @@ public:
         const auto found = peers_.find(node);
         if (found == peers_.end() || !found->second.heartbeats) return !closed_;
         return found->second.report.admits && admits(node);
+    }
+
+    // A ring without quorum that a quorate one admits goes there first: it must not bring a node along that would be
+    // refused.
+    bool postpones(NodeId node) const {
+        const auto invites = [](const auto& each) { return each.second.at_work() && each.second.report.admits; };
+        const auto found = peers_.find(node);
+        return usable_ && !quorate_ && found != peers_.end() && !found->second.report.quorate &&
+               std::ranges::any_of(peers_, invites);
     }
 
 private:

@@ -18,6 +18,7 @@ struct Report {
     bool admits = false;
     wire::Departure departure = wire::Departure::none;
     std::vector<NodeId> reachable;  // ascending
+    bool quorate = false;
     std::optional<wire::QuorateRing> quorate_ring;
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
@@ -46,6 +47,8 @@ struct Peer {
     Report report;
     HeldLease held;
     GrantedLease granted;
+
+    bool at_work() const { return report.quorate && link.usable(); }
 };
 
 using Peers = std::map<NodeId, Peer>;  // at most kNodesMax

@@ -153,7 +153,7 @@ private:
     void transitional(RingId ring, std::span<const NodeId> members, std::span<const NodeId> left) override;
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
-    bool may_merge(NodeId node) override { return heartbeats_.merge_policy().may_merge(node); }
+    bool may_merge(NodeId node) override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool steps_aside(std::span<const NodeId> suspects) override;
     bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }

@@ -44,13 +44,18 @@ void Node::note_kind(ByteView frame) {
 
 // --- who is in the ring
 
+bool Node::may_merge(NodeId node) {
+    const detector::MergePolicy policy = heartbeats_.merge_policy();
+    return policy.may_merge(node) && !policy.postpones(node);
+}
+
 void Node::on_heartbeat(ByteView frame) {
     const auto beat = wire::decode_heartbeat(frame);
     if (!beat || !started_ || !heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
     if (!heartbeats_.peers().at(from).considered()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
-    } else if (beat->departure != wire::Departure::none && !may_merge(from)) {
+    } else if (beat->departure != wire::Departure::none && !heartbeats_.merge_policy().may_merge(from)) {
         totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
     }
 }

@@ -191,8 +191,9 @@ def votes(t: Trial) -> None:
 
 
 def after_blackout(t: Trial) -> None:
-    """The network comes back after every node has been alone, except for two links of one node. No quorate ring keeps that one out."""
-    with t.ring(5) as (_, *others):
+    """The network comes back after every node has been alone, except for two links of one node. No quorate ring keeps that one out.
+    If it is in the first quorate ring, that ring stays; otherwise the other four make one."""
+    with t.ring(5) as (sick, *others):
         for node in (2, 3):
             t.firewall(node, "ip saddr 10.77.0.1 drop")
         t.firewall(1, "ip saddr { 10.77.0.2, 10.77.0.3 } drop")
@@ -203,6 +204,9 @@ def after_blackout(t: Trial) -> None:
         for witness in t.all:
             t.cluster.node(witness.node).cable(plugged=True)
         complete = time.monotonic()
+        rings = (others, [sick, *others[2:]])
+        wait_for("a quorate ring", lambda: any(map(together, rings)), 40, lambda: story(t.all, t.struck))
+        others = next((ring for ring in rings if together(ring)), others)
         formed = wait_together(others)
         print(f"# {t.name}: the others had a quorate ring after {formed - complete:.2f} s; token + consensus is {t.timeout:.1f} s")
         t.in_time("the others have a quorate ring within twice the time-out", formed - complete <= 2 * t.timeout, formed - complete)
@@ -354,6 +358,8 @@ def long_packets(t: Trial) -> None:
         time.sleep(1)
         if t.in_time("the packets were back within the token time", took < t.token, took):
             t.patience(t.all)
+        if t.transport != "udpu":  # the others get through with short packets
+            return
         t.cluster.must(3, "nft", drop)
         for node, text in ((3, "which stepped aside: it gets the token"), (1, "stepped aside: it gets the token")):
             wait_for(f"node {node} to tell why", lambda: text in t.cluster.node(node).ctl("why").stdout, 40)
@@ -408,7 +414,7 @@ CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "stopped-worker": (stopped_worker, "knet"),
     "address": (address, "udps"),
     "restart": (restart, "udps"),
-    "long-packets": (long_packets, "udps"),
+    "long-packets": (long_packets, "udpu"),
     "paused": (paused, "knet"),
     "new-file": (new_file, "knet"),
 }

@@ -8,7 +8,7 @@ from compare import LAPSE, LEFT, MEMBERS, QUORUM, Difference
 from history import IDLE_T, T, Cut, Heal, Kill, Pause, Start, Step, Stop, World
 from seen import View
 
-BAD_SHARE = 0.3  # of round trips lost, from which docs/fencing.md lets a node be put out
+BAD_SHARE = 0.35  # of round trips lost, from which docs/fencing.md lets a node be put out
 LEASE_SECONDS = IDLE_T - 0.08 * T  # of silence, from which it lets a node lose quorum for a moment
 
 

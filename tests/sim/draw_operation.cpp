@@ -64,14 +64,14 @@ private:
         if (survivor) keep({1}, now_us_ + 2 * timeout_us_);
     }
 
-    // No vote can be spared, and links lose some packets, from the start or later.
+    // Links lose some packets, from the start or later. Mostly no vote can be spared.
     void light_loss() {
         plan_.nodes = number(3, 5);
-        const Ids running = some(plan_.nodes, plan_.nodes / 2 + 1);
+        const Ids running = some(plan_.nodes, chance_.percent(60) ? plan_.nodes / 2 + 1 : plan_.nodes);
         plan_.late = without(up_to(plan_.nodes), running);
         if (chance_.percent(50)) now_us_ = 0;
         const bool all_links = chance_.percent(30);
-        const std::uint64_t loss = number(20'000, all_links ? 150'000 : 200'000);
+        const std::uint64_t loss = number(20'000, all_links || running.size() == plan_.nodes ? 150'000 : 200'000);
         for (const NodeId from : running) {
             for (const NodeId to : running) {
                 if (from == to || (!all_links && std::max(from, to) > running[1])) continue;

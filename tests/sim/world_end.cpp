@@ -127,7 +127,9 @@ bool World::converged(std::string* why) {
         } else if (observer_.announced(n->id_) != core.totem().ring()) {
             *why = name + " has not announced its ring";
         } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {
-                       return !each.second.member || (each.second.link.good() && each.second.held.unbroken(queue_.now()));
+                       const detector::LinkMonitor& link = each.second.link;
+                       const bool good = link.good() && link.troubled_since() >= Instant{} + microseconds(plan_.end_us);
+                       return !each.second.member || (good && each.second.held.unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
         } else if (n->in_force_.is_quorum(live) && !n->quorum_->quorate()) {

@@ -39,8 +39,15 @@ bool World::runs(const SimNode& n) { return n.alive() && !n.paused_ && !n.bootin
 
 // Whether each of these nodes reaches each other one, and no further node is heard by some of them.
 bool World::is_island(const std::vector<NodeId>& nodes) {
+    const auto dispensable = [&](NodeId id) {
+        std::vector<NodeId> others = nodes;
+        std::erase(others, id);
+        return at(id).in_force_.is_quorum(others);
+    };
     // Timers of a few hundred milliseconds are for networks that lose next to nothing.
-    const std::uint32_t light_loss = plan_.token_ms >= 1000 ? 200'000 : 20'000;
+    const std::uint32_t light_loss = plan_.token_ms < 1000                     ? 20'000
+                                     : std::ranges::any_of(nodes, dispensable) ? 150'000
+                                                                               : 200'000;
     for (const NodeId id : nodes) {
         const SimNode& n = at(id);
         if (n.disk_fails_ || n.worker_delay_us_ > plan_.worker_delay_us) return false;

@@ -401,7 +401,9 @@ void World::take_step(const Step& step) {
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
     const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::replace_membership;
-    if (!about_client) disturb((lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{}) + (step.act == Act::hang ? plan_.stay_alone() : Duration{}));
+    const Duration length = lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{};
+    const bool may_stall = step.act != Act::pause && length > plan_.token();
+    if (!about_client) disturb(may_stall ? length + plan_.stay_alone() : length);
     const auto ask = [&](Op op) {
         Client& c = client(step.node, step.client);
         if (!at(step.node).alive()) return;

@@ -68,10 +68,10 @@ TEST(LinkMonitor, LosingHalfIsNeverGood) {
     }
 }
 
-TEST(LinkMonitor, LosingATenthEachWayNeverFails) {
+TEST(LinkMonitor, Losing15PercentEachWayNeverFails) {
     Link link;
     for (int i = 0; i < 100'000; ++i) {
-        link.lose(1, 19);
+        link.lose(1, 28);
         ASSERT_EQ(link.monitor.lossy_since(), kNever) << i;
     }
 }

@@ -32,7 +32,7 @@ struct Ring {
             peer.votes = votes(id);
             peer.link.answered(peer.link.probe(kBegin));
             for (int i = 0; i < 30 && !works(self, id); ++i) peer.link.probe(kBegin);
-            peer.report = {works(self, id) ? kNow : kBegin, true, wire::Departure::none, {}, {}};
+            peer.report = {works(self, id) ? kNow : kBegin, true, wire::Departure::none, {}, false, {}};
             for (NodeId other = 1; other <= nodes; ++other)
                 if (!works(self, id) || works(id, other)) peer.report.reachable.push_back(other);
         }
