@@ -33,8 +33,8 @@ class Case:
         return self.world.loaded[self.difference.node]
 
     def lacks_only_quorum(self):
-        """In a ring that is no smaller than Corosync's."""
-        return self.difference.kind == QUORUM and self.view.members >= self.corosync[self.difference.node].members
+        """In a ring that carries messages and is no smaller than Corosync's."""
+        return self.difference.kind == QUORUM and not self.view.silent and self.view.members >= self.corosync[self.difference.node].members
 
     def has_option(self, option):
         return any(option in file.options for file in self.world.own_files(self.difference.node))

@@ -162,6 +162,7 @@ def rules():
 
     large = file("12345", edition=2)
     expect("the absent nodes are a quorum by one file", "other-file", restarted_with(large), "12+", "12-", earlier="1-")
+    expect("such a ring stands still", UNLISTED, restarted_with(large), "12+", rings("12-", heard=nodes("")), earlier="1-")
     comes = history(file("123"), Stop(3), Start(nodes("3"), file("1234567", edition=2)))
     expect("a side at work loses quorum to such a file", UNLISTED, comes, "123+", "123-", earlier="12+")
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
