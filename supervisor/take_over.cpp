@@ -24,9 +24,7 @@ constexpr char kMagic[8] = {'M', 'T', 'T', 'A', 'K', 'E', 'O', 'V'};
 
 void close_on_exec(int fd, bool yes) { fcntl(fd, F_SETFD, yes ? FD_CLOEXEC : 0); }
 
-std::string format_of(clockid_t clock) {
-    return std::to_string(TakeOver::kFormat) + ":" + Plan::own_names() + (clock == CLOCK_BOOTTIME ? ":boottime" : "");
-}
+std::string older_format() { return std::to_string(TakeOver::kFormat) + ":" + Plan::own_names(); }
 
 }  // namespace
 
@@ -110,10 +108,10 @@ Result<TakeOver> TakeOver::load(int fd) {
     return TakeOver(std::move(all));
 }
 
-// Programs that know only CLOCK_MONOTONIC would take the leases of this node for longer than they are.
-std::string TakeOver::needed() { return format_of(loop::clock_id()); }
+// Older programs must not take over: they do not read the quorum worker's state, and know only CLOCK_MONOTONIC.
+std::string TakeOver::needed() { return older_format() + ":boottime"; }
 
-bool TakeOver::reads(const std::string& needed) { return needed == format_of(CLOCK_BOOTTIME) || needed == format_of(CLOCK_MONOTONIC); }
+bool TakeOver::reads(const std::string& needed) { return needed == TakeOver::needed() || needed == older_format(); }
 
 Result<std::string> own_program() {
     char self[PATH_MAX];
