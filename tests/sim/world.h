@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "membership/node/node.h"
+#include "membership/totem/pieces.h"
 #include "tests/sim/client.h"
 #include "tests/sim/history.h"
 #include "tests/sim/keys.h"
@@ -75,6 +76,7 @@ private:
     Prng keys_delay_;
     std::deque<Frame> inbox_;
     std::map<RingId, std::vector<bool>, RingOrder> held_;
+    std::map<RingId, std::map<std::uint32_t, totem::Pieces>, RingOrder> pieces_;
     totem::State last_state_ = totem::State::gather;
 };
 

@@ -69,6 +69,11 @@ bool SimNode::store_ring_sequence(std::uint64_t seq) {
 void SimNode::note_held(ByteView bytes) {
     const auto state = node_->totem().state();
     if (state != totem::State::operational && state != totem::State::gather) return;
+    if (const auto piece = totem::decode_piece(bytes)) {
+        const auto whole = pieces_[piece->ring][piece->seq].add(*piece);
+        if (whole) note_held(*whole);
+        return;
+    }
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated()) return;
     auto& seqs = held_[mcast->ring];
