@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from compare import LAPSE, LEFT, MEMBERS, QUORUM, Difference
+from compare import LAPSE, LEFT, MEMBERS, QUORUM, SERVICE, Difference
 from history import IDLE_T, T, Cut, Heal, Kill, Pause, Start, Step, Stop, World
 from seen import View
 
@@ -23,6 +23,7 @@ class Case:
     corosync: dict[int, View]  # after the step
     before: dict[int, View]  # Motet's
     after: dict[int, View]
+    versioned: bool
 
     @property
     def view(self):
@@ -72,6 +73,10 @@ def bad_link(case):
 
 
 def lists_differ(case):
+    difference, world = case.difference, case.world
+    if difference.kind == LEFT and not case.before[difference.node].quorate and difference.about <= case.view.members:
+        ends = difference.about | {difference.node}
+        return any(not world.list_each_other(end, other) for end in ends for other in world.running - ends)
     return _is_put_out(case, lambda out, ring: not all(case.world.list_each_other(out, node) for node in ring))
 
 
@@ -123,6 +128,12 @@ def other_file(case):
     return any(file.surplus(members) <= 0 and _may_be_quorum(file, set(file.votes) - members) for file in files)
 
 
+def outdated_node(case):
+    gone = {case.difference.node} if case.difference.kind == SERVICE else case.difference.about
+    newest = max(file.edition for file in case.world.loaded.values())
+    return case.versioned and bool(gone) and all(node not in case.after and case.world.loaded[node].edition < newest for node in gone)
+
+
 def _may_be_quorum(file, nodes):
     surplus = file.surplus(nodes, device=True)
     return surplus > 0 or (surplus == 0 and bool(file.options & {"two_node", "auto_tie_breaker"}))
@@ -138,6 +149,7 @@ RULES = {
     "last-man-waits": last_man_waits,
     "last-man-merge": last_man_merge,
     "other-file": other_file,
+    "outdated-node": outdated_node,
 }
 
 

@@ -30,8 +30,8 @@ def file(digits, *options, **more):
     return File({int(digit): 1 for digit in digits}, frozenset(options), **more)
 
 
-def history(first, *steps, links=1):
-    return History(0, 5, first, (Start(frozenset(first.votes)), *steps), links)
+def history(first, *steps, links=1, versioned=False):
+    return History(0, 5, first, (Start(frozenset(first.votes)), *steps), links, versioned)
 
 
 def rings(text, on=None, **more):
@@ -138,6 +138,9 @@ def rules():
     stale = history(file("123"), Stop(3), Reload(1, grown), Start(nodes("4"), grown), Start(nodes("3")))
     expect("a node that does not list a member stays out", "lists-differ", stale, "1234+", "124+ 3-", earlier="124+")
     expect("and nobody has quorum", UNLISTED, stale, "1234+", "123- 4-", earlier="124+")
+    back = history(file("1234"), Stop(3), Reload(1, grown), Start(nodes("3")), versioned=True)
+    expect("a node with an old version stops", "outdated-node", back, "1234+", "124+", earlier="124+")
+    expect("without versions", UNLISTED, history(file("1234"), *back.steps[1:]), "1234+", "124+", earlier="124+")
     dead, moment = Spoil(3, nodes("4"), 100), rings("123+", on="12", lapse=0.1)
     needed = history(file("1234"), dead, Stop(4))
     expect("a node that was put out is needed again", "called-back", needed, "123+", moment, earlier="124+ 3-")

@@ -38,7 +38,7 @@ def judge(history, corosync, motet):
     verdicts = []
     for index, step in enumerate(history.steps):
         world, our, their = (states[index : index + 2] for states in (worlds, ours, theirs))
-        cases = [Case(difference, step, *world, their[1], *our) for difference in shortfalls(step, world, our, their)]
+        cases = [Case(each, step, *world, their[1], *our, history.versioned) for each in shortfalls(step, world, our, their)]
         rules = [rule_for(case) for case in cases]
         faults = breaches(history, motet, index)[:1] + [str(case.difference) for case, rule in zip(cases, rules) if not rule]
         if faults:
