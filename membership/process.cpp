@@ -257,8 +257,9 @@ void Process::withdraw_quorum(Duration most) {
 }
 
 void Process::read_quorum_state() {
-    if (Link* const link = serving(sync::kQuorum))
-        if (const auto state = link->take_quorum_state()) node_->on_quorum_state(*state, now_);
+    Link* const link = serving(sync::kQuorum);
+    node_->on_votes_needed(link != nullptr ? link->votes_needed() : 0);
+    if (const auto state = link != nullptr ? link->take_quorum_state() : std::nullopt) node_->on_quorum_state(*state, now_);
 }
 
 // What services said last - that clients leave their groups, that this node leaves in order - goes out while there is a ring.

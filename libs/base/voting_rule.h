@@ -19,8 +19,8 @@ struct VotingRule {
     std::vector<Node> nodes;  // ascending; empty: the file has no provider or no node list, and so no rule
     std::uint32_t device_votes = 0;
     std::uint32_t needed = 0;
-    NodeId tie_breaker = 0;  // the half with this node goes on; 0: no half does
-    bool shrinks = false;    // the expected votes follow the members down
+    NodeId tie_breaker = 0;  // in a ring of all the half with this node goes on; 0: no half does
+    bool shrinks = false;    // last_man_standing
     friend auto operator<=>(const VotingRule&, const VotingRule&) = default;
 
     const Node* find(NodeId id) const {
@@ -42,7 +42,8 @@ struct VotingRule {
     bool satisfied_by(std::span<const NodeId> some, bool with_device) const {
         const std::uint64_t here = votes_of(some) + (with_device ? device_votes : 0), all = node_votes() + device_votes;
         if (here >= needed) return true;
-        if (here * 2 == all && tie_breaker != 0) return std::ranges::count(some, tie_breaker) != 0;
+        // A tie goes by the last quorate ring, which only the holders of the file know.
+        if (here * 2 == all && tie_breaker != 0) return false;
         return here != 0 && here + needed > all;
     }
 };

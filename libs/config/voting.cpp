@@ -27,11 +27,11 @@ VotingRule voting_rule(const Snapshot& snapshot, const TotemSettings& totem) {
 
     const auto on = [&](const char* key) { return totem.votequorum && snapshot.flag(key, false); };
     const bool two_node = on("quorum.two_node") && !on("quorum.auto_tie_breaker");
-    rule.shrinks = on("quorum.last_man_standing") || on("quorum.allow_downscale");
+    rule.shrinks = on("quorum.last_man_standing");
     if (on("quorum.auto_tie_breaker") && rule.node_votes() % 2 == 0)
         rule.tie_breaker = tie_breaker_of(snapshot.get_or("quorum.auto_tie_breaker_node", "lowest"), rule);
     const bool device = totem.votequorum && !snapshot.get_or("quorum.device.model", "").empty();
-    if (device && !two_node && !rule.shrinks && rule.tie_breaker == 0)
+    if (device && !two_node && !rule.shrinks && !on("quorum.allow_downscale") && rule.tie_breaker == 0)
         rule.device_votes = static_cast<std::uint32_t>(snapshot.number_or("quorum.device.votes", totem.nodes.size() - 1));
     const std::uint64_t all = rule.node_votes() + rule.device_votes;
     rule.needed = static_cast<std::uint32_t>(provider == "all" ? all : two_node ? 1 : all / 2 + 1);

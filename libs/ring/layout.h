@@ -72,7 +72,9 @@ struct alignas(64) SegmentPage {
     Word quorum;
     // 0x240 membership, for a worker: bytes behind `numbered` beyond which it takes no request; 0: no bound
     Word admitted;
-    unsigned char rest[kPage - 0x248];
+    // 0x248 the quorum worker, for membership: the votes of nodes that keep its quorum; 0: it has none, or does not say
+    Word votes_needed;
+    unsigned char rest[kPage - 0x250];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);

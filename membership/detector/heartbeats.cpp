@@ -316,9 +316,9 @@ bool Heartbeats::needs_new_ring(Instant now) const {
 
 // A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait, or it would meet the
 // others late.
-Instant Heartbeats::granted_to_others_until() const {
+Instant Heartbeats::granted_to_others_until(bool inherited) const {
     const VotingRule& rule = config_.file.rule;
-    const bool majority = all_members_report(peers_) && rule.votes_of(members()) * 2 > rule.node_votes();
+    const bool majority = inherited && rule.votes_of(members()) * 2 > rule.node_votes();
     Instant until;
     for (const auto& [node, peer] : peers_)
         if (!peer.member) until = std::max(until, majority ? peer.granted.until() : peer.granted.own_until());

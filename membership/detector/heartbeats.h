@@ -22,7 +22,7 @@ struct Config {
     Duration join;     // a link in doubt is probed at least as often as Totem sends joins over it,
     Duration merge;    // and a silent non-member as often as Totem looks for other rings
     wire::FileRule file;
-    std::uint64_t needed = 0;  // the votes of nodes that make a quorum, if a quorum device votes for them
+    std::uint64_t needed = 0;  // the votes that make a quorum by the file
 };
 
 class Output {
@@ -50,6 +50,7 @@ public:
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
     void takes_part(NodeId node, bool heartbeats);
     void on_quorum_state(const wire::QuorumState& state);
+    void on_votes_needed(std::uint64_t votes) { needed_ = votes; }
 
     // Leases are asked of these nodes and granted to them. Those of all others are dropped. Ascending.
     void set_members(std::span<const NodeId> members, Instant now);
@@ -75,13 +76,13 @@ public:
     bool holds_all_leases(Instant now) const;
     // All members grant leases again, but one of them has had a gap, here or for the worker.
     bool needs_new_ring(Instant now) const;
-    // Until when a non-member may count the vote of this node.
-    Instant granted_to_others_until() const;
+    // Until when a non-member may count the vote of this node. `inherited`: also by what earlier processes have granted.
+    Instant granted_to_others_until(bool inherited = false) const;
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
     FailureDetector detector(Instant now) const {
-        return {peers_, config_.self, config_.votes, config_.needed, config_.timeout, now};
+        return {peers_, config_.self, config_.votes, needed_ != 0 ? needed_ : config_.needed, config_.timeout, now};
     }
     MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
 
@@ -109,6 +110,7 @@ private:
     Peers peers_;
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
+    std::uint64_t needed_ = 0;  // in place of Config::needed while the worker says one
     bool ringless_ = true, counted_ = false;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, deadline_;

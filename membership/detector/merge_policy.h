@@ -25,7 +25,7 @@ public:
         const Report& report = asking.report;
         return std::ranges::all_of(peers_, [&](const auto& each) {
             const auto& [id, peer] = each;
-            return id == node || !peer.member || !peer.link.good() || report.reaches(id);
+            return id == node || !peer.member || !peer.link.usable() || report.reaches(id);
         });
     }
 

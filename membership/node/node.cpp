@@ -36,7 +36,7 @@ detector::Config detector_config(const Config& config) {
     const bool expects_more = config.votequorum && config.expected_votes > rule.node_votes() + rule.device_votes;
     const std::uint32_t needed = expects_more ? config.expected_votes / 2 + 1 : rule.needed;
     return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge,
-            {config.config_version, t.self, rule}, needed - std::min(needed, rule.device_votes)};
+            {config.config_version, t.self, rule}, needed};
 }
 
 }  // namespace

@@ -138,7 +138,7 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
 Instant Node::held_until() const {
     if (held_.service != sync::kCmap) return {};
     const Instant leases = heartbeats_.holds_all_leases(now_) ? Instant{} : held_since_ + config_.totem.token;
-    return std::max(leases, heartbeats_.granted_to_others_until());
+    return std::max(leases, heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)));
 }
 
 void Node::release_step() {

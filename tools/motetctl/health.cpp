@@ -41,6 +41,10 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
         out.push_back("the last reload is not in force on this node: " + why);
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational")
         out.push_back("the ring is being formed (" + state + ")");
+    if (flag_of(membership, "stays_alone", false)) {
+        out.emplace_back("this node stays alone for 30 s, as its membership process has hung; it then joins by itself");
+        return;
+    }
     std::vector<std::int64_t> away;
     for (const Json& member : list_of(membership, "members")) {
         if (text_of(member, "state", "joined") == "joined") continue;

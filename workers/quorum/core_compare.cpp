@@ -47,8 +47,10 @@ void Core::on_votes(NodeId from, ByteView body, bool foreign_order) {
 void Core::judge() {
     comparison_.retire(present(members_));
     const bool bound = comparison_.unsatisfied(present(members_)) != nullptr;
-    if (settings_.provider != Provider::votequorum || bound == votes_.withheld()) return;
-    votes_.withhold(bound, *this);
+    if (settings_.provider != Provider::votequorum) return;
+    const auto shrinks = [&](const FileRule& file) { return file.rule.shrinks && file.rule != comparison_.rule(); };
+    votes_.beside_last_man(std::ranges::any_of(comparison_.in_force(), shrinks));
+    if (bound != votes_.withheld()) votes_.withhold(bound, *this);
 }
 
 // After anybody's file, the files in force or the device's vote may have changed.

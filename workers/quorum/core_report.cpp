@@ -54,16 +54,30 @@ struct Words {
     std::string why, change;
 };
 
-const std::string kByHand = "; if all nodes that are not here are off: corosync-quorumtool -e with the votes that are present";
+// Expected votes cannot be set below the tracked ones, nor below those present with the device's.
+std::string by_hand(const Votes& v) {
+    const std::string when = "; if all nodes that are not here are off: ";
+    const bool device_away = v.settings().device.configured && (v.us().flags & wire_vq::kQdeviceCastVote) == 0;
+    if (!device_away && !v.settings().expected_votes_tracking) return when + "corosync-quorumtool -e " + std::to_string(v.total_votes());
+    const std::string cancel = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1";
+    if (v.total_votes() >= v.quorum()) return when + cancel;
+    return when + "corosync-quorumtool -v " + std::to_string(v.us().votes + v.quorum() - v.total_votes()) +
+           (v.waiting_for_all() ? " and " + cancel : "") + " here, and a reload when they are back";
+}
+
+std::string name_of(const FileRule& file) {
+    return "the file of node " + std::to_string(file.holder) + " (config_version " + std::to_string(file.version) + ")";
+}
+
 const Words kLapsed{"too few members have renewed their leases, or membership has stopped", "a new ring"};
 
 Words explain(const FileRule& file, Present present, Provider provider) {
     const std::uint64_t here = file.rule.votes_of(present.nodes) + (present.device ? file.rule.device_votes : 0);
     const std::string way_out = provider == Provider::votequorum ? "corosync-quorumtool -e with the votes that are present"
                                                                  : "a reload with a higher totem.config_version";
-    return {"this node has met another file, that of node " + std::to_string(file.holder) + " (config_version " + std::to_string(file.version) +
-                "), under which the members have " + std::to_string(here) + " of " + count(file.rule.node_votes() + file.rule.device_votes, "vote"),
-            "more nodes; motetctl apply on a node with the right file; or, if all nodes that are not here are off, " + way_out};
+    return {"this node has met " + name_of(file) +
+                ", under which the members have " + std::to_string(here) + " of " + count(file.rule.node_votes() + file.rule.device_votes, "vote"),
+            "more nodes; motetctl apply of the right file with a higher totem.config_version; or, if all nodes that are not here are off, " + way_out};
 }
 
 Words explain(const Votes& v) {
@@ -80,14 +94,14 @@ Words explain(const Votes& v) {
         const std::uint32_t all = std::max(v.expected_votes(), v.expected_floor());
         if (total >= all) return {sum + "; the end of wait_for_all is about to be counted", "nothing"};
         return {sum + "; waiting until all " + std::to_string(all) + " votes were seen at once (wait_for_all)",
-                count(all - total, "more vote") + ", a quorate node that waits for nobody, or cancelling wait_for_all" + kByHand};
+                count(all - total, "more vote") + ", a quorate node that waits for nobody, or cancelling wait_for_all" + by_hand(v)};
     }
     const std::uint32_t missing = needed > total ? needed - total : 0;
     const std::vector<NodeId> back = enough_alone(v.voters(), missing);
     std::string change = count(missing, "more vote");
     if (!back.empty()) change += ", that is node " + ids(back) + " back";
     if (v.device_registered() && (v.us().flags & wire_vq::kQdeviceCastVote) == 0) change += ", or the device's vote";
-    return {sum, change + kByHand};
+    return {sum, change + by_hand(v)};
 }
 
 }  // namespace
@@ -101,6 +115,9 @@ std::vector<std::string> Core::troubles() const {
     if (const FileRule* file = unsatisfied_file()) {
         const Words words = explain(*file, present(members_), settings_.provider);
         out.push_back(words.why + "; quorum needs " + words.change);
+    } else if (const FileRule* gone = comparison_.held_by_nobody()) {
+        out.push_back(name_of(*gone) + " is in force although no member has it, so quorum may need more nodes; if no node is to come back with it, " +
+                      (settings_.provider == Provider::votequorum ? "run corosync-quorumtool -e " + std::to_string(votes_.expected_votes()) : "reload with a higher totem.config_version"));
     }
     if (device_is_silent())
         out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
@@ -138,7 +155,8 @@ std::string Core::status_json() const {
     }
     const Settings& s = votes_.settings();
     const Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
-    json.field("why", words.why).field("change", words.change);
+    const bool others = quorate() && std::ranges::any_of(comparison_.in_force(), [&](const FileRule& file) { return file.rule != comparison_.rule(); });
+    json.field("why", words.why).field("change", words.change + (others ? ", or of fewer under another file that is in force" : ""));
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
     json.field("ev_barrier", votes_.expected_floor()).field("ev_tracking", votes_.expected_tracked());
     json.field("lowest_node_id", votes_.lowest()).field("highest_node_id", votes_.highest());

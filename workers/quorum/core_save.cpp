@@ -109,7 +109,7 @@ void Votes::save(Bytes& out) const {
     window_timer_.save(w);
     w.u32(claimed_.quorate);
     w.u32(claimed_.any);
-    w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0)));
+    w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0) | (beside_last_man_ ? 16 : 0)));
     put_nodes(w, uncounted_);
 }
 
@@ -163,6 +163,7 @@ bool Votes::restore(Reader& in) {
         next.all_motet_ = (flags & 1) != 0;
         next.claimed_.by_hand = (flags & 2) != 0;
         next.withheld_ = (flags & 4) != 0;
+        next.beside_last_man_ = (flags & 16) != 0;
         next.catching_up_ = (flags & 8) != 0;
     }
     if (!in.ok() || (format == kFormat && !take_nodes(in, next.uncounted_))) return false;

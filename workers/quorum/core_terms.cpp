@@ -39,7 +39,9 @@ std::string first_difference(std::string_view own, NodeId node, std::string_view
     };
     const auto [a, b] = std::ranges::mismatch(here, there);
     if (a == here.end() && b == there.end()) return {};
-    const std::string_view key = a == here.end() ? b->first : b == there.end() ? a->first : std::min(a->first, b->first);
+    std::string_view key = a == here.end() ? b->first : b == there.end() ? a->first : std::min(a->first, b->first);
+    // Most other keys follow from it.
+    if (value(here, "quorum.provider") != value(there, "quorum.provider")) key = "quorum.provider";
     return std::string(key.substr(0, kShownMax)) + " is " + value(here, key) + " here and " + value(there, key) +
            " on node " + std::to_string(node);
 }
@@ -170,14 +172,18 @@ void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t member
 }
 
 // Those who still have such a file are no quorum without a member of this ring, and learn the members' files when they meet
-// one. That does not hold for a newer file, whose holders would take the members' for outdated.
+// one. That does not hold for a newer file, whose holders would take the members' for outdated: it goes only if it was
+// withdrawn from the node that brought it.
 void Comparison::retire(Present present) {
     std::vector<const FileRule*> held{&own_};
     for (const auto& [node, peer] : peers_) held.push_back(&peer.said.file);
     const auto replaced = [&](const FileRule& file) {
         return file.rule.satisfied_by(present.nodes, present.device) &&
+               (!file.rule.shrinks || file.rule.votes_of(present.nodes) == file.rule.node_votes()) &&
                std::ranges::none_of(held, [&](const FileRule* each) { return each->rule == file.rule; }) &&
-               std::ranges::any_of(held, [&](const FileRule* each) { return each->version >= file.version; });
+               std::ranges::any_of(held, [&](const FileRule* each) {
+                   return each->version >= file.version || each->holder == file.holder;
+               });
     };
     if (std::erase_if(in_force_, replaced) == 0) return;
     for (const FileRule* file : held) put_in_force(*file);
@@ -193,6 +199,14 @@ bool Comparison::reconcile() {
 const FileRule* Comparison::unsatisfied(Present present) const {
     const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
         return file.rule != own_.rule && !file.rule.satisfied_by(present.nodes, present.device);
+    });
+    return found == in_force_.end() ? nullptr : &*found;
+}
+
+const FileRule* Comparison::held_by_nobody() const {
+    const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
+        return file.rule != own_.rule &&
+               std::ranges::none_of(peers_, [&](const auto& peer) { return peer.second.said.file.rule == file.rule; });
     });
     return found == in_force_.end() ? nullptr : &*found;
 }

@@ -64,6 +64,8 @@ public:
 
     // The first file in force, other than the own, that these votes do not satisfy.
     const FileRule* unsatisfied(Present present) const;
+    // The first file in force that no member has.
+    const FileRule* held_by_nobody() const;
     // Whether a member has another rule: then its votes are those that this node's file gives it.
     bool differs(NodeId node) const;
     const std::vector<FileRule>& in_force() const { return in_force_; }

@@ -17,7 +17,7 @@ Votes::Votes(const Settings& settings) : settings_(settings) {
     low_ = high_ = settings.self;
     adopt_settings(settings);
     standing_ = settings.last_man_standing;
-    if (settings_.wait_for_all) set_wait(true);
+    if (waits_for_all()) set_wait(true);
     const Calculated first = calculate(false, 0);
     quorum_ = first.quorum;
 }
@@ -89,6 +89,12 @@ std::uint32_t Votes::total_votes() const {
     return member_votes() + ((us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0);
 }
 
+std::uint32_t Votes::node_votes_needed() const {
+    const std::uint32_t needed = in_sync_ ? counted_.quorum : quorum_;
+    const std::uint32_t device = (us().flags & wire_vq::kQdeviceCastVote) != 0 ? device_votes_ : 0;
+    return needed > device ? needed - device : 1;
+}
+
 // `max_expected` other than 0 takes the place of the highest expected votes.
 Votes::Calculated Votes::calculate(bool decrease, std::uint32_t max_expected) const {
     if (settings_.allow_downscale && decrease && max_expected != 0) max_expected = std::max(floor_, max_expected);
@@ -134,7 +140,7 @@ void Votes::set_wait(bool on) {
 }
 
 void Votes::decide(std::uint32_t total, Effects& out) {
-    if (settings_.wait_for_all && wait_status_) {
+    if (waits_for_all() && wait_status_) {
         // All that were configured, not all that are left of a cluster that shrank: what shrank may still be alive.
         if (total < std::max(us().expected_votes, floor_)) {
             quorate_ = false;
@@ -161,7 +167,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
         us().flags |= wire_vq::kQuorate;
     else
         us().flags &= ~wire_vq::kQuorate;
-    if (settings_.wait_for_all && !counting_) set_wait(!ok);
+    if (waits_for_all() && !counting_) set_wait(!ok);
     if (!changed || in_sync_) return;   // a count during a synchronisation is incomplete: activate() tells the result
     note_decision(out);
     if (ring_ != RingId{}) {
@@ -223,7 +229,7 @@ void Votes::lose_ring() {
     if (in_sync_) back_to(counted_);
     quorate_ = published_ = tie_allowed_ = false;
     us().flags &= ~wire_vq::kQuorate;
-    if (settings_.wait_for_all) set_wait(true);
+    if (waits_for_all()) set_wait(true);
     counted_ = now();
 }
 
@@ -234,6 +240,10 @@ void Votes::assign(NodeId node, std::uint32_t votes) {
 void Votes::withhold(bool on, Effects& out) {
     withheld_ = on;
     if (!in_sync_) recalculate(false, false, out);
+}
+
+void Votes::beside_last_man(bool on) {
+    if (std::exchange(beside_last_man_, on) != on && !settings_.wait_for_all) set_wait(on && !quorate_);
 }
 
 void Votes::repeat(Effects& out) {

@@ -98,6 +98,8 @@ public:
     void assign(NodeId node, std::uint32_t votes);
     // While it is withheld, no count gives quorum. Outside of a synchronisation the votes are counted again.
     void withhold(bool on, Effects& out);
+    // A file with last_man_standing is in force: its holders may be quorate with few votes, so this node is as careful as they are.
+    void beside_last_man(bool on);
     bool withheld() const { return withheld_; }
     // For members that have counted this node by another file so far.
     void repeat(Effects& out);
@@ -142,10 +144,11 @@ public:
     std::optional<VoteInfo> info(NodeId node) const;                     // node 0: the own
     const Settings& settings() const { return settings_; }
     std::uint32_t quorum() const { return quorum_; }
+    std::uint32_t node_votes_needed() const;                             // by the last count, beside the device's vote; at least 1
     std::uint32_t total_votes() const;                                   // present, the device's vote included
     std::uint32_t expected_votes() const { return us().expected_votes; }
     std::uint32_t expected_floor() const { return floor_; }
-    bool waiting_for_all() const { return settings_.wait_for_all && wait_status_; }
+    bool waiting_for_all() const { return waits_for_all() && wait_status_; }
     bool waiting_for_device() const { return in_sync_ && device_waits_; }
     std::uint32_t expected_tracked() const { return tracked_; }
     NodeId lowest() const { return low_; }
@@ -158,6 +161,7 @@ public:
     static constexpr std::size_t kVotersMax = 2048;  // nodes ever seen; beyond, dead ones are forgotten
 
 private:
+    bool waits_for_all() const { return settings_.wait_for_all || beside_last_man_; }
     std::size_t us_index() const;
     Voter& us() { return voters_[us_index()]; }
     Voter* find(NodeId id);
@@ -228,7 +232,7 @@ private:
     } claimed_;
     bool all_motet_ = false;       // in the last ring that was synchronised
     bool in_sync_ = false, announced_ = false;
-    bool withheld_ = false;
+    bool withheld_ = false, beside_last_man_ = false;
     bool catching_up_ = false;     // members are heard again, outside of a synchronisation
     bool taught_ = false;          // in this synchronisation, that nobody has to wait
     bool counting_ = false;        // between the start of a synchronisation and its count: what comes in is incomplete

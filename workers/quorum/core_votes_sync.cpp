@@ -62,7 +62,7 @@ void Votes::back_to(const Counted& counted) {
 // comes along from there has to carry it alone, or a part of the old ring and strangers would be a second one.
 bool Votes::companions_carry() const {
     // Other members may have lowered theirs without this node hearing of it.
-    if (standing_ && settled_.size() < floor_) {
+    if ((standing_ || beside_last_man_) && settled_.size() < floor_) {
         const bool half = companions_.size() * 2 == settled_.size() && settings_.breaks_ties() && wins_tie(companions_, settled_.front(), settled_.back());
         if (companions_.size() * 2 <= settled_.size() && !half) return false;
     }
@@ -79,7 +79,7 @@ void Votes::lose_reduced_quorum() {
     if (!quorate_ || settled_.empty() || companions_carry()) return;
     quorate_ = false;
     us().flags &= ~wire_vq::kQuorate;
-    if (settings_.wait_for_all) set_wait(true);
+    if (waits_for_all()) set_wait(true);
 }
 
 bool Votes::process(Effects& out) {
@@ -214,7 +214,7 @@ void Votes::on_nodeinfo(NodeId from, wire_vq::NodeInfo info, const VotingRule* i
         recalculate(decrease, by_current, out);
     // A peer that is quorate and waits for nobody has seen all, or one who had. Not one that says good-bye with it.
     constexpr std::uint32_t kWord = wire_vq::kQuorate | wire_vq::kWaitForAll | wire_vq::kLeaving;
-    if (settings_.wait_for_all && (info.flags & kWord) == wire_vq::kQuorate) {
+    if (waits_for_all() && (info.flags & kWord) == wire_vq::kQuorate) {
         set_wait(false);
         if (from != settings_.self) taught_ = true;
         if (catching_up_ && !in_sync_) recalculate(false, false, out);
@@ -314,13 +314,13 @@ void Votes::reconfigure(const Settings& settings, Effects& out) {
     wanted.allow_downscale = settings_.allow_downscale;
     wanted.expected_votes_tracking = settings_.expected_votes_tracking;
     wanted.stored_expected_votes = tracked_;
-    const bool waited = settings_.wait_for_all;
+    const bool waited = waits_for_all();
     // Votes of a device that this file never named were learned from other nodes; they stay while one of those has the device.
     const bool registered = std::any_of(voters_.begin(), voters_.end(), [](const Voter& v) { return (v.flags & wire_vq::kQdeviceRegistered) != 0; });
     if (!wanted.device.configured && (settings_.device.configured || !registered)) device_votes_ = 0;
     adopt_settings(wanted);
-    if (!waited && settings_.wait_for_all) set_wait(!quorate_);
-    if (waited && !settings_.wait_for_all) set_wait(false);
+    if (!waited && waits_for_all()) set_wait(!quorate_);
+    if (waited && !waits_for_all()) set_wait(false);
     send_own(out);
     send_device(out);
     if (us().votes != votes) send_reconfigure(wire_vq::Parameter::node_votes, settings_.self, us().votes, out);

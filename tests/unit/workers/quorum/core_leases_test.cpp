@@ -163,6 +163,34 @@ TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
 }
 
+TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
+    Settings s;
+    s.device = {.configured = true, .votes = 2};
+    s.expected_votes = 5;
+    Cluster c(3, s);
+    const RingId ring = c.ring({1, 2, 3});
+    Node& node = c.node(1);
+    EXPECT_EQ(node.core.votes_needed(), 3U);
+    ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
+    node.ask(8, Request::device_register, record(device_name("Qdevice")));
+    c.deliver({1, 2, 3});
+    client::PollRequest poll;
+    poll.name = device_name("Qdevice");
+    poll.vote = 1;
+    poll.ring_rep = ring.rep;
+    poll.ring_seq = ring.seq;
+    ASSERT_EQ(node.ask(8, Request::device_poll, record(poll)), kOk);
+    EXPECT_EQ(node.core.votes_needed(), 1U);
+
+    Cluster five(5);
+    five.ring({1, 2});
+    EXPECT_EQ(five.node(1).core.votes_needed(), 0U);
+    ASSERT_EQ(five.node(1).open(8, client::Interface::votequorum), kOk);
+    ASSERT_EQ(five.node(1).ask(8, Request::set_expected, record(3U)), kOk);
+    five.deliver({1, 2});
+    EXPECT_EQ(five.node(2).core.votes_needed(), 2U);
+}
+
 // Node 1 may have finished the count, and then the other half wins the tie.
 TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
     Settings s;

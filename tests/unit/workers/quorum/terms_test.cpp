@@ -96,8 +96,8 @@ TEST(VotingRule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
     EXPECT_TRUE(satisfied(2, kPair, {2}));
     EXPECT_FALSE(satisfied(2, kHeavyFirst, {2}));
     const Keys tie{{"quorum.auto_tie_breaker", "1"}, {"quorum.auto_tie_breaker_node", "9 3 1"}};
-    EXPECT_TRUE(satisfied(4, tie, {3, 4}));
-    EXPECT_FALSE(satisfied(4, tie, {1, 2}));
+    EXPECT_EQ(own_file(file_of(4, tie)).rule.tie_breaker, 3U);
+    EXPECT_FALSE(satisfied(4, tie, {3, 4}) || satisfied(4, tie, {1, 2})) << "the tie breaker moves with the ring";
     const Keys device{{"quorum.device.model", "net"}};
     EXPECT_TRUE(satisfied(2, device, {2}, true));
     EXPECT_FALSE(satisfied(2, device, {2}, false));
@@ -124,6 +124,25 @@ TEST(RollingRestart, WithANewFileCostsNoQuorum) {
     }
 }
 
+TEST(RollingRestart, NodesWithoutLastManStandingMakeNoSecondPartBesideItsHolders) {
+    Site site(file_of(5, {{"quorum.last_man_standing", "1"}}), 5);
+    const Nodes all{1, 2, 3, 4, 5};
+    site.ring(all);
+    site.ring({1, 2, 3});
+    for (const NodeId id : {4U, 5U}) site.boot(id, file_of(5));
+    site.ring(all);
+    ASSERT_TRUE(site.quorate(4));
+    site.ring({1, 2, 3});
+    site.ring({4, 5});
+    site.time({1, 2, 3}, seconds(11));
+    site.ring({1, 2});
+    site.ring({3, 4, 5});
+    EXPECT_TRUE(site.quorate(1));
+    EXPECT_FALSE(site.quorate(3) || site.quorate(4) || site.quorate(5));
+    site.ring(all);
+    EXPECT_TRUE(site.quorate(4));
+}
+
 TEST(MissedChange, AFileThatWasNeverRolledOutBindsUntilTheVotesAreSetByHand) {
     Site site(file_of(3, {{"totem.config_version", "5"}}), 3);
     site.boot(3, file_of(5, {{"totem.config_version", "6"}}));
@@ -137,6 +156,31 @@ TEST(MissedChange, AFileThatWasNeverRolledOutBindsUntilTheVotesAreSetByHand) {
     ASSERT_EQ(site.node(1).ask(8, Request::set_expected, record(2U)), kOk);
     site.deliver({1, 2});
     EXPECT_TRUE(site.quorate(1) && site.quorate(2));
+}
+
+TEST(MissedChange, ANewerFileIsNamedWhileItIsInForceAndGoesWhenItIsWithdrawn) {
+    const config::Snapshot file = file_of(3, {{"totem.config_version", "1"}});
+    Site site(file, 3);
+    site.boot(3, file_of(4, {{"totem.config_version", "2"}}));
+    site.ring({1, 3});
+    site.ring({1});
+    site.ring({1, 2});
+    EXPECT_TRUE(site.quorate(1));
+    EXPECT_NE(site.troubles(2).find("no member has it"), std::string::npos) << site.troubles(2);
+    site.boot(3, file);
+    site.ring({1, 2, 3});
+    EXPECT_EQ(site.troubles(2), "");
+    EXPECT_EQ(site.node(2).core.files_in_force()[0].rule, own_file(file).rule);
+}
+
+TEST(WayOut, ThatIsNamedGivesQuorumWithADeviceThatIsGone) {
+    Site site(file_of(2, {{"quorum.device.model", "net"}}), 2);
+    site.ring({1});
+    EXPECT_NE(site.node(1).core.status_json().find("corosync-quorumtool -v 2 here"), std::string::npos);
+    ASSERT_EQ(site.node(1).open(8, client::Interface::votequorum), kOk);
+    ASSERT_EQ(site.node(1).ask(8, Request::set_votes, record(std::array{1U, 2U})), kOk);
+    site.deliver({1});
+    EXPECT_TRUE(site.quorate(1));
 }
 
 TEST(MissedChange, ANodeThatIsQuorateByItsOldVotesGivesWayToTwoAtWork) {
