@@ -34,6 +34,15 @@ Duration Path::doubt() const {
     return std::max({kDoubt, settings_.quick * 2, microseconds(std::int64_t{latency_.average_us} * 8)});
 }
 
+bool Path::lossy() const {
+    int lost = 0;
+    for (std::uint32_t age = 1; age < std::min(kJudged, answered_ - up_from_); ++age) {
+        const Sent& sent = sent_[(answered_ - age) % kRemembered];
+        lost += sent.small && sent.number == answered_ - age ? 1 : 0;
+    }
+    return lost > 1;
+}
+
 Duration Path::interval() const {
     const bool brisk = used_ || probe_size_ != 0 || (!up_ && pinged_ - changed_ < kHope);
     const Duration wanted = brisk ? std::min(settings_.quick, settings_.interval) : settings_.interval;
@@ -155,6 +164,7 @@ void Path::on_answer(std::uint32_t number, std::size_t size, Instant now) {
     }
     if (up_) return;
     up_ = true;
+    up_from_ = answered_;
     ++ups_;
     measured_ = now;
 }

@@ -83,6 +83,8 @@ public:
     // Better another one, if there is one.
     bool doubtful(Instant now) const { return failed_ || now >= doubted_from(); }
     Instant doubted_from() const { return waiting_ ? waiting_since_ + doubt() : kNever; }
+    // It answers, but has lost more than one of its last pings since it came up.
+    bool lossy() const;
     // It may carry, although no answer has come yet, or none any more. While the peer is heard on it, it is not given up.
     bool hopeful(Instant now) const { return up_ || (!resting_ && (now - changed_ < kHope || now < heard_until_)); }
     std::size_t datagram_max() const { return mtu_.size(); }
@@ -99,7 +101,7 @@ public:
     std::uint64_t answers() const { return answers_; }
 
 private:
-    static constexpr std::uint32_t kRemembered = 64;
+    static constexpr std::uint32_t kRemembered = 64, kJudged = 16;
     struct Sent {
         std::uint32_t number = 0;  // 0: none, or answered
         bool small = false;        // of those that may be lost for their size alone, silence means nothing
@@ -119,6 +121,7 @@ private:
     Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{}, heard_until_{};
     unsigned row_ = 0;                         // answers since the last silence
     std::uint32_t number_ = 0, answered_ = 0;  // the highest ones
+    std::uint32_t up_from_ = 0;                // the ping that brought it up
     std::array<Sent, kRemembered> sent_{};     // by number
     // The probe under way.
     std::uint16_t probe_size_ = 0;

@@ -168,6 +168,23 @@ TEST(Path, StaysUpWhenItsNumbersWrap) {
     EXPECT_EQ(path.answers(), path.pings());
 }
 
+TEST(Path, IsLossyWhileItKeepsLosingPings) {
+    Path path({});
+    Instant now = Instant{} + seconds(10);
+    path.begin(now);
+    const auto ping = [&](int times, int lose_every) {
+        for (int i = 1; i <= times; ++i, now = now + milliseconds(750))
+            while (const auto due = path.due(now))
+                if (i % lose_every != 0) path.on_answer(due->number, due->size, now);
+    };
+    ping(41, 20);
+    EXPECT_TRUE(path.up() && !path.lossy());
+    ping(10, 3);
+    EXPECT_TRUE(path.up() && path.lossy() && !path.doubtful(now)) << "although its last ping was answered";
+    ping(16, 100);
+    EXPECT_FALSE(path.lossy());
+}
+
 TEST(Path, CountsEveryAnswerWithinItsTimeoutAndShowsNoLoss) {
     for (const Duration round_trip : {milliseconds(40), milliseconds(500), milliseconds(9500)}) {
         Path path({.timeout = seconds(10)});
