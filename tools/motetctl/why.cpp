@@ -101,17 +101,20 @@ std::string about_node(const std::vector<History>& all, std::int64_t node, std::
            "stood still.\n";
 }
 
+// Events of 596c320 name none.
+std::string reason_for_leaving(const Json& event) {
+    return ": " + text_of(event, "reason", "it has bad links to other members, or its membership process stood still") +
+           ".\n";
+}
+
 // The evidence of the ring, as a sentence.
 std::string departure(const History& here, const Departure& one, const RingChange& change, const Names& names) {
     const std::string who = "  " + capital(called(one.node, names));
     for (const Json& event : here.events) {
         if (std::abs(number_of(event, "time_ms") - change.time_ms) >= kSameChangeMs) continue;
-        const std::string reason = event.contains("reason")
-                                       ? text_of(event, "reason")
-                                       : "it has bad links to other members, or its membership process stood still";
-        if (number_of(event, "stepped_aside") == one.node) return who + " stepped aside: " + reason + ".\n";
+        if (number_of(event, "stepped_aside") == one.node) return who + " stepped aside" + reason_for_leaving(event);
         if (number_of(event, "stepped_aside", -1) == here.node)
-            return who + " went on without this node, which stepped aside: " + reason + ".\n";
+            return who + " went on without this node, which stepped aside" + reason_for_leaving(event);
         if (number_of(event, "ended") == one.node)  // only in events of 355fe9d
             return who + " ended: its machine answers, but no motet-membership runs there.\n";
     }
