@@ -36,6 +36,7 @@ constexpr Duration kStatusEvery = milliseconds(250);
 constexpr Duration kThrottleMax = milliseconds(100);   // longest pause of receiving for the sake of a slow worker
 constexpr Duration kFarewellMax = milliseconds(500);    // of an orderly end, for what is still to be sent
 constexpr Duration kWithdrawalMax = milliseconds(200);  // and for a quorum worker that is still there
+constexpr Duration kReasonMax = seconds(1);             // after a node has left, for its heartbeat that says why
 constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
 // A service's step of a synchronisation, for which the whole cluster waits: so long with nothing taken from its deliveries,
 // and altogether; neither less than token + consensus. The count of votes may wait for a quorum device on top of that.
@@ -609,7 +610,20 @@ void Process::tell_departure(NodeId node, wire::Departure departure, const std::
     tell_event(text, EventFields(EventKind::view).number("stepped_aside", node).text("reason", reason));
 }
 
+// The heartbeat with a node's reason can come after the ring that has formed without it.
+void Process::tell_departures() {
+    const detector::Peers& peers = node_->heartbeats().peers();
+    std::erase_if(unexplained_, [&](NodeId id) {
+        const auto peer = peers.find(id);
+        if (peer == peers.end() || now_ > explain_until_) return true;
+        if (peer->second.report.departure == wire::Departure::none) return false;
+        tell_departure(id, peer->second.report.departure, {});
+        return true;
+    });
+}
+
 void Process::log_events() {
+    tell_departures();
     if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
         MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
     }
@@ -622,10 +636,9 @@ void Process::log_events() {
             case node::Event::Kind::transitional:
                 if (!e.left.empty()) {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
-                    const detector::Peers& peers = node_->heartbeats().peers();
-                    for (const NodeId id : e.left)
-                        if (const auto peer = peers.find(id); peer != peers.end() && peer->second.report.departure != wire::Departure::none)
-                            tell_departure(id, peer->second.report.departure, {});
+                    unexplained_ = e.left;
+                    explain_until_ = now_ + kReasonMax;
+                    tell_departures();
                     tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_),
                                EventFields(EventKind::view).numbers("left", e.left).numbers("silent_ms", heard_.silent_ms(e.left, now_)).flag("announced", heard_.leave_recent(now_)));
                 }

@@ -93,6 +93,7 @@ private:
     void tell_owed();
     void tell_event(const std::string& text, const EventFields& fields);
     void tell_departure(NodeId node, wire::Departure departure, const std::string& detail);
+    void tell_departures();
     void log_events();
     void publish_status();
     void dump();
@@ -104,6 +105,8 @@ private:
     std::uint64_t stalls_told_ = 0;
     std::unique_ptr<RingFile> ring_file_;
     std::optional<GrantFile> grant_file_;
+    std::vector<NodeId> unexplained_;   // have left the ring, and have not said why
+    Instant explain_until_;
     std::unique_ptr<node::Node> node_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order
