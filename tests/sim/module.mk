@@ -7,7 +7,7 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/world_end.cpp tests/sim/world_node.cpp tests/sim/draw_lasting.cpp tests/sim/draw_load.cpp tests/sim/promises.cpp tests/sim/promises.h \
 	tests/sim/quorum_worker.cpp tests/sim/quorum_worker.h tests/sim/file.cpp tests/sim/file.h tests/sim/world_files.cpp tests/sim/draw_operation.cpp
 tests_sim_libs = membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
-	libs/config/libconfig.la libs/wire/libwire.la libs/base/libbase.la
+	$(WORKER_LIBS)
 
 check_LTLIBRARIES += tests/sim/libsim.la
 tests_sim_libsim_la_SOURCES = $(tests_sim_sources)

@@ -305,7 +305,7 @@ Mutant mutant(const char* name, std::set<std::string> fitting) {
 
 int main(int argc, char** argv) {
     motet::log::set_level(motet::log::Level::error);
-    const std::uint64_t seeds_max = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 300;
+    const std::uint64_t seeds_max = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1000;
     const Mutant all[] = {
         mutant<DropMessage>("one delivered message is dropped", {"O6", "S1", "S2", "B4"}),
         mutant<DeliverTwice>("a message is delivered twice", {"B2"}),
