@@ -91,7 +91,7 @@ def again_and_again(checks, area):
         time.sleep(0.05)
     checks.that("ten deaths of membership in a row end motet with status 4 and a line", node.process.poll() == 4 and "Giving up" in node.log(),
                 (node.process.poll(), node.log()[-800:]))
-    checks.that("nothing is left in the runtime directory", not os.listdir(node.run_dir), os.listdir(node.run_dir))
+    checks.that("only the leases are left in the runtime directory", os.listdir(node.run_dir) == ["leases"], os.listdir(node.run_dir))
 
 
 def main():

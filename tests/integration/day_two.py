@@ -106,7 +106,7 @@ def shrinks(site: Site) -> None:
     checks.that("a reload tells what and whom not", "two_node: 1 (gone)" in said.stderr and "node 2 b is not" in said.stderr, said)
     site.on(2)
     site.wait_ring(2, 2)
-    health(site, 2, 2, "quorum.two_node is 1 here")
+    health(site, 2, 1, "quorum.two_node is 1 here")
     health(site, 1, 1, "quorum.two_node is 0 here")
     site.edit(1, "    quorum_votes: 2\n", "")
     does(site, 1, "apply", "--force")

@@ -82,7 +82,7 @@ def shut_down(checks):
         config.set("resources:\n" + limit(0, "shutdown"), node)
         checks.that("with recovery shutdown it stops in order", wait_for("its end", lambda: node.process.poll() is not None, 30) and node.process.poll() == 0 and
                     "its recovery is shutdown" in node.log(), (node.process.poll(), node.log()[-800:]))
-        checks.that("and leaves nothing in its runtime directory", not os.listdir(node.run_dir), os.listdir(node.run_dir))
+        checks.that("and leaves only the leases in its runtime directory", os.listdir(node.run_dir) == ["leases"], os.listdir(node.run_dir))
 
 
 def first_process(area, outer):

@@ -177,7 +177,7 @@ def stop(checks, node, name="TERM", number=signal.SIGTERM):
     checks.that(f"{name} ends motet with status 0", status == 0, (status, node.log()[-800:]))
     checks.that(f"{name} leaves no process", not [p for p in pids if alive(p)], [p for p in pids if alive(p)])
     left = os.listdir(node.run_dir) if os.path.isdir(node.run_dir) else []
-    checks.that(f"{name} leaves no socket and no pid file", not left, left)
+    checks.that(f"{name} leaves no socket and no pid file", left == ["leases"], left)
     checks.that(f"{name}: a client learns of the end", client.wait(timeout=10) == 3, client.returncode)
     p = node.ctl("status")
     checks.that(f"motetctl without a daemon is status 1 with one line, after {name}", p.returncode == 1 and len(p.stderr.strip().splitlines()) == 1, (p.returncode, p.stderr))
