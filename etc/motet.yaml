@@ -24,7 +24,7 @@ totem:
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
   # [none|md5|sha1|sha256|sha384|sha512]
   crypto_hash: sha256
-  # Second transport, for moving a running ring: the node speaks it beside knet. See docs/udps.md. [udps]
+  # Second transport, for moving a running ring: the node speaks it beside knet. See docs/reference/udps.md. [udps]
   #transport_next:
   # Version of the configuration; motetctl raises it with every change. What becomes of a node that comes with
   # a lower one than the ring has, outdated_node says.

@@ -1,7 +1,7 @@
 // One worker's link as the membership process sees it: deliveries and synchronisation steps go into the delivery ring, what
 // the service wants multicast comes out of the submit ring. The worker is not trusted: a broken rule is reported, never followed.
 //
-// This process may die at any instant and another takes the link over (docs/rings.md): application messages stay in the submit
+// This process may die at any instant and another takes the link over (docs/internals/rings.md): application messages stay in the submit
 // ring until they have been delivered here, and what was delivered is stored with the delivery ring's head.
 #pragma once
 #include <cstdint>

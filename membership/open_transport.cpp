@@ -79,7 +79,7 @@ Status Process::open_transport() {
         knet.start_threads = [this](const std::function<void()>& start) {
             return sandbox::start_threads(options_.become, [&start] {
                 // libknet's threads inherit the class. In SCHED_BATCH they do not preempt the ring when it wakes them, and
-                // so find all frames of a token's visit at once (docs/decisions/006).
+                // so find all frames of a token's visit at once (docs/internals/decisions/006).
                 const sched_param no_priority{};
                 if (sched_getscheduler(0) == SCHED_OTHER) (void)!sched_setscheduler(0, SCHED_BATCH, &no_priority);
                 start();

@@ -22,7 +22,7 @@ namespace {
 
 constexpr int kRealtimeDefault = 50;
 constexpr int kNiceBest = -20, kNiceWorst = 19;
-// Measured (docs/decisions/006): with the best value there is, membership takes the processor away from workers and clients in the
+// Measured (docs/internals/decisions/006): with the best value there is, membership takes the processor away from workers and clients in the
 // middle of their batches; with the workers' value it waits for them.
 constexpr int kMembershipNice = -10, kWorkerNice = -5;
 constexpr int kThreadsMax = 64;     // of membership with eight links of knet there are about ten

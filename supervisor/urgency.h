@@ -1,4 +1,4 @@
-// When membership must be real-time (docs/decisions/006): while ordinary scheduling makes it wait for a processor. Decided from what the kernel counts; what follows is the caller's.
+// When membership must be real-time (docs/internals/decisions/006): while ordinary scheduling makes it wait for a processor. Decided from what the kernel counts; what follows is the caller's.
 #pragma once
 #include <algorithm>
 #include <cstdint>

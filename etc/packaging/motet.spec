@@ -56,7 +56,10 @@ tar --strip-components=1 -xf %{SOURCE0}
 %make_install
 rm -f %{buildroot}%{_libdir}/*.la
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d %{buildroot}%{documents}
-cp -R docs/*.md docs/decisions %{buildroot}%{documents}
+mkdir -p %{buildroot}%{documents}/docs
+cp -R docs/guide docs/reference docs/internals %{buildroot}%{documents}/docs
+# The starter file names this path, and it is recognised by its checksum.
+ln -s docs/guide/installation.md %{buildroot}%{documents}
 
 %post
 systemd-sysusers motet.conf >/dev/null 2>&1 || :

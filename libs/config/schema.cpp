@@ -54,7 +54,7 @@ constexpr Key kKeys[] = {
     {kTotem, "cluster_name", text, "", 0, 0, "", N, 0, "Name of the cluster; with udp the multicast address is derived from it."},
     {kTotem, "cluster_uuid", text, "", 0, 0, "", N, kInert, "Written by pcs into every cluster that it makes."},
     {kTotem, "transport", word, "knet udpu udp rdma iba udps", 0, 0, "knet", N, 0, "What carries the ring: knet (encrypted, several links), udps (UDP, always encrypted, several links; Motet nodes only), udpu (UDP unicast), udp (UDP multicast), or rdma (InfiniBand and RoCE, encrypted; also called iba)."},
-    {kTotem, "transport_next", word, "udps", 0, 0, "", N, 0, "Second transport, for moving a running ring: the node speaks it beside knet. See docs/udps.md."},
+    {kTotem, "transport_next", word, "udps", 0, 0, "", N, 0, "Second transport, for moving a running ring: the node speaks it beside knet. See docs/reference/udps.md."},
     {kTotem, "config_version", u64, "", 0, kU64, "0", R, 0, "Version of the configuration; motetctl raises it with every change. What becomes of a node that comes with a lower one than the ring has, outdated_node says."},
     {kTotem, "outdated_node", word, "stop stay", 0, 0, "stop", R, 0, "What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or stay, so that a reload can mend it."},
     {kTotem, "nodeid", u32, "", 1, kU32, "", N, kInert, "Id of the local node in old files without a nodelist."},

@@ -1,5 +1,5 @@
 // The shared bytes of a link: each side owns one segment (page 0: words that only the owner writes; then its outgoing
-// ring) and sees the other's read-only. Field meanings and stores: docs/rings.md.
+// ring) and sees the other's read-only. Field meanings and stores: docs/internals/rings.md.
 #pragma once
 #include <atomic>
 #include <cstddef>

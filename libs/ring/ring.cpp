@@ -1,4 +1,4 @@
-// The ring algorithm (docs/rings.md): 64-bit positions that never wrap, records on 16-byte boundaries, a pad record over
+// The ring algorithm (docs/internals/rings.md): 64-bit positions that never wrap, records on 16-byte boundaries, a pad record over
 // the rest when one does not fit before the end, and arm/served counters instead of flags in the peer's memory.
 #include "libs/ring/ring.h"
 

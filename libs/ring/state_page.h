@@ -1,5 +1,5 @@
 // The first page of a worker's state segment: which of the two slots behind it is in force, how far its journal goes, what
-// the worker has in hand. The worker writes it; the supervisor reads the second and third line. docs/rings.md.
+// the worker has in hand. The worker writes it; the supervisor reads the second and third line. docs/internals/rings.md.
 #pragma once
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A worker outlives its process: inputs are written down before the engine hears of them, and a successor hears them again.
-// The order of stores behind this, and what happens when the process dies between any two of them: docs/rings.md.
+// The order of stores behind this, and what happens when the process dies between any two of them: docs/internals/rings.md.
 #include <unistd.h>
 
 #include <algorithm>

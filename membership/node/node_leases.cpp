@@ -1,4 +1,4 @@
-// Where Totem, the heartbeats and the synchronisation meet; docs/totem.md has the rules.
+// Where Totem, the heartbeats and the synchronisation meet; docs/internals/totem.md has the rules.
 #include <algorithm>
 
 #include "libs/wire/header.h"

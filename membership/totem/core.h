@@ -1,4 +1,4 @@
-// The state behind Totem; docs/totem.md explains the states and the fields of the token. One file per state holds what is done in it: ring.cpp
+// The state behind Totem; docs/internals/totem.md explains the states and the fields of the token. One file per state holds what is done in it: ring.cpp
 // (the token of an operational or recovering ring), gather.cpp, commit.cpp, recovery.cpp; delivery.cpp stores and
 // delivers; retransmit.cpp repairs losses; totem.cpp dispatches.
 #pragma once

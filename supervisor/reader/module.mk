@@ -19,4 +19,4 @@ dist_man5_MANS = docs/man/motet.yaml.5 docs/man/corosync.conf.5 docs/man/votequo
 dist_man7_MANS += docs/man/cmap_keys.7
 
 EXTRA_DIST += etc/motet.yaml etc/examples/corosync-udpu.conf etc/examples/one-machine.yaml etc/examples/three-nodes-udp.yaml \
-	etc/examples/two-nodes-udpu.yaml docs/configuration.md
+	etc/examples/two-nodes-udpu.yaml docs/guide/configuration.md

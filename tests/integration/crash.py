@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""kill -9 of a worker at random moments while clients flood: nobody notices. Long forms: see docs/testing.md.
+"""kill -9 of a worker at random moments while clients flood: nobody notices. Long forms: see docs/internals/testing.md.
 
   crash.py [--kills N] [--nodes N] [--clients N] [--rate MSGS_PER_S] [--pause SECONDS] [--signal KILL|STOP]
 """

@@ -56,7 +56,7 @@ def workers_die(checks, parts):
 
 def limit_rights(cluster):
     """By the example of the manual."""
-    with open(f"{TOP}/docs/roles.md") as file:
+    with open(f"{TOP}/docs/reference/roles.md") as file:
         example = file.read().split("## Pacemaker")[1].split("```\n")[1]
     for node in cluster.nodes:
         folder = os.path.join(os.path.dirname(node.config), "uidgid.d")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # Runs first: many small clusters.
 """Votequorum's options on running nodes: after every step all nodes report what nodes of corosync 3.1.7 reported after the same steps
-(quorum_options.expected), but for the differences that docs/quorum.md names.
+(quorum_options.expected), but for the differences that docs/reference/quorum.md names.
 
 quorum_options.py [--record] [SCENARIO...]: by default what is in CHECKED, with MOTET_LONG=1 all; --record runs the steps on the installed corosync and writes the file anew.
 """
@@ -147,7 +147,7 @@ SCENARIOS = {
 
 CHECKED = ("reload", "allow_downscale", "last_man_standing", "wait_for_all")   # two minutes of `make check`
 
-# Where Motet differs on purpose (docs/quorum.md): the votes that were tracked are remembered by a node that starts again.
+# Where Motet differs on purpose (docs/reference/quorum.md): the votes that were tracked are remembered by a node that starts again.
 REMEMBERED = ["3", "Yes", "5", "5", "3", "3", "Quorate"]
 ON_PURPOSE = {
     ("tracking", "3 is back"): {"1": REMEMBERED, "2": REMEMBERED, "3": REMEMBERED},
@@ -185,7 +185,7 @@ def compare(checks, name, book):
         run = Run(cluster)
         for (what, how), (was, expected_status, theirs) in zip(steps, book[name], strict=True):
             assert what == was, (what, was)
-            theirs, whose = (ON_PURPOSE[name, what], "docs/quorum.md") if (name, what) in ON_PURPOSE else (theirs, "corosync")
+            theirs, whose = (ON_PURPOSE[name, what], "docs/reference/quorum.md") if (name, what) in ON_PURPOSE else (theirs, "corosync")
             status = how(run)
 
             def differences(ours):

@@ -149,7 +149,7 @@ def first_cluster(checks: Checks) -> None:
 
 
 def move(checks: Checks, node: str, other: str, packages: Path) -> None:
-    """The steps of docs/migration.md on one node; another one is asked how it goes."""
+    """The steps of docs/guide/migration.md on one node; another one is asked how it goes."""
     run(node, f"crm_standby -N {node} -v on")
     checks.soon(f"{node}: its work has moved", lambda: place_of_work(other) not in ("", node), 60, evidence(other))
     run(node, "systemctl stop pacemaker corosync")
@@ -178,7 +178,7 @@ def migrate(checks: Checks, packages: dict[str, Path]) -> None:
 
 
 def convert(checks: Checks, node: str, other: str) -> None:
-    """From Corosync's file to Motet's own, as docs/migration.md has it, the key's move included."""
+    """From Corosync's file to Motet's own, as docs/guide/migration.md has it, the key's move included."""
     run(node, "motetctl config convert /etc/corosync/corosync.conf >/etc/motet/motet.yaml")
     run(node, "mv /etc/corosync/corosync.conf /etc/corosync/corosync.conf.old")
     if node == "a":

@@ -129,7 +129,7 @@ def under_proxmox(checks: Checks, packages: Path) -> None:
 
 
 def in_a_container(checks: Checks, packages: Path) -> None:
-    """With the rights that containers get, as docs/installation.md lists them."""
+    """With the rights that containers get, as docs/guide/installation.md lists them."""
     install(NODE, packages)
     run(NODE, "systemctl stop motet")
     usual = "+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,+net_raw,+sys_chroot,+mknod,+setfcap"

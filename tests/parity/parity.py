@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The same histories on the distribution's Corosync and on Motet, over udps and over knet (docs/testing.md).
+"""The same histories on the distribution's Corosync and on Motet, over udps and over knet (docs/internals/testing.md).
 
 Motet may be worse only by a rule of listed.py. A history with any other difference against it is played again, and the difference counts
 if it comes again at the same step. What the clients read and the nodes logged in such a history is kept in tests/parity/logs."""

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The parts of make check-parity that start no node: what is drawn, and how made-up runs are judged. Each rule is shown a case that it
-has to allow and one close by that it must not. docs/quorum.md lists the same rules."""
+has to allow and one close by that it must not. docs/reference/quorum.md lists the same rules."""
 
 from __future__ import annotations
 
@@ -171,10 +171,10 @@ def rules():
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
-    page = pathlib.Path(TOP, "docs/quorum.md").read_text()
+    page = pathlib.Path(TOP, "docs/reference/quorum.md").read_text()
     section = page.partition("\n## Where Corosync has quorum and Motet has none\n")[2].partition("\n## ")[0]
     rows = re.findall(r"^\| `([\w-]+)` \|", section, re.M)
-    checks.that("docs/quorum.md has a row for each rule, and no other", sorted(rows) == sorted(RULES), rows)
+    checks.that("docs/reference/quorum.md has a row for each rule, and no other", sorted(rows) == sorted(RULES), rows)
 
 
 def order():

@@ -2,7 +2,7 @@
 //
 // A ring has a set of files in force: at first the node's own. When rings merge, the set of the quorate one stays; if none
 // is quorate, the sets are joined. A node is quorate only if its ring satisfies its own file and every file in force, so
-// nodes that have met never make two quorate parts, however their files differ. docs/quorum.md has the rules.
+// nodes that have met never make two quorate parts, however their files differ. docs/reference/quorum.md has the rules.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 // The decision by votes: Corosync's votequorum as a value. Rings, messages of nodes, polls of the device and points in time
 // go in; messages, notifications and one bit come out. Copyable, without clock and I/O: the model check runs thousands of it.
 //
-// Where Corosync 3.1 lets two disjoint parts be quorate at once, this is stricter; docs/quorum.md lists the differences.
+// Where Corosync 3.1 lets two disjoint parts be quorate at once, this is stricter; docs/reference/quorum.md lists the differences.
 #pragma once
 #include <cstdint>
 #include <optional>

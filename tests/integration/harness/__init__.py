@@ -1,4 +1,4 @@
-"""What the integration tests share (docs/testing.md).
+"""What the integration tests share (docs/internals/testing.md).
 
 The names below serve most tests. Helpers for one service are imported from their modules, so that `make check TEST=name` builds a
 module's client program only for the tests that use it.

@@ -1,4 +1,4 @@
-"""How a test tells wrong from late (docs/testing.md).
+"""How a test tells wrong from late (docs/internals/testing.md).
 
 Wrong is a line `not ok - `, and every failure that is not marked otherwise. Late is a line `late - ` and the exit status LATE; tests/run.py
 repeats such a test once. This file is the only one that writes either mark of lateness.

@@ -1,5 +1,5 @@
 // Goal: between two threads that really sleep nothing is lost, doubled, reordered or forgotten asleep.
-// Method: producer and consumer as in docs/rings.md, tokens through a socket pair; both sides poll with a limit, and a
+// Method: producer and consumer as in docs/internals/rings.md, tokens through a socket pair; both sides poll with a limit, and a
 // wait that reaches it while there is something to do is a lost wake-up.
 #include <gtest/gtest.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-// The wake-up protocol of docs/rings.md as a model: every interleaving of a producer and a consumer, each store and each
+// The wake-up protocol of docs/internals/rings.md as a model: every interleaving of a producer and a consumer, each store and each
 // load a step of its own, with crashes of one side, is visited. A state in which nobody can move and records are left is a
 // lost wake-up. Each rule has a defect that breaks it; the search must find a loss for every one of them.
 #include <gtest/gtest.h>
