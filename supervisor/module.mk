@@ -31,6 +31,7 @@ corosync_blackbox_LDADD = tools/libtools.la $(QB_LIBS)
 # For the service manager: unit, users, directories.
 systemdunitdir = $(prefix)/lib/systemd/system
 nodist_systemdunit_DATA = etc/systemd/corosync.service
+dist_systemdunit_DATA = etc/systemd/motet-await-reset.service
 # Where motet.service was once the unit itself, enabling it has made the opposite link, and the two would lead to each other.
 install-data-hook:
 	cd $(DESTDIR)$(systemdunitdir) && $(LN_S) -f corosync.service motet.service

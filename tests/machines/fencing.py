@@ -18,12 +18,19 @@ WATCHDOG_SECONDS = 5
 FENCING_SECONDS = 2 * WATCHDOG_SECONDS
 # As docs/guide/fencing.md has it: above token + consensus + stonith-watchdog-timeout.
 DELAYS = ("20", "no")
+KILL = "kill -KILL $(systemctl show -p MainPID --value corosync)"
 FAULTS = {
     "all processes are killed": "systemctl kill -s KILL corosync",
-    "the supervisor is killed": "kill -KILL $(systemctl show -p MainPID --value corosync)",
+    "the supervisor is killed": KILL,
     "the supervisor crashes": "kill -SEGV $(systemctl show -p MainPID --value corosync)",
     "systemd's watchdog ends the supervisor": "kill -STOP $(systemctl show -p MainPID --value corosync)",
     "the engine exits with a failure": "corosync-cfgtool -k 3",
+    # What an administrator or a monitor does next.
+    "it is killed and restarted": f"{KILL}; sleep 1; systemctl restart --no-block corosync",
+    "it is killed and started": f"{KILL}; sleep 1; systemctl start --no-block corosync",
+    "it is killed and stopped": f"{KILL}; sleep 1; systemctl stop --no-block corosync",
+    "it is killed, and Pacemaker restarted": f"{KILL}; sleep 1; systemctl restart --no-block pacemaker",
+    "it is ended by TERM and restarted": f"{KILL.replace('KILL', 'TERM')}; sleep 1; systemctl restart --no-block corosync",
 }
 CASES = tuple(itertools.product(DELAYS, FAULTS))
 
@@ -132,6 +139,23 @@ def strike(checks: Checks, delay: str, fault: str) -> None:
     tool("off", VICTIM)
 
 
+def restart_in_order(checks: Checks) -> None:
+    """What keeps sbd armed after a death must not delay an orderly restart."""
+    tool("up", VICTIM)
+    run(VICTIM, "sed -i 's/^SBD_DELAY_START=.*/SBD_DELAY_START=no/' /etc/default/sbd; systemctl start --no-block pacemaker")
+    checks.soon(f"{VICTIM} is back", lambda: online(FIRST, VICTIM) and is_armed(VICTIM), 180, evidence(VICTIM))
+    run(VICTIM, "systemctl restart corosync")
+    units = "corosync pacemaker sbd motet-await-reset"
+    checks.soon(
+        "after an orderly restart all units are active again",
+        lambda: run(VICTIM, f"systemctl is-active {units}", check=False).split() == ["active"] * 4,
+        60,
+        evidence(VICTIM),
+    )
+    said = run(VICTIM, "journalctl -q -b -u motet-await-reset")
+    checks.that("an orderly restart waits for no reset", "Stopped" in said and "to reset this node;" not in said, said)
+
+
 def check(checks: Checks, root: Path, packages: Path, cases: Iterable[tuple[str, str]] = CASES) -> None:
     """All cases, one after the other on the same cluster."""
     prepare(root, packages)
@@ -153,6 +177,7 @@ def check(checks: Checks, root: Path, packages: Path, cases: Iterable[tuple[str,
         if not checks.soon(f"the resource runs on {VICTIM}, and sbd watches", is_ready, 180, evidence(VICTIM)):
             return
         strike(checks, delay, fault)
+    restart_in_order(checks)
     wronged = [(node, text) for node in (FIRST, SECOND) for _, text in journal(node, began) if WANTS_RESET.search(text)]
     checks.that("no healthy machine is reset", not wronged, wronged)
     tool("down", *NODES)
