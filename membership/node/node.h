@@ -156,6 +156,7 @@ private:
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
     bool may_merge(NodeId node) override;
+    bool waits_for_non_members() override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool steps_aside(std::span<const NodeId> suspects) override;
     bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }

@@ -139,11 +139,11 @@ std::vector<NodeId> Core::considered() const {
 
 // Whether non-members may break this ring up. Not before every member is operational: one that is torn out of RECOVERY goes on giving up
 // those it gave up before, and two rings that keep tearing each other apart like that never become one. And not before the services have
-// synchronised, or those of a node that is left alone never learn that it is; but they may hang. After nodes were given up, these need
-// a moment to finish their own rings, or their joins would bring the old failed lists into the next one.
+// synchronised, for whom a ring admits depends on its quorum; but they may hang, or wait for those very nodes. After nodes were given up,
+// these need a moment to finish their own rings, or their joins would bring the old failed lists into the next one.
 bool Core::may_merge() const {
     const Duration age = now_ - formed_at_;
-    return settled_ && (!wta_receive_ || age > config_.token) && (!gave_up_ || age >= config_.join);
+    return settled_ && (!wta_receive_ || age > config_.token || out_->waits_for_non_members()) && (!gave_up_ || age >= config_.join);
 }
 
 void Core::seen_in_ring(NodeId node, std::uint64_t seq) {
