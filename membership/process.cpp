@@ -669,9 +669,8 @@ void Process::limit_frames() {
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
     if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls)) transport_->stalled();
-    // Where links are taken in turn, all of our probes may take the sound one and all of our answers the other.
     for (const auto& [id, peer] : node_->heartbeats().peers())
-        if (peer.heartbeats && !(peer.link.good() && peer.report.reaches(settings_.self().id))) transport_->doubt(id, now_);
+        if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
     transport_->on_time(now_);
     if (transport_->take_reopened()) ask_for_buffers();
     limit_frames();

@@ -49,6 +49,8 @@ struct Peer {
     GrantedLease granted;
 
     bool at_work() const { return report.quorate && link.usable(); }
+    // Where links are taken in turn, all of our probes may take the sound one and all of our answers the other.
+    bool loses_heartbeats_of(NodeId self) const { return heartbeats && !(link.good() && report.reaches(self)); }
 };
 
 using Peers = std::map<NodeId, Peer>;  // at most kNodesMax

@@ -33,7 +33,8 @@ public:
                                              &Operation::frames_held_up,   &Operation::rolling_restart,
                                              &Operation::visitor,          &Operation::missed_change,
                                              &Operation::granter_restarts, &Operation::split_during_count,
-                                             &Operation::any_history,      &Operation::any_history};
+                                             &Operation::any_history,      &Operation::any_history,
+                                             &Operation::one_of_two_links};
         (this->*kStories[chance_.below(std::size(kStories))])();
         plan_.end_us = now_us_ + 3 * timeout_us_;
         for (const NodeId node : up_to(plan_.nodes)) {
@@ -102,6 +103,30 @@ private:
         }
         send(1, 2, number(300'000, 490'000));
         add(Act::heal);
+    }
+
+    // One link of a node or of all nodes dies or loses packets, and later the other one instead. That costs nothing.
+    void one_of_two_links() {
+        plan_.nodes = number(2, 5);
+        plan_.link.two = 1;
+        plan_.link.knet = number(0, 1);
+        keep(up_to(plan_.nodes), now_us_);
+        std::uint32_t link = 0;
+        for (std::uint32_t n = number(1, 3); n > 0; --n, link ^= 1U) {
+            const NodeId hit = chance_.percent(50) ? 0 : number(1, plan_.nodes);
+            const std::uint64_t loss = chance_.percent(25) ? 1'000'000 : number(50'000, 950'000);
+            const auto lose = [&](NodeId from, NodeId to) {
+                Step& step = add(Act::link_loss, from);
+                step.other = to;
+                step.a = loss;
+                step.b = link;
+            };
+            if (hit != 0 && chance_.percent(70)) lose(hit, 0);
+            for (const NodeId from : up_to(plan_.nodes)) lose(from, hit);
+            send(number(1, plan_.nodes), number(1, 12), timeout_us_ / 4);
+            add(Act::heal);
+            pass(timeout_us_);
+        }
     }
 
     // A new file is copied to all nodes, and they are restarted one after the other.

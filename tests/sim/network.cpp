@@ -7,12 +7,14 @@ Network::Network(const Plan& plan, EventQueue& queue)
     : nodes_(plan.nodes), profile_(plan.link), queue_(queue), chance_(plan.seed, 1), links_((plan.nodes + 1) * (plan.nodes + 1)),
       component_(plan.nodes + 1, 0), deaf_(plan.nodes + 1, false), card_free_(plan.nodes + 1) {
     for (Link& l : links_) l.loss = profile_.loss;
+    if (profile_.two != 0) two_links_.emplace(plan);
 }
 
 void Network::send(NodeId from, NodeId to, const Frame& frame, bool multicast) {
     ++frames_;
     if (to == 0 || to > nodes_ || component_[from] != component_[to] || link(from, to).cut || (multicast && deaf_[to])) return;
     if (const std::uint32_t mtu = link(from, to).mtu; mtu != 0 && frame->size() > mtu) return;
+    if (two_links_ && !two_links_->passes(from, to, queue_.now())) return;
     const std::optional<Instant> sent = transmit(from, to, frame->size());
     if (!sent) return;
     arrive(from, to, frame, *sent);
@@ -88,10 +90,12 @@ bool Network::is_dead(NodeId from, NodeId to) {
 }
 
 bool Network::carries(NodeId from, NodeId to, std::uint32_t loss) {
+    if (two_links_ && two_links_->least_loss(from, to) > loss) return false;
     return !is_dead(from, to) && !deaf_[to] && link(from, to).mtu == 0 && link(from, to).loss <= loss;
 }
 
 void Network::heal() {
+    if (two_links_) two_links_->heal(queue_.now());
     deaf_.assign(deaf_.size(), false);
     for (auto& c : component_) c = 0;
     for (Link& l : links_) l.cut = false, l.loss = l.mtu = 0;

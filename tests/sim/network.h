@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libs/base/ids.h"
+#include "tests/sim/links.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/prng.h"
 #include "tests/sim/queue.h"
@@ -30,6 +31,7 @@ public:
     bool is_dead(NodeId from, NodeId to);
     // Frames of every kind pass, but for at most so many in a million.
     bool carries(NodeId from, NodeId to, std::uint32_t loss);
+    Links* links() { return two_links_ ? &*two_links_ : nullptr; }      // if the plan has two
     std::uint64_t frames() const { return frames_; }
 
 private:
@@ -49,6 +51,7 @@ private:
     EventQueue& queue_;
     Prng chance_;
     std::vector<Link> links_;
+    std::optional<Links> two_links_;    // the faults of links_ hit both
     std::vector<std::uint32_t> component_;
     std::vector<bool> deaf_;
     std::vector<Instant> card_free_;

@@ -14,7 +14,7 @@ struct Word {
     Act act;
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
-                          {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss},
+                          {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
                           {"slow", Act::slow}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
@@ -65,7 +65,8 @@ struct LinkSetting {
 };
 constexpr LinkSetting kLinkSettings[] = {{"loss", &LinkProfile::loss}, {"duplicate", &LinkProfile::duplicate}, {"reorder", &LinkProfile::reorder},
                                          {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us},
-                                         {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib}};
+                                         {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib},
+                                         {"two", &LinkProfile::two}, {"knet", &LinkProfile::knet}};
 
 // node.client
 bool handle(std::string_view word, Step& s) {
@@ -109,6 +110,9 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
         break;
     case Act::loss: case Act::mtu:
         if (!next(node) || !next(other) || !next(s.a)) return false;
+        break;
+    case Act::link_loss:
+        if (!next(node) || !next(other) || !next(s.b) || !next(s.a) || s.b > 1) return false;
         break;
     case Act::give:
         if (!next(node) || !next(s.a)) return false;
@@ -240,6 +244,7 @@ std::string to_text(const Step& s) {
         break;
     case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
+    case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::loss: case Act::mtu: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
     case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;

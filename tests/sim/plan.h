@@ -23,6 +23,7 @@ enum class Act : std::uint8_t {
     cut, mend,       // node -> other, one way
     deaf, hear,      // node: no multicasts reach it, tokens do
     loss,            // node -> other (0: all), a: per million
+    link_loss,       // with two links: node -> other (0: all), b: over this one, a: per million
     slow,            // node, a: longest worker delay in microseconds; 0: quick again
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
@@ -55,6 +56,7 @@ struct LinkProfile {
     std::uint32_t delay_us = 60, jitter_us = 40, reorder_us = 2000;
     // Lines with a rate: each node's card, which never drops, then a switch port with a queue. `loss` is then that of each packet.
     std::uint32_t mbit = 0, narrow_mbit = 0, queue_kib = 128;   // 0: no limit; of the port to node 2, if it is slower
+    std::uint32_t two = 0, knet = 0;                       // 1: there are two links; knet chooses between them, not udps
     bool fifo = true;                                      // without reordering, a later frame never overtakes
 };
 

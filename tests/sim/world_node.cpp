@@ -177,6 +177,11 @@ void World::settle(SimNode& n) {
         const std::uint64_t most_us = plan_.seed % 3 == 0 ? 20000 : 150000;
         queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(100 + n.keys_delay_.below(most_us))), {Event::Kind::keys, n.id_, n.lives_, nullptr});
     }
+    if (Links* const links = network_.links(); links != nullptr && n.doubts_due_ <= queue_.now()) {
+        n.doubts_due_ = queue_.now() + milliseconds(250);   // as often as motet-membership looks
+        for (const auto& [id, peer] : n.node_->heartbeats().peers())
+            if (peer.loses_heartbeats_of(n.id_)) links->doubt(n.id_, id, queue_.now());
+    }
     collect_events(n);
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;
@@ -460,6 +465,10 @@ void World::take_step(const Step& step) {
     case Act::deaf: network_.set_deaf(step.node, true); break;
     case Act::hear: network_.set_deaf(step.node, false); break;
     case Act::loss: network_.set_loss(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
+    case Act::link_loss:
+        if (Links* const links = network_.links())
+            links->set_loss(step.node, step.other, static_cast<std::uint32_t>(step.b), static_cast<std::uint32_t>(step.a), queue_.now());
+        break;
     case Act::slow: at(step.node).worker_delay_us_ = step.a == 0 ? plan_.worker_delay_us : static_cast<std::uint32_t>(step.a); break;
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;

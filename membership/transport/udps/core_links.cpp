@@ -169,8 +169,7 @@ std::uint8_t Core::best_link(const Peer& peer) const {
     int best_worth = -1;
     for (std::uint8_t n = 0; n < kLinksMax; ++n) {
         if (!peer.links[n] || !peer.links[n]->path.up()) continue;
-        const Path& path = peer.links[n]->path;
-        const int worth = config_.links[n].priority + (path.lossy() ? 0 : 256) + (path.doubtful(now_) ? 0 : 512);
+        const int worth = config_.links[n].priority + peer.links[n]->path.worth(now_);
         if (worth <= best_worth) continue;
         best = n;
         best_worth = worth;
