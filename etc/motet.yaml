@@ -1,10 +1,10 @@
-# Configuration of the Motet cluster engine, with the default of every key this release acts on. Lines that begin with
+# Configuration of the Motet cluster engine, with the default of every key that Motet acts on. Lines that begin with
 # a # before a key show its default; remove the # to change it. As it stands this is a cluster of one node on the
 # loopback address; it needs a key, which "corosync-keygen -k /etc/motet/authkey" makes. Check a change with "motet --check"; all keys are explained in motet.yaml(5).
 # Printed from the schema by "motet-config --print-default".
 
-# Whether the cluster may run without encryption and authentication: udp and udpu have neither and need yes,
-# knet needs it with crypto_cipher none. [yes|no]
+# Whether the cluster may run without encryption and authentication: in motet.yaml, udp, udpu and
+# crypto_cipher none need yes; in corosync.conf they do not. [yes|no]
 #allow_unencrypted: no
 
 # The ring: who may speak, how, and how long to wait for whom.
@@ -17,14 +17,15 @@ totem:
   # nodes only), udpu (UDP unicast), udp (UDP multicast), or rdma (InfiniBand and RoCE, encrypted; also called
   # iba). [knet|udpu|udp|rdma|iba|udps]
   transport: knet
-  # Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for
-  # AES-256-GCM. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this
-  # says. [none|aes256|aes192|aes128]
+  # Encryption of the traffic over knet, where it needs a crypto_hash; rdma takes only none and aes256, which
+  # is AES-256-GCM there. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts,
+  # whatever this says. [none|aes256|aes192|aes128]
   crypto_cipher: aes256
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
   # [none|md5|sha1|sha256|sha384|sha512]
   crypto_hash: sha256
-  # Second transport, for moving a running ring: the node speaks it beside knet. See docs/reference/udps.md. [udps]
+  # Second transport, for moving a running ring: the node speaks it beside knet. See docs/reference/udps.md.
+  # [udps]
   #transport_next:
   # Version of the configuration; motetctl raises it with every change. What becomes of a node that comes with
   # a lower one than the ring has, outdated_node says.
@@ -94,9 +95,10 @@ totem:
   # Rotations without a message before the token is held; not set, a ring of Motet nodes alone holds it after
   # three. [rotations, 1 or more]
   #seqno_unchanged_const: 30
-  # Missed heartbeats before the token counts as lost; 0 switches the heartbeat off. [0 to 1000]
+  # Corosync's shorter token timer: the token counts as lost after this many times token_retransmit, plus
+  # max_network_delay; 0 switches that timer off. Motet's own heartbeats always run. [0 to 1000]
   #heartbeat_failures_allowed: 0
-  # Longest expected delay of the network; used by the heartbeat. [ms, 30 or more]
+  # Longest expected delay of the network; used with heartbeat_failures_allowed. [ms, 30 or more]
   #max_network_delay: 50
   # Messages all nodes together may send in one rotation of the token. Unset, with max_messages unset: in a
   # ring of Motet nodes only, as much as the network is measured to carry. [1 to 16382 messages]

@@ -25,8 +25,8 @@ std::vector<std::string> remarks(const Key& key) {
     if (key.has(kRequired)) out.emplace_back("Required.");
     if (key.has(kKnetOnly)) out.emplace_back(key.has(kUdpsToo) ? "Only with transport knet or udps." : "Only with transport knet.");
     if (key.has(kLenient)) out.emplace_back("In Corosync's syntax any other word stands for the default.");
-    if (key.has(kRefused)) out.emplace_back("Refused by this release.");
-    if (key.has(kLater)) out.emplace_back("Without effect in this release.");
+    if (key.has(kRefused)) out.emplace_back("Refused by Motet.");
+    if (key.has(kLater)) out.emplace_back("Without effect in Motet.");
     if (key.has(kInert)) out.emplace_back("Accepted for old files, without effect.");
     if (key.has(kOldName)) out.emplace_back("Another key has replaced it.");
     return out;

@@ -48,7 +48,7 @@ constexpr std::string_view kTotem = "totem", kLink = "totem.interface", kNode = 
     kSystem = "system", kResources = "resources", kMemory = "resources.system.memory_used", kLoad = "resources.system.load_15min";
 
 constexpr Key kKeys[] = {
-    {"", "allow_unencrypted", word, kYesNo, 0, 0, "no", N, 0, "Whether the cluster may run without encryption and authentication: udp and udpu have neither and need yes, knet needs it with crypto_cipher none."},
+    {"", "allow_unencrypted", word, kYesNo, 0, 0, "no", N, 0, "Whether the cluster may run without encryption and authentication: in motet.yaml, udp, udpu and crypto_cipher none need yes; in corosync.conf they do not."},
 
     {kTotem, "version", u32, "", 2, 2, "", N, kRequired, "Version of this format."},
     {kTotem, "cluster_name", text, "", 0, 0, "", N, 0, "Name of the cluster; with udp the multicast address is derived from it."},
@@ -59,7 +59,7 @@ constexpr Key kKeys[] = {
     {kTotem, "outdated_node", word, "stop stay", 0, 0, "stop", R, 0, "What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or stay, so that a reload can mend it."},
     {kTotem, "nodeid", u32, "", 1, kU32, "", N, kInert, "Id of the local node in old files without a nodelist."},
     {kTotem, "clear_node_high_bit", word, kYesNo, 0, 0, "no", S, kLenient, "Clears the top bit of node ids derived from addresses."},
-    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic over knet, where it needs a crypto_hash; over rdma any cipher stands for AES-256-GCM. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this says."},
+    {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly, "Encryption of the traffic over knet, where it needs a crypto_hash; rdma takes only none and aes256, which is AES-256-GCM there. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this says."},
     {kTotem, "crypto_hash", word, "none md5 sha1 sha256 sha384 sha512", 0, 0, "", R, kKnetOnly, "Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf."},
     {kTotem, "crypto_model", word, "nss openssl", 0, 0, "nss", R, kKnetOnly, "Library that does the cryptography."},
     {kTotem, "secauth", word, kOnOff, 0, 0, "off", R, kLenient | kKnetOnly, "on is short for crypto_cipher aes256 and crypto_hash sha256."},
@@ -87,8 +87,8 @@ constexpr Key kKeys[] = {
     {kTotem, "downcheck", u32, "ms", 30, kDayMs, "1000", L, kZeroUnset | kLater, "Time between two looks at an interface that is down."},
     {kTotem, "fail_recv_const", u32, "rotations", 1, kU32, "2500", L, kZeroUnset, "Rotations of the token in which a node misses one message before it leaves the ring. It never leaves before token + consensus has passed."},
     {kTotem, "seqno_unchanged_const", u32, "rotations", 1, kU32, "30", L, kZeroUnset, "Rotations without a message before the token is held; not set, a ring of Motet nodes alone holds it after three."},
-    {kTotem, "heartbeat_failures_allowed", u32, "", 0, 1000, "0", L, 0, "Missed heartbeats before the token counts as lost; 0 switches the heartbeat off."},
-    {kTotem, "max_network_delay", u32, "ms", 30, kDayMs, "50", L, kZeroUnset, "Longest expected delay of the network; used by the heartbeat."},
+    {kTotem, "heartbeat_failures_allowed", u32, "", 0, 1000, "0", L, 0, "Corosync's shorter token timer: the token counts as lost after this many times token_retransmit, plus max_network_delay; 0 switches that timer off. Motet's own heartbeats always run."},
+    {kTotem, "max_network_delay", u32, "ms", 30, kDayMs, "50", L, kZeroUnset, "Longest expected delay of the network; used with heartbeat_failures_allowed."},
     {kTotem, "window_size", u32, "messages", 1, 16382, "50", L, kZeroUnset, "Messages all nodes together may send in one rotation of the token. Unset, with max_messages unset: in a ring of Motet nodes only, as much as the network is measured to carry."},
     {kTotem, "max_messages", u32, "messages", 1, 16382, "17", L, kZeroUnset, "Messages one node may send at one visit of the token."},
     {kTotem, "miss_count_const", u32, "visits", 1, kU32, "5", L, kZeroUnset, "Visits of the token before a missing message is asked for. Unset: 2 in a ring of Motet nodes only."},

@@ -166,8 +166,8 @@ std::string manual_key(const Key& key) {
     if (key.has(config::kRequired)) facts += " Required.";
     if (key.has(config::kInert)) facts += " Accepted for old files, without effect.";
     else facts += " Changes: " + std::string(config::when(key.reload)) + ".";
-    if (key.has(config::kLater)) facts += " Without effect in this release.";
-    if (key.has(config::kRefused)) facts += " Refused by this release.";
+    if (key.has(config::kLater)) facts += " Without effect in Motet.";
+    if (key.has(config::kRefused)) facts += " Refused by Motet.";
     if (key.has(config::kKnetOnly)) facts += key.has(config::kUdpsToo) ? " Only with transport knet or udps." : " Only with transport knet.";
     if (key.has(config::kRdmaOnly)) facts += " Only with transport rdma.";
     return out + roff(facts) + "\n";
@@ -210,7 +210,7 @@ motet.yaml \- configuration of the Motet cluster engine
 .B motet
 reads its configuration from
 .IR /etc/motet/motet.yaml ;
-when there is none, from
+when there is none, or only the unchanged starter file of the packages, from
 .I /etc/corosync/corosync.conf
 in Corosync's own syntax. The text of a file shows which of the two it is, whatever its name. Both say the same with the same names; only the shape differs.
 .PP
@@ -285,7 +285,7 @@ the cluster\(aqs key; the same on every node, readable by root only
 further uidgid sections, one file per package, in either syntax
 .TP
 .I /etc/corosync/corosync.conf
-read when there is no motet.yaml, with uidgid.d beside it
+read when there is no motet.yaml, or only the unchanged starter file; with uidgid.d beside it
 .SH SEE ALSO
 .BR corosync.conf (5),
 .BR votequorum (5),
@@ -294,7 +294,7 @@ read when there is no motet.yaml, with uidgid.d beside it
 .BR motetctl (8)
 )";
 
-constexpr std::string_view kDefaultHead = R"(# Configuration of the Motet cluster engine, with the default of every key this release acts on. Lines that begin with
+constexpr std::string_view kDefaultHead = R"(# Configuration of the Motet cluster engine, with the default of every key that Motet acts on. Lines that begin with
 # a # before a key show its default; remove the # to change it. As it stands this is a cluster of one node on the
 # loopback address; it needs a key, which "corosync-keygen -k /etc/motet/authkey" makes. Check a change with "motet --check"; all keys are explained in motet.yaml(5).
 # Printed from the schema by "motet-config --print-default".
