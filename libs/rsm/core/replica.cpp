@@ -30,6 +30,8 @@ void Replica::fail(std::string why) {
 }
 
 void Replica::on_view(Member self, std::span<const Member> members) {
+    // A member may acknowledge and leave between two calls of flush(). Nobody may be left to acknowledge in its place.
+    commit();
     self_ = self;
     std::erase_if(peers_, [&](const auto& peer) { return std::ranges::find(members, peer.first) == members.end(); });
     for (const Member& member : members) peers_.try_emplace(member);

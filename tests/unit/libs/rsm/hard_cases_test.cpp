@@ -1,5 +1,6 @@
 // The cases in which replicated state on a process group usually goes wrong, one by one.
 #include <algorithm>
+#include <utility>
 
 #include "tests/unit/libs/rsm/world.h"
 
@@ -193,6 +194,30 @@ TEST(Rsm, OfTwoLeadersTheLaterHasTheHigherTokenAndOnlyItCommits) {
     w.run(seconds(5));
     EXPECT_FALSE(w.applied.contains(*command));
     EXPECT_EQ(w[1].status.leader, 0U);
+}
+
+TEST(Rsm, AnAcknowledgementCountsThoughItsSenderHasLeftBeforeTheNextFlush) {
+    World w(3, true);
+    w.start_all();
+    ASSERT_EQ(w.leader(), 1U);
+    w.kill(3);
+    w.write(1, 1);
+    w[2].hung = true;
+    const std::uint64_t command = w[1].write_command().value_or(0);
+    w.run(milliseconds(100));
+    std::swap(w[1].hung, w[2].hung);
+    ASSERT_TRUE(w.until([&] { return w[2].state.size() == 2; }));
+    ASSERT_FALSE(w[1].outcomes.contains(command));
+    w.kill(2);
+    for (const auto& event : std::exchange(w[1].inbox, {})) {
+        if (const auto* message = std::get_if<1>(&event))
+            w[1].replica->on_message(message->first, message->second);
+        else
+            w[1].replica->on_view(w[1].self, std::get<0>(event));
+    }
+    w[1].hung = false;
+    ASSERT_TRUE(w.until([&] { return w[1].outcomes.contains(command); }));
+    EXPECT_EQ(w[1].outcomes.at(command), Outcome::applied);
 }
 
 TEST(Rsm, OneOfTwoNeverGoesOnAlone) {
