@@ -16,6 +16,9 @@ public:
     // What a wait may take on average, in two looks one after the other, or in a single one. It wakes by itself several times a
     // second: if it has not run at all between two looks, it waits still.
     static constexpr Duration kLong = milliseconds(2), kVeryLong = milliseconds(50);
+    // One look is enough, too, if long waits add up to this. Linux lets a starved process run freely for a while after each wait of
+    // nearly a second: the many short waits hide that one in the mean, and the next look may see none.
+    static constexpr Duration kInAll = milliseconds(750);
     // Real-time for so long; twice as long each time that it was too early to end it.
     static constexpr Duration kFirst = seconds(60), kLongest = seconds(3600);
 
@@ -25,6 +28,7 @@ public:
         const bool starved = known_ && waits.times == last_.times;
         const bool comparable = known_ && waits.ns >= last_.ns && waits.times > last_.times;
         mean_ = comparable ? Duration{static_cast<std::int64_t>((waits.ns - last_.ns) / times)} : Duration{};
+        const Duration in_all = mean_ * static_cast<std::int64_t>(times);
         last_ = waits;
         known_ = true;
         if (realtime_) {
@@ -32,7 +36,7 @@ public:
             realtime_ = long_before_ = false;
             return true;
         }
-        const bool too_long = starved || mean_ >= kVeryLong || (mean_ >= kLong && long_before_);
+        const bool too_long = starved || mean_ >= kVeryLong || (mean_ >= kLong && (long_before_ || in_all >= kInAll));
         long_before_ = mean_ >= kLong;
         if (!too_long) return false;
         span_ = until_ != Instant{} && now - until_ < span_ ? std::min(span_ * 2, kLongest) : kFirst;

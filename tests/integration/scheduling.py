@@ -67,7 +67,7 @@ def when_it_waits(checks):
             realtime = wait_for("real-time", lambda: scheduled(membership)[0] == {os.SCHED_RR}, 30)
         checks.that("a membership process that has to wait for a processor is made real-time", realtime, scheduled(membership))
         checks.that("with the default priority", scheduled(membership)[2] == 50, scheduled(membership))
-        checks.that("and a line says so", "is real-time now, for 60 s" in node.log(), node.log()[-600:])
+        checks.that("and a line says so", node.wait_log("is real-time now, for 60 s", 30), node.log()[-600:])
         os.kill(membership, signal.SIGKILL)
         wait_for("its end", lambda: not alive(membership), 10)
         wait_for("its successor", lambda: node.pids().get("motet-membership") not in (None, membership), 20)

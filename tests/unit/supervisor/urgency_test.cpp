@@ -48,6 +48,15 @@ TEST(Urgency, AVeryBadSecondIsEnough) {
     EXPECT_TRUE(m.second(milliseconds(80), 10));
 }
 
+// As measured beside a real-time loop: a wait of 950 ms, then a second in which it is served at once.
+TEST(Urgency, SoIsOneLongWaitAmongManyShortOnes) {
+    Machine m;
+    m.second(microseconds(20));
+    EXPECT_FALSE(m.second(milliseconds(15), 29));
+    EXPECT_FALSE(m.second(microseconds(1), 13));
+    EXPECT_TRUE(m.second(milliseconds(950) / 29, 29));
+}
+
 TEST(Urgency, WhatWasBeforeTheFirstLookDoesNotCount) {
     Machine m;
     EXPECT_FALSE(m.second(milliseconds(80)));
