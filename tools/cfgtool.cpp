@@ -188,6 +188,18 @@ int nodes() {
     return kOk;
 }
 
+// A request is told to try again while a ring is being formed, which a reload just before it may have caused.
+template <class Request>
+cs_error_t when_settled(Request request) {
+    cs_error_t result = request();
+    for (int tries = 1; tries < kTries && result == CS_ERR_TRY_AGAIN; ++tries) {
+        const timespec second{1, 0};
+        nanosleep(&second, nullptr);
+        result = request();
+    }
+    return result;
+}
+
 int reload() {
     const Limit limit(kTool, Limit::kPatience_ms, kDecision_ms);
     std::printf("Reloading corosync.conf...\n");
@@ -195,7 +207,7 @@ int reload() {
     Cfg cfg;
     if (const int failed = cfg.need(true); failed != kOk) return failed;
     if (const std::string ignored = motet::tools::ignored_config(); !ignored.empty()) std::fprintf(stderr, "Warning: %s\n", ignored.c_str());
-    const cs_error_t result = corosync_cfg_reload_config(*cfg);
+    const cs_error_t result = when_settled([&] { return corosync_cfg_reload_config(*cfg); });
     if (result != CS_OK) {
         std::fprintf(stderr, "Could not reload configuration. Error %s\n", cs_strerror(result));
         if (Cmap map; (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) && map.need() == kOk)
@@ -261,16 +273,10 @@ int shut_down(bool force) {
     std::printf("Shutting down corosync\n");
     std::fflush(stdout);
     const auto flags = force ? COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS : COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST;
-    cs_error_t result = CS_OK;
-    for (int tries = 0; tries < kTries; ++tries) {
-        if (tries > 0) {
-            const timespec second{1, 0};
-            nanosleep(&second, nullptr);
-        }
+    const cs_error_t result = when_settled([&] {
         const Limit limit(kTool, Limit::kPatience_ms, kDecision_ms);
-        result = corosync_cfg_try_shutdown(*cfg, flags);
-        if (result != CS_ERR_TRY_AGAIN) break;
-    }
+        return corosync_cfg_try_shutdown(*cfg, flags);
+    });
     // A veto is an answer, not a failure of the tool.
     if (result != CS_OK) std::fprintf(stderr, "Could not shutdown (error = %d)\n", static_cast<int>(result));
     return kOk;

@@ -6,7 +6,9 @@ the same links and the same encryption before; then one reload takes the group a
 """
 # Runs first: it restarts a node for each group of keys
 
+import contextlib
 import os
+import signal
 import time
 
 from harness import Checks, Cluster, Late, has_knet, schema, wait_for
@@ -157,7 +159,25 @@ def run(checks, transport):
     return changed
 
 
+def while_a_ring_forms(checks):
+    """Some reloads make a new ring a moment later, and the next reload may meet it. Here a worker that stands still holds that ring up."""
+    with Cluster(3) as cluster:
+        one, worker = cluster.node(1), cluster.node(2).pids()["motet-confdb"]
+        since = len(one.log())
+        os.kill(worker, signal.SIGSTOP)
+        cluster.node(3).stop()
+        one.wait_log("members: 1 2;", 30, since)
+        tool = one.client("corosync-cfgtool", "-R")
+        tool.stdout.readline()  # it is about to ask
+        time.sleep(0.5)
+        with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
+            os.kill(worker, signal.SIGCONT)
+        said = tool.communicate(timeout=60)
+        checks.that("corosync-cfgtool -R waits for a ring that is being formed", tool.returncode == 0, said)
+
+
 checks = Checks()
+while_a_ring_forms(checks)
 changed = run(checks, "udps")
 if has_knet():
     changed |= run(checks, "knet")
