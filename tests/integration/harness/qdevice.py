@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import signal
 import subprocess
 
+from . import verdict
 from .cluster import Cluster
 from .quorum import tool
 
@@ -13,7 +15,10 @@ def start_arbiter(cluster: Cluster) -> None:
     cluster.network.on_bridge("ip", "addr", "add", "10.77.0.200/24", "dev", "br0")
     script = "mount -t tmpfs tmpfs /run && mkdir -p /run/corosync-qnetd && exec corosync-qnetd -f -s off -m 0"
     command = [*cluster.network.bridge_entry(), "unshare", "-m", "sh", "-c", script]
-    cluster.clients.append(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+    arbiter = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    cluster.clients.append(arbiter)
+    # Release 3.0.3 crashes when, with ffsplit, one device leaves while another is half connected: wait for voting() on every node first.
+    verdict.invariants.append(("corosync-qnetd does not crash", lambda: ["SIGSEGV"] if arbiter.poll() == -signal.SIGSEGV else []))
 
 
 def start_device(cluster: Cluster, node: int) -> subprocess.Popen[str]:
