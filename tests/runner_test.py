@@ -16,6 +16,7 @@ sys.path.insert(0, str(TESTS / "integration"))
 from harness import Checks
 
 # Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
+# The harness gets a clock that only sleeping moves, and on which a long wait runs over New Year.
 PROLOGUE = """
 import os, struct, subprocess, sys, time
 from harness import verdict
@@ -31,6 +32,22 @@ def delivered(*numbers):
     record.client("ordercheck", ("--log", "deliveries"))
 def wait():
     verdict.wait_for("something", lambda: not first, 0)
+class Clock:
+    now, localtime = time.mktime((2030, 12, 31, 23, 59, 45, 0, 0, -1)), time.localtime
+    time = monotonic = classmethod(lambda cls: cls.now)
+    @classmethod
+    def sleep(cls, seconds):
+        cls.now += seconds
+verdict.time = Clock
+verdict.watch()
+def stall(line="warning motet-membership: this process was not scheduled for 900 ms, of the 1000 ms that a token may take", then=str):
+    Clock.sleep(1)
+    then()
+    log.append(time.strftime("%b %e %H:%M:%S.000 ", time.localtime(Clock.now)) + line)
+    Clock.sleep(1)
+def long_wait(seconds=30, meanwhile=lambda: None):
+    steps = [meanwhile]
+    verdict.wait_for("something", lambda: steps and steps.pop()() or not first, seconds)
 try:
 """
 EPILOGUE = """
@@ -38,7 +55,8 @@ finally:
     verdict.before_teardown(sys.exc_info()[1])
 checks.end()
 """
-STALL = "log.append('this process was not scheduled for 900 ms'); "
+STALL = "stall(); "
+OF_COROSYNC = "warning [MAIN  ] Corosync main process was not scheduled (@1924991986000) for 900.1234 ms (threshold is 800.0000 ms)."
 ENDED = "log.append('motet-cpg (pid 7) ended after 5 ms: killed by signal {} (...)'); "
 HUNG = "log.append('motet-cpg has been silent for 2000 ms. It is replaced'); "
 
@@ -54,6 +72,15 @@ WRONG = {
     "an exception after a late check": "checks.in_time('quick', not first); assert not first",
     "a failed check while the machine stood still": STALL + "checks.that('nothing is lost', not first)",
     "a lost member on a machine that ran": "checks.steady('the ring is the same', not first)",
+    "a lost member after an earlier stall": STALL + "checks.watch(); checks.steady('the ring is the same', not first)",
+    "a lost member after a stall under an earlier fixture": STALL + "Record([]); checks.steady('the ring is the same', not first)",
+    "a lost member and a pause that the test made": "stall(then=verdict.resuming); checks.steady('the ring is the same', not first)",
+    "a long wait that ran out": "long_wait()",
+    "a long wait after a stall": STALL + "long_wait()",
+    "a long wait before a stall": "try: long_wait()\nfinally: stall()",
+    "a long wait outside of any fixture": "verdict.before_teardown = lambda error: None; long_wait()",
+    "a program that hung": "Clock.sleep(30)\nif first: raise subprocess.TimeoutExpired('program', 30)",
+    "a program that hung after a stall": STALL + "Clock.sleep(30)\nif first: raise subprocess.TimeoutExpired('program', 30)",
     "a wait in vain after a process crashed": ENDED.format(11) + "wait()",
     "a wait in vain after a process aborted": ENDED.format(6) + "wait()",
     "a wait in vain after a broken order": "delivered(1, 0); wait()",
@@ -62,6 +89,10 @@ WRONG = {
 }
 LATE = {
     "a wait that ran out": "delivered(0, 1); wait()",
+    "a wait of just under 30 s": "long_wait(29)",
+    "a long wait with a stall in it": "long_wait(30, stall)",
+    "a long wait with a stall of Corosync in it": f"long_wait(30, lambda: stall('{OF_COROSYNC}'))",
+    "a program that hung during a stall": STALL + "Clock.sleep(20)\nif first: raise subprocess.TimeoutExpired('program', 30)",
     "a wait that is used as a check": "checks.that('it comes', verdict.wait_for('it', lambda: not first, 0))",
     "a program that took too long": "first and subprocess.run(['sleep', '10'], timeout=0.01)",
     "a check of time": "checks.in_time('quick', not first)",

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import time
 
-from harness import Checks, Cluster, binary, wait_for
+from harness import Checks, Cluster, binary, verdict, wait_for
 from harness.loopback import config_text
 
 
@@ -89,10 +89,18 @@ def looking(checks, ring):
 
 def reloading(checks, ring):
     nodes = ring.nodes[:3]
+    checks.watch()
     before, ring_before = tokens(nodes), nodes[0].ring()
-    watch = subprocess.Popen(["/usr/sbin/corosync-cmapctl", "-T", "config.", "-T", "totem.token"], env=nodes[1].env(), stdin=subprocess.PIPE,
-                             stdout=subprocess.PIPE, text=True)
-    time.sleep(0.5)
+    heard = pathlib.Path(ring.dir, "heard")
+
+    def listener(*options):
+        with heard.open("w") as f:
+            tracker = subprocess.Popen(["stdbuf", "-oL", "/usr/sbin/corosync-cmapctl", *options], env=nodes[1].env(), stdin=subprocess.PIPE,
+                                       stdout=f, text=True)
+        wait_for("the tool to listen", lambda: "to finish" in heard.read_text(), 10)
+        return tracker
+
+    watch = listener("-T", "config.", "-T", "totem.token")
     ring.rewrite([1, 2, 3], token=2000)
     p = tool(nodes[0], "corosync-cfgtool", "-R")
     checks.that("-R is done", (p.returncode, p.stdout) == (0, "Reloading corosync.conf...\nDone\n"), p)
@@ -101,13 +109,10 @@ def reloading(checks, ring):
     for n in nodes:
         checks.that(f"the log of node {n.number} shows the difference and membership has it", n.wait_log("reload: totem.token: 1000 -> 2000", 5) and
                     n.wait_log("token 2650 ms", 5), n.log()[-1500:])
-    time.sleep(0.5)
+    wait_for("the tool to hear of the new token", lambda: re.search(r" totem\.token .*= 2000", heard.read_text()), 30, heard.read_text)
     watch.communicate("q\n", timeout=10)
 
-    heard = pathlib.Path(ring.dir, "heard")
-    with heard.open("w") as f:
-        watch = subprocess.Popen(["stdbuf", "-oL", "/usr/sbin/corosync-cmapctl", "-T", ""], env=nodes[1].env(), stdin=subprocess.PIPE, stdout=f, text=True)
-    wait_for("the tool to listen", lambda: "to finish" in heard.read_text(), 10)
+    watch = listener("-T", "")
     ring.rewrite([1, 2, 3], token=1500)
     tool(nodes[2], "corosync-cfgtool", "-R")
     wait_for("token 1500", lambda: tokens(nodes) == ["2150"] * 3, 10)
@@ -192,6 +197,7 @@ def stopped(checks, ring):
                 p = node.ctl(*args) if name == "motetctl" else tool(node, name, *args, timeout=20)
                 asked.append((name, args, round(time.monotonic() - began, 2), p.returncode, p.stderr.strip()))
         finally:
+            verdict.resuming()
             os.kill(pids[victim], signal.SIGCONT)
         late = [a for a in asked if a[2] >= 3]
         unnamed = [a for a in asked if a[3] != 0 and victim not in a[4] and "motet" not in a[4]]

@@ -20,6 +20,7 @@ def strike(checks, area, how, name):
     one, two = area.nodes
     before, other_before, count = one.pids(), two.pids(), restarts(one)
     since = len(one.log())
+    checks.watch()
     hit = Member(one, "the member of node 1", 60, 200, name, linger=60)
     watcher = Member(two, "the member of node 2", 60, 200, name, big_every=53, linger=60)
     silent = one.client("silent", "--group", "quiet", "--seconds", 120)

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import time
 
-from harness import Checks, Cluster, binary, wait_for
+from harness import Checks, Cluster, binary, verdict, wait_for
 
 KILLS = int(os.environ.get("KILLS", "5"))
 
@@ -74,6 +74,7 @@ def statistics(checks, node):
         members = get(node, "runtime.members.1.status")
         checks.that("statistics and members are read while membership stands still", value is not None and int(value) > 0 and members == "joined", (value, members))
     finally:
+        verdict.resuming()
         os.kill(pids["motet-membership"], signal.SIGCONT)
     follower = node.client("corosync-cmapctl", "-T", "nothing.", stdin=subprocess.PIPE)
     listed = wait_for("the list of clients", lambda: "procname (str) = corosync-cmapct" in tool(node, "-m", "stats").stdout, 10)

@@ -38,7 +38,7 @@ def replaced(node, name, pid, seconds=20):
         if node.pids().get(name) not in (None, pid):
             return
         time.sleep(0.003)
-    raise verdict.Late(f"waited {seconds} s for a successor of {name}")
+    raise verdict.Late(f"waited {seconds} s for a successor of {name}", seconds)
 
 
 def strike(area, victim, how, kills, pause, seed):
@@ -63,6 +63,7 @@ def strike(area, victim, how, kills, pause, seed):
 
 def run(checks, name, args, how):
     with Cluster(args.nodes, options=("--hang-ms", "2000")) as area:
+        checks.watch()
         rings = [node.ring() for node in area.nodes]
         others = [{k: v for k, v in node.pids().items() if k != "motet-cpg"} for node in area.nodes]
         seconds = args.kills * args.pause * 1.6 + 300

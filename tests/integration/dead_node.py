@@ -27,6 +27,7 @@ def run(checks: Checks, transport: str, kinds: str) -> None:
         witnesses = [Witness(cluster, n) for n in range(1, cluster.n + 1)]
         survivors = witnesses[:-1]
         whole = wait_together(witnesses)
+        checks.watch()
         time.sleep(2)  # for heartbeats in a ring that stands
         cluster.sh("kill9", cluster.n)
         killed = time.monotonic()

@@ -186,7 +186,7 @@ class Trial:
 
     def need(self, what: str, condition: Callable[[], bool]) -> None:
         if not self.wait(condition, START_SECONDS):
-            raise Late(f"waited {START_SECONDS} s for {what}")
+            raise Late(f"waited {START_SECONDS} s for {what}", START_SECONDS)
 
     def begin(self) -> None:
         """Who is DC decides how soon node 3 acts on a loss of quorum, so it is not left to chance: that node starts first."""

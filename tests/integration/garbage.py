@@ -117,6 +117,7 @@ def raise_ring_sequence(cluster, ring):
 def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_stands=True):
     """Throws under load; `rejected_by`: the counter that must account for what reached the nodes."""
     ring = [1, 2]
+    checks.watch()
     before = {n: status(cluster, n) for n in ring}
     running = load(cluster, name.replace(" ", "-")[:40], seconds + 4, 300, on=ring, linger=3)
     time.sleep(1)

@@ -27,6 +27,7 @@ MOMENTS_MAX = 40
 def interrupted(checks: Checks, site: Site, name: str, moment: int) -> bool:
     """False: the command has no such moment."""
     words, after = COMMANDS[name]
+    checks.watch()
     site.wipe()
     if name != "create":
         assert site.ctl(1, *CREATE).returncode == 0

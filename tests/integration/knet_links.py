@@ -36,6 +36,7 @@ def failover(checks):
         checks.that("failover: two links to each peer, IPv4 and IPv6, are up", sorted(cluster.node(1).links()) == [(2, 0), (2, 1), (3, 0), (3, 1)]
                     and all(entry["connected"] for entry in cluster.node(1).links().values()), cluster.node(1).links())
         time.sleep(3)     # libknet is lenient with a link that is new
+        checks.watch()
         before = [cluster.node(n).ring() for n in (1, 2, 3)]
         running = load(cluster, "one", 60)
         time.sleep(1)
@@ -51,6 +52,7 @@ def failover(checks):
         check_complete(checks, "failover", done)
         checks.steady("failover: the ring is the same", [cluster.node(n).ring() for n in (1, 2, 3)] == before, cluster.log_tails(20))
 
+        checks.watch()
         running = load(cluster, "both", 60)
         time.sleep(1)
         cluster.sh("isolate", 3)
@@ -113,6 +115,7 @@ def keys(checks):
         with open(path, "wb") as f:
             f.write(os.urandom(256))
         os.chmod(path, 0o400)
+        checks.watch()
         before = [cluster.node(n).ring() for n in (1, 2)]
         cluster.sh("start", 3)
         pattern = "link 0 to node {} .*do not authenticate"
@@ -190,6 +193,7 @@ def rubbish(checks):
     for crypto in ("aes256/sha256", "none") if LONG else ("none",):
         with Cluster("mmm", transport="knet", crypto=crypto, token=3000) as cluster:
             checks.that(f"rubbish, {crypto}: three nodes form one ring", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
+            checks.watch()
             before = [cluster.node(n).ring() for n in (1, 2, 3)]
             running = load(cluster, "calm", 60, rate=200)
             time.sleep(0.5)
@@ -245,6 +249,7 @@ def rotation(checks):
     with Cluster("mmm", transport="knet", crypto="aes256/sha256", token=3000) as cluster:
         checks.that("rotation: three nodes form one ring", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
         wait_for("all links up", lambda: all(up(cluster, n, p, 0) for n in (1, 2, 3) for p in (1, 2, 3) if p != n), 10)
+        checks.watch()
         before = [cluster.node(n).ring() for n in (1, 2, 3)]
         running = load(cluster, "keys", 600, rate=200)
         for n in (1, 2, 3):
@@ -279,6 +284,7 @@ def mixed_rotation(checks):
         return print("skip - mixed rotation: corosync is not installed")
     with Cluster("mcm", transport="knet", crypto="aes256/sha256", token=3000) as cluster:
         checks.that("mixed rotation: three nodes form one ring", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
+        checks.watch()
         before = [cluster.node(n).ring() for n in (1, 3)]
         # Refused pings are silence to knet: a change may cost a link two seconds, during which the ring stands still.
         running = load(cluster, "keys", 600, rate=100, linger=6)

@@ -6,9 +6,10 @@ import re
 import signal
 import time
 
-from harness import Checks, Cluster, wait_for
+from harness import Checks, Cluster, verdict, wait_for
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
+LOG_S = verdict.LONG_WAIT  # a line goes through the supervisor and its writer, so a client may have its answer first
 
 
 def tool(node, *args):
@@ -24,14 +25,14 @@ def timers(checks, node):
     p = tool(node, "-s", "totem.token", "u32", "5000")
     checks.that("totem.token is set, and membership uses it", p.returncode == 0 and node.wait_log("token 5000 ms, consensus 6000 ms from now on"), (p, node.log()[-500:]))
     checks.that("what follows from it is shown", (get(node, "runtime.config.totem.token"), get(node, "runtime.config.totem.consensus")) == ("5000", "6000"), tool(node, "runtime.config.totem").stdout)
-    checks.that("the log tells who changed what", "changed by a client: totem.token: 1000 -> 5000" in node.log(), node.log()[-500:])
+    checks.that("the log tells who changed what", node.wait_log("changed by a client: totem.token: 1000 -> 5000", LOG_S), node.log()[-500:])
     for what, args, said in (("a value out of range", ("totem.consensus", "u32", "1"), "totem.consensus"),
                              ("a value that another key forbids", ("totem.join", "u32", "7000"), "less than totem.join"),
                              ("a wrong type", ("totem.token", "str", "5000"), "its type"),
                              ("a word that is none", ("logging.debug", "str", "perhaps"), "logging.debug")):
         since, before = len(node.log()), get(node, args[0])
         p = tool(node, "-s", *args)
-        checks.that(f"{what} is refused and said", p.returncode != 0 and "CS_ERR_INVALID_PARAM" in p.stderr and said in node.log()[since:] and get(node, args[0]) == before,
+        checks.that(f"{what} is refused and said", p.returncode != 0 and "CS_ERR_INVALID_PARAM" in p.stderr and node.wait_log(said, LOG_S, since) and get(node, args[0]) == before,
                     (p, node.log()[since:]))
     checks.that("a key that cannot change is refused", "CS_ERR_ACCESS" in tool(node, "-s", "nodelist.node.7.nodeid", "u32", "7").stderr)
     p = node.run("motetctl", "confdb", "set", "totem.token=6000")
@@ -110,14 +111,14 @@ def reload(checks, node):
 
 def late(checks, node):
     """Not a live key, but the way such keys are made: a process that stood still says so in stats.schedmiss."""
-    pid = node.pids()["motet-membership"]
+    pid, stopped = node.pids()["motet-membership"], time.time() - 0.1
     os.kill(pid, signal.SIGSTOP)
     time.sleep(1.5)
     os.kill(pid, signal.SIGCONT)
     node.wait_members(1, 20)
     checks.that("a pause of membership is in stats.schedmiss", wait_for("it", lambda: float(get(node, "stats.schedmiss.0.delay", "-m", "stats") or 0) >= 800, 5) and
                 abs(int(get(node, "stats.schedmiss.0.timestamp", "-m", "stats")) / 1000 - time.time()) < 60, tool(node, "-m", "stats", "stats.schedmiss").stdout)
-    checks.that("and in the log", "was not scheduled for" in node.log(), node.log()[-500:])
+    checks.that("and in the log", wait_for("a line that the harness takes for a stall", lambda: verdict.stalls(stopped, time.time()), LOG_S), node.log()[-500:])
 
 
 def main():

@@ -7,7 +7,7 @@ import signal
 import socket
 import time
 
-from harness import Checks, Cluster, wait_for
+from harness import Checks, Cluster, verdict, wait_for
 from harness.witness import Witness, upsets, wait_together
 
 TOKEN_MS = 5000
@@ -47,6 +47,7 @@ def main() -> None:
         time.sleep(PAUSE)
         stayed = not two.events(process="membership", kind="hung")
         if stayed:
+            verdict.resuming()
             os.kill(membership, signal.SIGCONT)
         if checks.in_time("the pause was not much longer than planned", time.monotonic() - began < PAUSE + 2):
             checks.that("a membership process that pauses for less than that is not replaced", stayed, cluster.log_tails())

@@ -21,6 +21,7 @@ def first_link(checks: Checks, mode: str = "passive", percent: int = 50) -> None
         witnesses = [Witness(cluster, n) for n in (1, 2, 3)]
         wait_together(witnesses)
         wait_for("all links", lambda: all(link["connected"] for node in cluster.nodes for link in node.links().values()), 20)
+        checks.watch()
         began = time.monotonic()
         lose(cluster, [Loss(sender, 3, percent) for sender in (1, 2)])
         time.sleep(6)  # well beyond token + consensus
@@ -32,6 +33,7 @@ def long_frames(checks: Checks, transport: str) -> None:
     """Frames grow long while nothing is lost, and cannot be cut anew once they have their numbers."""
     with Cluster("mm", transport=transport) as cluster:
         single_packets(cluster)
+        checks.watch()
         ring = cluster.node(1).ring()
         members = [Member(cluster.node(1), "sender", 60, 100, big_every=1), Member(cluster.node(2), "receiver", 60, 1)]
 

@@ -9,7 +9,7 @@ import signal
 import socket
 import subprocess
 
-from harness import Checks, Cluster, binary, skip, wait_for
+from harness import Checks, Cluster, binary, skip, verdict, wait_for
 from harness.confinement import check_process, children
 
 SAMPLE = re.compile(r'^([a-zA-Z_][a-zA-Z0-9_]*)(?:\{((?:[a-z_]+="(?:[^"\\\n]|\\.)*",?)*)\})? (-?[0-9][0-9.e+-]*)$')
@@ -114,6 +114,7 @@ def hanging(checks, where, node):
                 checks.that("and it is told that it publishes nothing", wait_for("down", lambda: up(where).get(name) == "0", 8), up(where))
         finally:
             with contextlib.suppress(ProcessLookupError):
+                verdict.resuming()
                 os.kill(pid, signal.SIGCONT)
         checks.that(f"{victim} goes on or is replaced", wait_for("all up", lambda: set(retried(where).values()) == {"1"} and node.members() == 1, 30), retried(where))
 

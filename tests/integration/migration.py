@@ -23,6 +23,7 @@ def migrate(checks, crypto):
             name = f"{crypto}, node {node} becomes {'Motet' if kind == 'm' else 'corosync'}"
             stay = [n for n in (1, 2, 3) if n != node]
             lost = {n: cluster.log(n).count(NOT_PRIMARY) for n in stay}
+            checks.watch()
             running = load(cluster, f"turn{turn}", 120, on=(1, 2, 3))
             time.sleep(0.5)
             cluster.sh("stop", node)

@@ -50,6 +50,7 @@ def run(checks, kinds, carrier, seconds, steps):
             of_kind = [i + 1 for i, k in enumerate(kinds) if k == kind]
             victim = of_kind[turn // len(steps) % len(of_kind)]
             name = f"{ring}, {what} node {victim} ({kind})"
+            checks.watch()
             running = load(cluster, f"g{turn}", 120, on=range(1, len(kinds) + 1))
             time.sleep(1)
             step(checks, cluster, name, what, victim)

@@ -80,6 +80,7 @@ def main():
                 wait_for(f"ring without node {v}", lambda: all(cluster.node(i).members() == n - 1 for i in range(1, n + 1) if i != v), 20)
                 cluster.sh("start", v)
                 wait_for(f"ring with node {v} again", lambda: all(cluster.node(i).members() == n for i in range(1, n + 1)), 30)
+            checks.watch()
             logs, ends = load(cluster, checks, name, 90, min(rate, 200), strike)
             compare(checks, name, logs, ends, gone=(victim,))
             checks.steady(f"{name}: the node is a member again", cluster.node(victim).members() == n, cluster.log_tails())

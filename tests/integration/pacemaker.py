@@ -37,6 +37,7 @@ def through(sender, receivers, value):
 
 
 def workers_die(checks, parts):
+    checks.watch()
     before = [p.daemons() for p in parts]
     ring = [p.status() for p in parts]
     marks = [len(p.log()) for p in parts]

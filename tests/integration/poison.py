@@ -16,6 +16,7 @@ def others(node):
 
 
 def poison(checks, node, what, how):
+    checks.watch()
     before, stay, ring, since = child(node, "fragile"), others(node), node.ring(), len(node.log())
     good = [node.client("fragile_client", "count") for _ in range(3)]
     for g in good:

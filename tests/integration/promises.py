@@ -59,6 +59,7 @@ class Trial:
                 verdict.invariants.append((f"{self.name}: Order", lambda: list(map(str, overlaps(self.all)))))
             wait_together(self.all)
             time.sleep(SETTLE)
+            self.checks.watch()
             self.struck = time.monotonic()
             try:
                 yield self.all
@@ -184,6 +185,7 @@ def votes(t: Trial) -> None:
         t.that("the votes are accepted", t.reload("nodeid: 3\n", "nodeid: 3\n    quorum_votes: 2\n"), t.cluster.log_tails())
         wait_for("four votes", lambda: all(total_votes(t, node) == "4" for node in (1, 2, 3)), 30)
         wait_together(t.all)
+        t.checks.watch()
         t.struck = time.monotonic()
         t.firewall(1, "ip saddr 10.77.0.3 drop")
         t.firewall(3, "ip saddr 10.77.0.1 drop")
@@ -200,6 +202,7 @@ def after_blackout(t: Trial) -> None:
         for witness in t.all:
             t.cluster.node(witness.node).cable(plugged=False)
         wait_for("five lone nodes", lambda: all((word := w.last()) and word.members == (w.node,) for w in t.all), 40)
+        t.checks.watch()
         t.struck = time.monotonic()
         for witness in t.all:
             t.cluster.node(witness.node).cable(plugged=True)
@@ -230,6 +233,7 @@ def hang(t: Trial) -> None:
         wait_for("an answer on node 3", lambda: victim.read()[-1].asked > t.struck, 30)
         unasked = overlaps(t.all, proof="still")
         t.in_time("its subscribers are told first, without asking", not unasked, unasked)
+        verdict.resuming()
         with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
             os.kill(membership, signal.SIGCONT)
         wait_together(t.all)
@@ -319,6 +323,7 @@ def slow_device(t: Trial) -> None:
         device, _ = [start_device(t.cluster, node) for node in (1, 2)]
         wait_for("the votes of the device", lambda: voting(t.cluster, 1) and voting(t.cluster, 2), 40)
         processes = tree(device.pid)
+        t.checks.watch()
         t.struck = time.monotonic()
         os.kill(processes[-1], signal.SIGSTOP)
         t.cluster.sh("stop", 2)
@@ -372,6 +377,8 @@ def paused(t: Trial) -> None:
         pids = [int(pid) for node in (1, 2, 3) for pid in t.cluster.sh("pids", node).split()]
         for length in (t.timeout, t.timeout + 0.1):
             for number in (signal.SIGSTOP, signal.SIGCONT):
+                if number == signal.SIGCONT:
+                    verdict.resuming()
                 for pid in pids:
                     os.kill(pid, number)
                 time.sleep(length)
@@ -388,6 +395,7 @@ def new_file(t: Trial) -> None:
             waiting = file.read_text().replace("quorum {\n", "quorum {\n  wait_for_all: 1\n")
             file.write_text(waiting.replace("    nodeid:", "    quorum_votes: 2\n    nodeid:"))
         for node in (1, 2, 3):
+            t.checks.watch()
             t.struck = time.monotonic()
             t.all.pop(0)
             t.cluster.node(node).stop()

@@ -191,6 +191,7 @@ def compare(checks, name, book):
             def differences(ours):
                 return "".join(f"\nnode {n}: {ours.get(n)}\n    not {theirs[n]}" for n in theirs if ours.get(n) != theirs[n])
             wait_for(f"what {whose} says ({name}: {what})", lambda: run.look() == theirs, PATIENCE, lambda: differences(run.look()))
+            checks.watch()
             time.sleep(1)   # and stays so
             ours = run.look()
             checks.steady(f"{name}: {what}: all {len(theirs)} nodes say what {whose} says", ours == theirs, differences(ours))

@@ -81,7 +81,7 @@ def judge_progress(checks: Checks, name: str, witnesses: list[Witness], begin: f
 
     verdict.wait_for(f"{name}: a quorate ring of all but one", ring, 30, lambda: story(witnesses, begin))
     changes = story(ring(), begin + 2 * TIMEOUT)
-    checks.in_time(f"{name}: a ring of all but one stands within twice the time-out, and stays", not changes, (begin, changes))
+    checks.steady(f"{name}: a ring of all but one stands within twice the time-out, and stays", not changes, (begin, changes))
 
 
 def main() -> None:
@@ -109,6 +109,7 @@ def main() -> None:
                 apply(cluster, deaf, set())
                 deaf = set()
                 wait_together(witnesses, 60)
+            checks.watch()
             apply(cluster, deaf, graph)
             deaf, begin, bad = graph, time.monotonic(), checks.bad
             time.sleep(LASTS)

@@ -33,6 +33,7 @@ def replace(checks, node, expect="has taken over"):
 
 def under_load(checks, area, path):
     one, two = area.nodes
+    checks.watch()
     before, ring = one.pids(), one.ring()
     members = [Member(node, f"member {i} of node {node.number}", ROUNDS * 0.6 + 2, 300, "replacing", big_every=41, linger=4)
                for node in area.nodes for i in (1, 2)]
@@ -92,6 +93,7 @@ def no_half_node(checks, area):
     """kill -9 of the supervisor: its children end within a second, and other nodes hear of it at once."""
     one, two = area.nodes
     pids = {name: pid for name, pid in one.pids().items() if name != "motet"}
+    checks.watch()
     since, losses = len(two.log()), two.counters().get("token_losses")
     one.process.kill()
     struck = time.monotonic()

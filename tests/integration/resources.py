@@ -133,7 +133,7 @@ def reboots(checks):
             print("skip - reboot: no user namespaces here")
             return
         if status == 97:
-            raise Late("waited 30 s for the node that is to reboot")
+            raise Late("waited 30 s for the node that is to reboot", 30)
         checks.that("with recovery reboot the node ran", os.path.exists(os.path.join(area.dir, "ready")), (status, log[-1500:]))
         checks.that("said so", "its recovery is reboot" in log, log[-800:])
         checks.that("and rebooted: the namespace ended by SIGHUP", status == 128 + signal.SIGHUP, (status, log[-800:]))

@@ -204,7 +204,7 @@ def outlived(checks, area):
     os.kill(test, signal.SIGKILL)
     os.waitpid(test, 0)
     if answer == b"-":
-        raise Late(f"waited {PATIENCE} s for a standby")
+        raise Late(f"waited {PATIENCE} s for a standby", PATIENCE)
     app = App.__new__(App)
     app.trace, app.lifeline = os.path.join(area.dir, "outlived"), None
     checks.that("an application does not outlive the test that started it", answer == b"+" and wait_for("its end", lambda: not app.processes(), 20), (app.processes(), app.lines()))

@@ -31,6 +31,7 @@ def shrink(cluster: Cluster) -> None:
 def while_idle(checks: Checks) -> None:
     with Cluster("mm", transport="knet", ping="500/10000") as cluster:
         measure_every_second(cluster)
+        checks.watch()
         ring = cluster.node(1).ring()
         shrink(cluster)
         members = load(cluster, "long", 60)

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import time
 
-from harness import Checks, Cluster, alive, binary, tree, wait_for
+from harness import Checks, Cluster, alive, binary, tree, verdict, wait_for
 from harness.loopback import config_text, free_port
 
 GOOD = config_text(["127.0.0.1"], 26405)
@@ -116,6 +116,7 @@ def hanging(checks, node):
             for command in (("status",), ("members",), ("groups",), ("--json", "status"), ("events",)):
                 answers(checks, node, f"with {victim} stopped", command)
         finally:
+            verdict.resuming()
             os.kill(pid, signal.SIGCONT)
         checks.that(f"{victim} goes on after SIGCONT", node.wait_members(1, 10) and node.pids().get(victim) == pid, (pid, node.pids(), node.log()[-600:]))
     os.kill(node.daemon(), signal.SIGSTOP)

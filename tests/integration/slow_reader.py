@@ -12,6 +12,7 @@ from harness import Checks, Cluster, Member, check_traffic, rss_kib
 from harness.traffic import ACCEPTED
 
 SILENT_S, SLOW_S = 10, 6
+FLOODS_MAX = 6
 # KiB above what a process had with its clients connected and idle. What may come to it under load:
 #   motet-cpg        32 MiB of backlog for the lagging client, the rings between it and membership (56 MiB) and 4 MiB for each of four
 #                    clients, 16 MiB for the allocator
@@ -53,13 +54,17 @@ def load(node, area, seconds, rate):
 
 def silent_round(checks, area, number, rate):
     node, name, since = area.nodes[0], f"round {number}, a silent member", len(area.nodes[0].log())
-    silent = node.client("silent", "--group", "slow", "--seconds", 60)
+    silent = node.client("silent", "--group", "slow", "--seconds", FLOODS_MAX * SILENT_S + 30)
     silent.stdout.readline()
-    members, sent = load(node, area, SILENT_S, rate)
-    check_traffic(checks, name, members)
+    sent = 0
+    for _ in range(FLOODS_MAX):  # it is cut off when its backlog is full, which takes a slow machine more than one flood
+        members, more = load(node, area, SILENT_S, rate)
+        check_traffic(checks, name, members)
+        sent += more
+        if silent.poll() is not None:
+            break
     out = silent.communicate(timeout=90)[0].strip()
-    # It is cut off only when the flooder has filled its backlog in the time given.
-    if not checks.in_time(f"{name} is cut off", silent.returncode == 0 and out.startswith("cut off"), (silent.returncode, out, sent)):
+    if not checks.that(f"{name} is cut off", silent.returncode == 0 and out.startswith("cut off"), (silent.returncode, out, sent)):
         return
     lines = [line for line in node.log()[since:].splitlines() if f"process {silent.pid} " in line and "is cut off: it does not read" in line]
     checks.that(f"{name}: one line of the log says so and why", len(lines) == 1, node.log()[since:][-800:])

@@ -71,6 +71,7 @@ def replaced(checks: Checks, name: str, before: str) -> None:
         witnesses = [Witness(cluster, n) for n in (1, 2)]
         wait_together(witnesses)
 
+        checks.watch()
         began, worker = time.monotonic(), two.pids()["motet-quorum"]
         install(BUILD, folder)
         os.kill(two.daemon(), signal.SIGUSR2)

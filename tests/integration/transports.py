@@ -15,6 +15,7 @@ KINDS = {"udp": ("udp", 4), "udp6": ("udp", 6), "udpu6": ("udpu", 6)}
 
 def kill_and_rejoin(checks, cluster, name):
     victim = 3
+    checks.watch()
     running = load(cluster, "kill", 90, 100, linger=3)
     time.sleep(1)
     cluster.sh("kill9", victim)
@@ -30,6 +31,7 @@ def kill_and_rejoin(checks, cluster, name):
 
 def partition_and_heal(checks, cluster, name):
     lonely = 3
+    checks.watch()
     running = load(cluster, "split", 90, 100, linger=3)
     time.sleep(1)
     cluster.sh("isolate", lonely)

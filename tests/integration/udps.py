@@ -52,6 +52,7 @@ def failover(checks: Checks) -> None:
     with Cluster("mmm", transport="udps", token=1000, links=2) as cluster:
         checks.that("failover: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         wait_for("all links up", lambda: all(up(cluster, n, p, lk) for n in ALL for p in ALL if p != n for lk in (0, 1)), 10)
+        checks.watch()
         before = [cluster.node(n).ring() for n in ALL]
         running = load(cluster, "one", 60)
         time.sleep(0.5)
@@ -71,6 +72,7 @@ def failover(checks: Checks) -> None:
 def keys(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
         checks.that("keys: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        checks.watch()
         before = [cluster.node(n).ring() for n in ALL]
         running = load(cluster, "keys", 120, 1000 if LONG else 300)
         rounds, bad = (100 if LONG else 10), ""
@@ -133,6 +135,7 @@ print(len(recorded), sent)
 def rubbish(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
         checks.that("rubbish: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        checks.watch()
         before = [cluster.node(n).ring() for n in ALL]
         cluster.run(2, "ip", "address", "add", "10.77.0.99/24", "dev", "eth0")
         running = load(cluster, "rubbish", 60)
@@ -192,6 +195,7 @@ def moving(checks: Checks) -> None:
                     f.write(text.replace(before, wanted))
             for n in (2, 3, 1):
                 others = [other for other in ALL if other != n]
+                checks.watch()
                 lost = [cluster.log(other).count("not quorate") for other in others]
                 cluster.sh("stop", n)
                 cluster.sh("start", n)

@@ -53,6 +53,7 @@ class Upgrade:
         kinds = self.cluster.kinds
         case = f"{kinds[: node - 1]}[{kinds[node - 1]}]{kinds[node:]}"
         name, members = f"{self.name}, cut {case}", self.under_load(f"cut-{kinds}-{node}")
+        self.checks.watch()
         begin = time.monotonic()
         self.cluster.node(node).cable(plugged=False)
         wait_together(self.but(node))
@@ -71,6 +72,7 @@ class Upgrade:
 
     def replace(self, node: int) -> None:
         name, members = f"{self.name}, node {node} is upgraded", self.under_load(f"upgrade-{node}")
+        self.checks.watch()
         begin = time.monotonic()
         self.cluster.sh("stop", node)
         wait_together(self.but(node))

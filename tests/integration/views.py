@@ -34,7 +34,7 @@ def on_terminal(node: object, keys: list[str]) -> tuple[str, int]:
             os.write(terminal, waiting.pop(0).encode())
     else:
         os.kill(pid, signal.SIGKILL)
-        raise Late(f"waited 30 s for the end of motetctl top, which drew {drawn[-300:]!r}")
+        raise Late(f"waited 30 s for the end of motetctl top, which drew {drawn[-300:]!r}", 30)
     status = os.waitpid(pid, 0)[1]
     os.close(terminal)
     return drawn.decode(errors="replace"), os.waitstatus_to_exitcode(status)

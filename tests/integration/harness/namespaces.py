@@ -110,8 +110,8 @@ class Namespaces:
     def sh(self, command: str, *args: object, timeout: float = 60, check: bool = True) -> str:
         done = subprocess.run([SCRIPT, command, self.id, *map(str, args)], env=self.env, capture_output=True, text=True, timeout=timeout)
         if check and done.returncode != 0:
-            failure = Late if re.search(r"node \d+ not ready", done.stderr) else RuntimeError
-            raise failure(f"{command} {args}: {done.stderr.strip()[-600:]}")
+            said = f"{command} {args}: {done.stderr.strip()[-600:]}"
+            raise Late(said, float(self.env["READY_WAIT"])) if re.search(r"node \d+ not ready", done.stderr) else RuntimeError(said)
         return done.stdout
 
     def up(self) -> None:

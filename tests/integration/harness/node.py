@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from .build import binary
 from .processes import name_of, parent_of, signal_all, tree
-from .verdict import wait_for
+from .verdict import resuming, wait_for
 
 if TYPE_CHECKING:
     from .cluster import Cluster
@@ -65,6 +65,7 @@ class Node(abc.ABC):
             self._paused.append(parent)
 
     def resume(self) -> None:
+        resuming()
         signal_all(self._paused, signal.SIGCONT)
 
     def pids(self) -> dict[str, int]:

@@ -3,6 +3,7 @@ stand-ins that lead there; tests/machines has the same with the real ones."""
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import shutil
@@ -13,6 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
+from . import verdict
 from .build import BUILD, LIBRARIES, binary, need_namespaces
 from .verdict import wait_for
 
@@ -87,11 +89,17 @@ class Site:
         subprocess.run(["sh", "-ec", script], check=True)
 
     def __enter__(self) -> Site:
+        verdict.at_setup([functools.partial(self.log, n) for n in range(1, self.count + 1)])
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
+        verdict.before_teardown(error)
         self.wipe()
         shutil.rmtree(self.dir, ignore_errors=True)
+
+    def log(self, n: int) -> str:
+        file = self.dir / str(n) / "log"
+        return file.read_text(errors="replace") if file.exists() else ""
 
     def run(self, n: int, *words: object) -> subprocess.CompletedProcess[str]:
         """A command on a machine."""

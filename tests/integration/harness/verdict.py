@@ -2,12 +2,16 @@
 
 Wrong is a line `not ok - `, and every failure that is not marked otherwise. Late is a line `late - ` and the exit status LATE; tests/run.py
 repeats such a test once. This file is the only one that writes either mark of lateness.
+
+A busy machine explains a short wait that runs out. It explains a long one, or a lost member, only if a node logged a stall meanwhile.
 """
 
 from __future__ import annotations
 
+import datetime
 import os
 import random
+import re
 import subprocess
 import sys
 import time
@@ -16,10 +20,17 @@ from collections.abc import Callable
 from types import TracebackType
 
 LATE = 75  # EX_TEMPFAIL
+LONG_WAIT = 30  # seconds
+# Motet's line and Corosync's: when it was written, and how many milliseconds the stall had lasted.
+STALL = re.compile(r"^(\w{3} [ \d]\d \d\d:\d\d:\d\d\.\d{3}) .*was not scheduled .*?for ([\d.]+) ms.*", re.M)
 
 
 class Late(Exception):
-    """A wait ran out."""
+    """A wait of so many seconds ran out just now."""
+
+    def __init__(self, text: str, seconds: float) -> None:
+        super().__init__(text)
+        self.timeout, self.ended = seconds, time.time()
 
 
 WAITS = (Late, subprocess.TimeoutExpired, TimeoutError)
@@ -30,6 +41,9 @@ invariants: list[tuple[str, Callable[[], list[str]]]] = []  # what holds however
 
 _marks: set[str] = set()
 _fixtures: list[tuple[int, int]] = []  # how much of both lists belongs to the fixtures around each open one
+_watched_since = 0.0
+_resumed: list[float] = []
+_judged: list[BaseException] = []
 
 
 def _mark(word: str, text: str) -> None:
@@ -41,10 +55,47 @@ def _status() -> int:
     return 1 if "not ok" in _marks else LATE if "late" in _marks else 0
 
 
+def _logged_at(stamp: str) -> float:
+    """A log has no year, and a test may run over New Year."""
+    now = time.time()
+    at = datetime.datetime.strptime(f"{time.localtime(now).tm_year} {stamp}", "%Y %b %d %H:%M:%S.%f")
+    return (at if at.timestamp() < now + 86400 else at.replace(year=at.year - 1)).timestamp()
+
+
+def stalls(since: float, until: float) -> list[str]:
+    """The nodes' lines about stalls that reach into this span of time.time(), but for those that the test brought about itself."""
+    found = []
+    for log in logs:
+        for line in STALL.finditer(log()):
+            ended = _logged_at(line[1])
+            began = ended - float(line[2]) / 1000
+            if since <= ended and began <= until and not any(began <= at <= ended + 0.001 for at in _resumed):
+                found.append(line[0])
+    return found
+
+
+def resuming() -> None:
+    """To be called just before a node that the test has stopped is continued: the stall that it will log excuses nothing."""
+    _resumed.append(time.time())
+
+
+def _judge_wait(error: BaseException) -> None:
+    """Once for each wait, as early as possible, since the logs end with their fixtures."""
+    if error in _judged:
+        return
+    _judged.append(error)
+    # A socket does not say for how long it has waited; no test gives one as long as LONG_WAIT.
+    seconds, ended = getattr(error, "timeout", 0), getattr(error, "ended", time.time())
+    if seconds >= LONG_WAIT and not stalls(ended - seconds, ended):
+        wrong("a long wait ran out, and no node logged a stall during it", error)
+
+
 def _uncaught(kind: type[BaseException], error: BaseException, where: TracebackType | None) -> None:
     traceback.print_exception(kind, error, where)
     if isinstance(error, WAITS):
-        _mark("late", str(error))
+        _judge_wait(error)
+        if "not ok" not in _marks:
+            _mark("late", str(error))
         sys.exit(_status())
 
 
@@ -64,7 +115,7 @@ def wait_for(what: str, condition: Callable[[], object], seconds: float, evidenc
         if condition():
             return True
         if over:
-            raise Late(f"waited {seconds} s for {what} {evidence()}".rstrip())
+            raise Late(f"waited {seconds} s for {what} {evidence()}".rstrip(), seconds)
         time.sleep(0.1)
 
 
@@ -77,11 +128,20 @@ def at_setup(node_logs: list[Callable[[], str]]) -> None:
     """A fixture begins. The invariants that are added from now on end with it."""
     _fixtures.append((len(logs), len(invariants)))
     logs.extend(node_logs)
+    watch()
+
+
+def watch() -> None:
+    """What the next calls of Checks.steady() ask about begins now, so earlier stalls do not excuse it. A new fixture does this itself."""
+    global _watched_since
+    _watched_since = time.time()
 
 
 def before_teardown(error: BaseException | None) -> None:
     """Fixtures call this while their files still exist. A late test may not have reached its own checks, and a crash or a broken order may
     be why it waited in vain: these must not be repeated away."""
+    if isinstance(error, WAITS):
+        _judge_wait(error)
     if isinstance(error, WAITS) or "late" in _marks:
         for name, look in invariants:
             if faults := look():
@@ -115,11 +175,13 @@ class Checks:
         """Only says that something was quick enough: late if it does not hold."""
         return self._note("late", name, condition, evidence)
 
+    watch = staticmethod(watch)
+
     def steady(self, name: str, condition: object, evidence: object = "") -> bool:
         """Holds unless a ring loses a member, which it rightly does when the machine does not run that node for as long as a token may
-        take. Late if a node's log says that this happened, else wrong. Not for order, loss, two quorate parts or crashes."""
-        if not condition and (stalls := [line for log in logs for line in log().splitlines() if "was not scheduled" in line]):
-            return self._note("late", name, condition, (stalls[-1], evidence))
+        take. Late if a node's log says that this happened since watch(), else wrong. Not for order, loss, two quorate parts or crashes."""
+        if not condition and (found := stalls(_watched_since, time.time())):
+            return self._note("late", name, condition, (found[-1], evidence))
         return self.that(name, condition, evidence)
 
     def end(self) -> None:
