@@ -117,7 +117,7 @@ bool replay(ByteView records, Stored& stored, bool& continues) {
             stored.promise.identity = in.u64();
             stored.promise.term = in.u64();
             stored.promise.vote = in.u64();
-            if (!in.ok()) return false;
+            if (!in.ok() || stored.promise.identity == 0) return false;
             continue;
         }
         const Index index = in.u64();

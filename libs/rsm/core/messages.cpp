@@ -129,7 +129,8 @@ void put(Writer& out, const Checkpoint& checkpoint) {
 }
 
 bool get(Reader& in, Checkpoint& checkpoint) {
-    return getter(in)(checkpoint.index, checkpoint.term) && get(in, checkpoint.config) && get(in, checkpoint.nodes);
+    return getter(in)(checkpoint.index, checkpoint.term) && checkpoint.index <= kIndexMax && get(in, checkpoint.config) &&
+           get(in, checkpoint.nodes);
 }
 
 void put(Writer& out, const std::vector<NodeId>& nodes) {

@@ -21,7 +21,7 @@ void Replica::append(Index index, Entry entry) {
 }
 
 void Replica::on(Member from, const Message& message, const Append& sent) {
-    if (message.term != promise_.term || sent.previous > UINT64_MAX / 2) return;
+    if (message.term != promise_.term || sent.previous > kIndexMax) return;
     follow(from);
     if (!failure_.empty()) return;
     const Index end = sent.previous + sent.entries.size();

@@ -95,6 +95,26 @@ TEST_F(RsmStore, AnyOtherChangedByteIsDamage) {
     EXPECT_EQ(read("damaged/log"), log);
 }
 
+TEST_F(RsmStore, SoIsWhatNoReplicaWritesThoughItsChecksumIsRight) {
+    const auto after = [&](const std::function<bool(Store&, Stored&)>& write) {
+        EXPECT_EQ(opened(log, snapshot), 5U);
+        Store store;
+        Stored stored;
+        EXPECT_TRUE(store.open(path, kFresh, stored) == Store::Opened::ok && write(store, stored));
+        return opened(read("log"), read("snapshot"));
+    };
+    const auto last_index = [](Store& store, Stored& stored) {
+        stored.snapshot.index = UINT64_MAX;
+        return store.save(stored.snapshot, [](rsm_out&) { return true; });
+    };
+    const auto no_identity = [](Store& store, Stored&) {
+        store.write(Promise{});
+        return store.sync();
+    };
+    EXPECT_EQ(after(last_index), 0U);
+    EXPECT_EQ(after(no_identity), 0U);
+}
+
 TEST_F(RsmStore, ALogThatIsOlderThanTheSnapshotCountsWhereItContinuesIt) {
     for (const auto& [term, last] : {std::pair<Term, Index>{7, 5}, {8, 4}}) {
         ASSERT_EQ(opened(log, snapshot), 5U);
