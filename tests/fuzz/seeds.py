@@ -12,6 +12,7 @@ from pathlib import Path
 WORDS = ("nodelist", "node", "interface", "logger_subsys", "- ", "x-", "uidgid", "services", "{}", "[]", "|", ">")
 NUMBERS = ("yes", "no", "18446744073709551615", "4294967295", "2147483648", "knet", "udpu", "rdma", "aes256")
 SEQUENCES = ("cpg", "quorum", "sam", "confdb", "store", "ring", "server", "rdma", "control", "pages", "http", "restore")
+SEQUENCES += ("heartbeat", "rsm_messages", "rsm_files")
 HEAD = "allow_unencrypted: yes\ntotem:\n  version: 2\n  cluster_name: demo\n  transport: udpu\n"
 NODES = "nodelist:\n  - nodeid: 1\n    name: alpha\n    ring0_addr: 192.0.2.1\n  - nodeid: 2\n    name: beta\n    ring0_addr: 192.0.2.2\n"
 # What no example has: sections and names that come twice, under old names, or with dots.
@@ -21,6 +22,12 @@ REPEATED = (
     "logging {;logging_daemon {;name: corosync;subsys: CPG;debug: on;};logger_subsys {;subsys: CPG;};};x-a: 1;"
 ).replace(";", "\n")
 DOTTED = 'x-a: "b"\nquorum.device.heuristics:\n  "exec_a": "b"\nuidgid:\n  - uid: 1\n'
+EDITS = 8  # the first byte of an input of file_edit_fuzz
+QUORUM = "# two\nquorum:  # votes\n  provider: corosync_votequorum\n  two_node: 1  # a pair\n"
+PAIR = (
+    "totem {;  version: 2;  transport: udpu;  config_version: 3;};# two;quorum {;  provider: corosync_votequorum;  two_node: 1;};"
+    "nodelist {;  node {;    nodeid: 1;    ring0_addr: 192.0.2.1;  };  node {;    # b;    nodeid: 2;    ring0_addr: 192.0.2.2;  };};"
+).replace(";", "\n")
 LINES = {
     "totem.version": "2",
     "totem.transport": "udpu",
@@ -61,6 +68,11 @@ class Seeds:
             lean = b"\n".join(lines) + b"\n"
             self.put("reader", file.name, kind + lean)
             self.put("reader", file.name + ".reload", kind + lean + b"\x01" + lean.replace(b"cluster_name", b"token: 4000\n  cluster_name"))
+            for edit in range(EDITS):
+                self.put("file_edit", f"{file.name}.{edit}", bytes((edit,)) + lean)
+        for edit in range(EDITS):
+            for name, text in (("yaml", HEAD + NODES + QUORUM), ("conf", PAIR)):
+                self.put("file_edit", f"pair.{name}.{edit}", bytes((edit,)) + text.encode())
         self.put("reader", "repeated", b"c" + REPEATED.encode())
         self.put("reader", "dotted", b"y" + (HEAD + NODES + DOTTED).encode())
         faults = (self.src / "tests/unit/supervisor/reader/broken.txt").read_text().splitlines()
@@ -76,6 +88,7 @@ class Seeds:
         keys = re.findall(r'^\s*\{(?:k\w+|"[^"]*"), "([^"]*)", \w+, "([^"]*)"', schema, re.M)
         words = {key[0] for key in keys} | {word for key in keys for word in key[1].split()} | set(WORDS)
         (self.out / "reader_fuzz.dict").write_text(quoted(words))
+        (self.out / "file_edit_fuzz.dict").write_text(quoted({*WORDS, "totem", "quorum", "two_node", "config_version", " #", "---", "..."}))
         sections = ("totem", "quorum", "logging", "totem.interface.0", "services.0")
         names = {f"{section}.{key[0]}=" for key in keys for section in sections}
         (self.out / "snapshot_fuzz.dict").write_text(quoted(names | set(NUMBERS)))

@@ -30,6 +30,11 @@ ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transp
 ROOMS_http_fuzz := $(ENGINE) workers/metrics
 ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma
 ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/common
+ROOMS_heartbeat_fuzz := libs/base libs/wire membership/detector
+ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
+ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core
+ROOMS_file_edit_fuzz := libs/base libs/config supervisor/reader tools/motetctl
+LIBS_file_edit_fuzz := -lyaml-cpp
 LIBS_reader_fuzz := -lyaml-cpp
 LIBS_control_fuzz := -lyaml-cpp
 LIBS_pages_fuzz := -lmicrohttpd
@@ -42,6 +47,8 @@ LIBS_texts_fuzz := -lcrypto
 PART_libs/ipc := backlog overflow server server_output
 PART_libs/worker := frame_state journal start
 PART_tests/fuzz := exercise
+PART_libs/rsm := store
+PART_tools/motetctl := file_edit
 PART_supervisor := keyfile
 PART_membership/transport := key
 PART_membership/transport/knet := notes note_reader
@@ -63,7 +70,7 @@ $(OUT)/obj/%.o: $(SRC)/%.cpp
 $(OUT)/fast/%.o: $(SRC)/%.cpp
 	@mkdir -p $(dir $@)
 	$(CXX) $(FLAGS) -O2 -c -o $@ $<
-FAST := confdb_fuzz quorum_fuzz sam_fuzz restore_fuzz store_fuzz cpg_fuzz
+FAST := confdb_fuzz quorum_fuzz sam_fuzz restore_fuzz store_fuzz cpg_fuzz file_edit_fuzz
 
 sources = $(if $(PART_$1),$(patsubst %,$(SRC)/$1/%.cpp,$(PART_$1)),$(filter-out %/main.cpp,$(wildcard $(SRC)/$1/*.cpp)))
 library = $(OUT)/$(if $(and $(filter libs/config,$2),$(filter $1,$(FAST))),fast,obj)/$2.a
