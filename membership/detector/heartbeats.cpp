@@ -268,10 +268,10 @@ std::vector<NodeId> Heartbeats::members() const {
 }
 
 // Nodes whose lists differ may never form a ring, so this is how they learn of each other's file. A node without quorum may
-// be the only one that hears two quorate rings.
+// be the only one that hears two quorate rings, and may be a member of one of them.
 std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer) const {
     std::optional<wire::QuorateRing> found;
-    if (!peer.link.usable() || (peer.member && peer.report.quorate)) return found;
+    if (!peer.link.usable() || (quorum_.quorate && peer.member && peer.report.quorate)) return found;
     if (counted_ && quorum_.quorate) return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
     if (quorum_.quorate || !peer.report.quorate) return found;
     for (const auto& [node, each] : peers_) {
@@ -285,7 +285,8 @@ std::optional<wire::QuorateRing> Heartbeats::ring_outside() const {
     std::optional<wire::QuorateRing> found;
     for (const auto& [node, peer] : peers_) {
         const std::optional<wire::QuorateRing>& ring = peer.report.quorate_ring;
-        if (peer.member || !peer.link.usable() || !ring || ring->file.rule == config_.file.rule) continue;
+        if ((peer.member && peer.report.quorate) || !peer.link.usable() || !ring) continue;
+        if (ring->file.rule == config_.file.rule) continue;
         // What a node says itself is more recent than what is passed on.
         const auto holder = peers_.find(ring->file.holder);
         if (ring->file.holder != node && holder != peers_.end() && holder->second.link.usable()) continue;
@@ -314,11 +315,15 @@ bool Heartbeats::needs_new_ring(Instant now) const {
     return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
 }
 
+bool Heartbeats::is_majority() const {
+    const VotingRule& rule = config_.file.rule;
+    return rule.votes_of(members()) * 2 > rule.node_votes();
+}
+
 // A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait, or it would meet the
 // others late.
 Instant Heartbeats::granted_to_others_until(bool inherited) const {
-    const VotingRule& rule = config_.file.rule;
-    const bool majority = inherited && rule.votes_of(members()) * 2 > rule.node_votes();
+    const bool majority = inherited && is_majority();
     Instant until;
     for (const auto& [node, peer] : peers_)
         if (!peer.member) until = std::max(until, majority ? peer.granted.until() : peer.granted.own_until());

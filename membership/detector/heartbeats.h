@@ -78,6 +78,8 @@ public:
     bool needs_new_ring(Instant now) const;
     // Until when a non-member may count the vote of this node. `inherited`: also by what earlier processes have granted.
     Instant granted_to_others_until(bool inherited = false) const;
+    // Whether the members have more than half of the nodes' votes.
+    bool is_majority() const;
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }

@@ -134,8 +134,10 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
 }
 
+// A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
 bool Node::waits_for_non_members() {
-    return held_.service == sync::kCmap && heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)) > now_;
+    if (held_.service != sync::kCmap || heartbeats_.is_majority()) return false;
+    return heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)) > now_;
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.

@@ -56,7 +56,7 @@ public:
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.
     virtual bool may_merge(NodeId) { return true; }
-    // The synchronisation cannot begin until leases of nodes outside the ring have ended.
+    // This is a minority whose synchronisation cannot begin until leases of nodes outside the ring have ended.
     virtual bool waits_for_non_members() { return false; }
     // Whether to take over that one member has given up another.
     virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
