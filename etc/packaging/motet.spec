@@ -50,10 +50,10 @@ tar --strip-components=1 -xf %{SOURCE0}
 
 %build
 %configure --docdir=%{documents} --with-knet --with-rdma --with-microhttpd
-%make_build
+%make_build noinst_PROGRAMS=
 
 %install
-%make_install
+%make_install noinst_PROGRAMS=
 rm -f %{buildroot}%{_libdir}/*.la
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d %{buildroot}%{documents}
 mkdir -p %{buildroot}%{documents}/docs
