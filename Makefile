@@ -1,7 +1,7 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-long check-parity check-sanitized check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures help prepare
+.PHONY: all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-architectures help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -44,6 +45,24 @@ def build(out: Path, targets: list[str], dry: bool = False) -> None:
     # Not under the rules of the make that may have started us.
     environment = {k: v for k, v in os.environ.items() if k not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL")}
     subprocess.run([*command, *(["-n"] if dry else [])], check=True, cwd=SRC, env=environment, stdout=subprocess.DEVNULL if dry else None)
+
+
+def all_would_link() -> bool:
+    """Linking all targets takes minutes. In its place: a target is linked with NAME.cpp wherever it, or such a source, reads NAME.h."""
+    command = ["make", "-s", "--no-print-directory", "-j1", "-f", "tests/fuzz/targets.mk", "sources"]
+    good = True
+    for line in subprocess.run(command, check=True, cwd=SRC, capture_output=True, text=True).stdout.splitlines():
+        target, *linked = (SRC / name for name in line.split())
+        waiting, seen = [target], {target}
+        while waiting:
+            headers = [SRC / name for name in re.findall(r'^#include "(.*)"', waiting.pop().read_text(), re.M)]
+            found = {file for header in headers for file in (header, header.with_suffix(".cpp")) if file.exists()} - seen
+            seen |= found
+            waiting += found
+        if missing := sorted(str(file.relative_to(SRC)) for file in seen - {target, *linked} if file.suffix == ".cpp"):
+            print(f"FAULT: targets.mk does not link {target.stem} with", *missing, flush=True)
+            good = False
+    return good
 
 
 def environment() -> dict[str, str]:
@@ -107,7 +126,8 @@ def main() -> int:
     build(out, targets)
     targets = targets or sorted(file.stem for file in (out / "bin").glob("*_fuzz"))
     seeds.make(SRC, out)
-    good = run_known(out, targets)
+    good = all_would_link()
+    good &= run_known(out, targets)
     for target in targets:
         good &= run_target(out, target, options.seconds)
     return 0 if good else 1

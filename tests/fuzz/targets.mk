@@ -26,9 +26,9 @@ ROOMS_reader_fuzz := $(ENGINE) $(CONFDB) workers/quorum supervisor/reader
 ROOMS_snapshot_fuzz := $(ENGINE) $(CONFDB) workers/quorum
 ROOMS_control_fuzz := $(ENGINE) $(CONFDB) supervisor/reader
 ROOMS_pages_fuzz := $(ENGINE) $(CONFDB) workers/metrics
-ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transport/knet supervisor
+ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transport/common membership/transport/knet supervisor
 ROOMS_http_fuzz := $(ENGINE) workers/metrics
-ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma
+ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma membership/transport/common
 ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/common
 ROOMS_heartbeat_fuzz := libs/base libs/wire membership/detector
 ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
@@ -45,7 +45,7 @@ LIBS_texts_fuzz := -lcrypto
 
 # Of these rooms only a part; of all others everything but main.cpp.
 PART_libs/ipc := backlog overflow server server_output
-PART_libs/worker := frame_state journal start
+PART_libs/worker := frame_state journal requests start
 PART_tests/fuzz := exercise
 PART_libs/rsm := store
 PART_tools/motetctl := file_edit
@@ -53,7 +53,7 @@ PART_supervisor := keyfile
 PART_membership/transport := key
 PART_membership/transport/knet := notes note_reader
 PART_membership/transport/rdma := link link_traffic peer
-PART_membership/transport/common := address
+PART_membership/transport/common := address segments
 
 TARGETS := $(patsubst ROOMS_%,%,$(filter ROOMS_%_fuzz,$(.VARIABLES)))
 ifneq ($(shell pkg-config --exists libmicrohttpd && echo yes),yes)
@@ -74,6 +74,9 @@ FAST := confdb_fuzz quorum_fuzz sam_fuzz restore_fuzz store_fuzz cpg_fuzz file_e
 
 sources = $(if $(PART_$1),$(patsubst %,$(SRC)/$1/%.cpp,$(PART_$1)),$(filter-out %/main.cpp,$(wildcard $(SRC)/$1/*.cpp)))
 library = $(OUT)/$(if $(and $(filter libs/config,$2),$(filter $1,$(FAST))),fast,obj)/$2.a
+# A room that has moved would only show when its targets are linked.
+$(foreach target,$(TARGETS),$(foreach room,$(ROOMS_$(target)),$(if $(call sources,$(room)),,$(error $(target): $(room) has no sources))))
+$(foreach file,$(wildcard $(SRC)/tests/fuzz/*_fuzz.cpp),$(if $(ROOMS_$(basename $(notdir $(file)))),,$(error $(file) has no rooms)))
 define archive
 $(OUT)/$1/$2.a: $(patsubst $(SRC)/%.cpp,$(OUT)/$1/%.o,$(call sources,$2))
 	@rm -f $$@
@@ -89,5 +92,9 @@ $(OUT)/bin/$1: $(SRC)/tests/fuzz/$1.cpp $(foreach room,$(ROOMS_$1),$(call librar
 	$(CXX) $(FLAGS) -fsanitize=fuzzer,$(SANITIZE) -o $$@ $$< -Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $(LIBS_$1)
 endef
 $(foreach target,$(TARGETS),$(eval $(call program,$(target))))
+# A line for each target, with all that it is linked with.
+.PHONY: sources
+sources:
+	@$(foreach target,$(TARGETS),echo $(SRC)/tests/fuzz/$(target).cpp $(foreach room,$(ROOMS_$(target)),$(call sources,$(room)));)
 .SECONDARY:
 -include $(shell find $(OUT) -name '*.d' 2>/dev/null)

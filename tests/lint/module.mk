@@ -3,6 +3,10 @@ dist_check_SCRIPTS += tests/lint/layers.sh
 EXTRA_DIST += tests/lint/layers.py tests/lint/layers.txt tests/lint/distribution.py tests/lint/new_files.py
 TESTS += tests/lint/layers.sh
 
+# The goals of make that no other test reaches.
+dist_check_SCRIPTS += tests/lint/goals.py
+TESTS += tests/lint/goals.py
+
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py
 TESTS += tests/runner_test.py
