@@ -42,7 +42,7 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     if (count > kNodesMax) return {{}, Malformed::count};
     if (in.remaining() < count * sizeof(NodeId)) return {{}, Malformed::truncated};
     for (std::uint32_t i = 0; i < count; ++i) beat.reachable.push_back(in.u32());
-    // A heartbeat of release 596c320 ends here.
+    // A heartbeat of release 0.3 ends here.
     Departure reason = Departure::unknown;
     if (in.remaining() != 0) {
         reason = static_cast<Departure>(in.u8());

@@ -27,7 +27,7 @@ struct LeaseTable {
 // Appends.
 void encode_lease_table(const LeaseTable& table, Bytes& out);
 std::optional<LeaseTable> decode_lease_table(Reader& in);
-// Up to `entries`, where a table of release 596c320 ends.
+// Up to `entries`, where a table of release 0.3 ends.
 std::optional<LeaseTable> decode_lease_table_head(Reader& in);
 
 // What the clients of the quorum worker can read by now. It travels as one word of shared memory.

@@ -44,7 +44,7 @@ bool read_files(Reader& in, std::vector<FileRule>& files) {
 void write_statement(Writer& out, const Statement& statement) {
     out.u64(statement.serial);
     out.u8(statement.quorate ? 1 : 0);
-    out.u8(0);  // release 596c320 does not count the votes of a node that says 1 here
+    out.u8(0);  // release 0.3 does not count the votes of a node that says 1 here
     write_terms(out, statement.terms);
     write_file_rule(out, statement.file);
     write_files(out, statement.in_force);

@@ -27,7 +27,7 @@ struct Statement {
     std::uint64_t serial = 0;  // counts the sender's statements
     bool quorate = false;
     Terms terms;
-    // The rest is empty in a statement of release 596c320.
+    // The rest is empty in a statement of release 0.3.
     FileRule file;                   // the sender's own
     std::vector<FileRule> in_force;  // in the ring that it comes from
     std::uint32_t members = 0;       // of that ring

@@ -11,7 +11,7 @@
 
 namespace motet::sync {
 
-// Service ids of Corosync that take part in synchronisation, and ours. Releases 397fc09 and 355fe9d list 40 instead of kMotet,
+// Service ids of Corosync that take part in synchronisation, and ours. Releases 0.1 and 0.2 list 40 instead of kMotet,
 // and would go on too early without a node that they took for their like.
 inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 31;
 
@@ -23,7 +23,7 @@ enum Feature : std::uint32_t {
     kInheritedLeases = 4,  // if all members do: what an earlier process has granted is waited out, unless a quorate ring is heard
 };
 inline constexpr std::uint32_t kOwnFeatures = kLeases | kMotetRing | kInheritedLeases;
-inline constexpr std::uint32_t kImpliedFeatures = kLeases | kMotetRing;   // of release 596c320, which lists kMotet and states none
+inline constexpr std::uint32_t kImpliedFeatures = kLeases | kMotetRing;   // of release 0.3, which lists kMotet and states none
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.
 using Round = std::uint64_t;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through an upgrade in place.
 
-The upgrade needs the tree of a release that reads CLOCK_MONOTONIC and has leases, such as 596c320, in MOTET_OTHER_BUILD."""
+The upgrade needs the tree of a release that reads CLOCK_MONOTONIC and has leases, such as 0.3, in MOTET_OTHER_BUILD."""
 from __future__ import annotations
 
 import os

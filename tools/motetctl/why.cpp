@@ -101,7 +101,7 @@ std::string about_node(const std::vector<History>& all, std::int64_t node, std::
            "stood still.\n";
 }
 
-// Events of 596c320 name none.
+// Events of release 0.3 name none.
 std::string reason_for_leaving(const Json& event) {
     return ": " + text_of(event, "reason", "it has bad links to other members, or its membership process stood still") +
            ".\n";
@@ -115,7 +115,7 @@ std::string departure(const History& here, const Departure& one, const RingChang
         if (number_of(event, "stepped_aside") == one.node) return who + " stepped aside" + reason_for_leaving(event);
         if (number_of(event, "stepped_aside", -1) == here.node)
             return who + " went on without this node, which stepped aside" + reason_for_leaving(event);
-        if (number_of(event, "ended") == one.node)  // only in events of 355fe9d
+        if (number_of(event, "ended") == one.node)  // only in events of release 0.2
             return who + " ended: its machine answers, but no motet-membership runs there.\n";
     }
     if (change.announced) return who + " left: a leave was announced, as at an orderly stop.\n";

@@ -8,7 +8,7 @@
 namespace motet::ctl {
 namespace {
 
-// As the releases 397fc09 and 355fe9d have stored it: without fields.
+// As the releases 0.1 and 0.2 have stored it: without fields.
 Json event(std::int64_t time_ms, const char* process, const char* kind, const char* text) {
     return events_of(Json{{"time_ms", time_ms}, {"process", process}, {"kind", kind}, {"text", text}}.dump() + "\n").at(0);
 }

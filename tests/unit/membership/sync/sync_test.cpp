@@ -348,7 +348,7 @@ TEST(Sync, FeaturesAreAgreedOnOneByOne) {
     const Nodes members = {1, 2, 3, 4};
     const RingId ring{1, 8};
     node.sync.regular(ring, members, node);
-    node.sync.deliver(2, build(ring, {2, kMotet}), false, node);                   // release 596c320
+    node.sync.deliver(2, build(ring, {2, kMotet}), false, node);                   // release 0.3
     node.sync.deliver(3, build(ring, {2, kMotet}, kLeases | 0x100), false, node);  // a later one
     node.sync.deliver(4, build(ring, {2}, kOwnFeatures), false, node);             // Corosync, with whatever was in those bytes
     EXPECT_TRUE(node.sync.has(2, kLeases) && node.sync.has(2, kMotetRing) && node.sync.has(3, kLeases));
