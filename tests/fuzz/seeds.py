@@ -28,6 +28,7 @@ PAIR = (
     "totem {;  version: 2;  transport: udpu;  config_version: 3;};# two;quorum {;  provider: corosync_votequorum;  two_node: 1;};"
     "nodelist {;  node {;    nodeid: 1;    ring0_addr: 192.0.2.1;  };  node {;    # b;    nodeid: 2;    ring0_addr: 192.0.2.2;  };};"
 ).replace(";", "\n")
+TWICE = "quorum {;  two_node: 1;  two_node: 1;};totem {;  config_version: 4;};nodelist {;};".replace(";", "\n")
 LINES = {
     "totem.version": "2",
     "totem.transport": "udpu",
@@ -71,7 +72,7 @@ class Seeds:
             for edit in range(EDITS):
                 self.put("file_edit", f"{file.name}.{edit}", bytes((edit,)) + lean)
         for edit in range(EDITS):
-            for name, text in (("yaml", HEAD + NODES + QUORUM), ("conf", PAIR)):
+            for name, text in (("yaml", HEAD + NODES + QUORUM), ("conf", PAIR), ("twice", PAIR + TWICE)):
                 self.put("file_edit", f"pair.{name}.{edit}", bytes((edit,)) + text.encode())
         self.put("reader", "repeated", b"c" + REPEATED.encode())
         self.put("reader", "dotted", b"y" + (HEAD + NODES + DOTTED).encode())

@@ -130,11 +130,17 @@ bool FileEdit::set(std::string_view section_name, std::string_view key, std::str
 }
 
 bool FileEdit::erase(std::string_view section_name, std::string_view key) {
-    const Range range = section(section_name);
-    if (range.empty()) return false;
-    const Range old = find(children({range.first + 1, range.end}), key);
-    lines_.erase(lines_.begin() + static_cast<std::ptrdiff_t>(old.first),
-                 lines_.begin() + static_cast<std::ptrdiff_t>(old.end));
+    if (section(section_name).empty()) return false;
+    // Corosync's syntax lets a key and its section come more than once, and an earlier one would count then.
+    std::vector<Range> found;
+    for (const Range part : children({0, lines_.size()})) {
+        if (name_in(lines_[part.first]) != section_name) continue;
+        for (const Range setting : children({part.first + 1, part.end}))
+            if (name_in(lines_[setting.first]) == key) found.push_back(setting);
+    }
+    for (auto old = found.rbegin(); old != found.rend(); ++old)
+        lines_.erase(lines_.begin() + static_cast<std::ptrdiff_t>(old->first),
+                     lines_.begin() + static_cast<std::ptrdiff_t>(old->end));
     return true;
 }
 

@@ -38,6 +38,12 @@ TEST(FileEdit, SpeaksCorosyncsSyntax) {
               "\tnode {\n\t\tnodeid: 3\n\t\tname: c\n\t}\n}\nquorum {\n}\n");
 }
 
+TEST(FileEdit, ErasesAKeyWhereverItIsRepeated) {
+    FileEdit edit("quorum {\ntwo_node: 1\ntwo_node: 1\n}\nother {\ntwo_node: 1\n}\nquorum {\nwait_for_all: 1\n}\n");
+    EXPECT_TRUE(edit.erase("quorum", "two_node"));
+    EXPECT_EQ(edit.text(), "quorum {\n}\nother {\ntwo_node: 1\n}\nquorum {\nwait_for_all: 1\n}\n");
+}
+
 TEST(FileEdit, LeavesASectionOnOneLineAlone) {
     const std::string text = "totem: {version: 2}\nnodelist: [{nodeid: 1}]\n";
     FileEdit edit(text);
