@@ -21,7 +21,7 @@
 #include "libs/control/control.h"
 #include "libs/feed/feed.h"
 #include "libs/loop/loop.h"
-#include "libs/metrics/status_page.h"
+#include "libs/metrics/values.h"
 #include "libs/ring/ring.h"
 #include "libs/ring/segment.h"
 #include "libs/wire/client_cpg.h"
