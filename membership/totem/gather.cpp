@@ -190,7 +190,10 @@ void Core::on_join(ByteView frame) {
             heed = from != config_.self && !failed.contains(config_.self) &&
                    (contains(memb_, from) ? join->ring_seq >= ring_.seq : may_merge() && out_->may_merge(from));
             break;
-        case State::gather: heed = proc_.contains(from) || out_->may_merge(from); break;
+        case State::gather:
+            // A stranger that has given this node up brings only its lists, and the ring would wait for the dead nodes in them.
+            heed = proc_.contains(from) || (!failed.contains(config_.self) && out_->may_merge(from));
+            break;
         case State::commit:
             // Lists only grow. Who gives up a member of the proposed ring, or has learned of one more node, did so after it had agreed, and
             // will not take the commit token.
