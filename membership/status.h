@@ -1,4 +1,4 @@
-// The membership process's page of status, as JSON text; the fields are documented in docs/reference/motetctl-json.md.
+// The membership process's page of status, as JSON text; the fields are documented in motetctl-json(5).
 #pragma once
 #include <map>
 #include <string>

@@ -22,7 +22,7 @@ struct Field {  // NOLINT(clang-analyzer-optin.performance.Padding): in the orde
     Type type;
 };
 
-// Their meaning stands in docs/reference/motetctl-json.md.
+// Their meaning stands in motetctl-json(5).
 constexpr Field kFields[] = {
     {EventKind::view, "ring", Type::text},
     {EventKind::view, "members", Type::numbers},

@@ -19,7 +19,7 @@ class TakeOver;
 struct Event {
     std::string_view process;        // "motet", or a child's name
     pid_t pid = 0;                   // 0: none in particular
-    std::string_view kind;           // stands in docs/reference/motetctl-json.md
+    std::string_view kind;           // stands in motetctl-json(5)
     log::Level level = log::Level::notice;
     std::string text = {};
     EventKind reported = EventKind::none;   // of an event that a child reports, with its fields as they came

@@ -57,7 +57,7 @@ tar --strip-components=1 -xf %{SOURCE0}
 rm -f %{buildroot}%{_libdir}/*.la
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d %{buildroot}%{documents}
 mkdir -p %{buildroot}%{documents}/docs
-cp -R docs/guide docs/reference docs/internals %{buildroot}%{documents}/docs
+cp -R docs/README.md docs/guide docs/reference docs/internals %{buildroot}%{documents}/docs
 # The starter file names this path, and it is recognised by its checksum.
 ln -s docs/guide/installation.md %{buildroot}%{documents}
 

@@ -8,7 +8,7 @@
 //   supervisor:  supervisor/report.cpp
 //
 // All values of a process are written at once: what is not written again is gone. At most five times a second (frame). Names
-// in use: Corosync's own where it has one (docs/reference/statistics.md); else stats.worker.<process>.<name>. Which process may publish
+// in use: Corosync's own where it has one (cmap_keys(7)); else stats.worker.<process>.<name>. Which process may publish
 // which names stands in publishers.cpp; others are ignored.
 #pragma once
 #include <cstddef>

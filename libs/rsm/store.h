@@ -1,4 +1,4 @@
-// A replica's directory: `log`, `snapshot` and `lock`; docs/reference/rsm.md has their formats. Without a directory only snapshots
+// A replica's directory: `log`, `snapshot` and `lock`; docs/internals/rsm.md has their formats. Without a directory only snapshots
 // for newcomers are kept, in memory.
 #pragma once
 #include <functional>

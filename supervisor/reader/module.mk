@@ -15,7 +15,7 @@ motet_config_SOURCES = supervisor/reader/main.cpp
 motet_config_LDADD = supervisor/reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
 	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
 
-dist_man5_MANS = docs/man/motet.yaml.5 docs/man/corosync.conf.5 docs/man/votequorum.5
+dist_man5_MANS = docs/man/motet.yaml.5 docs/man/corosync.conf.5 docs/man/votequorum.5 docs/man/motetctl-json.5
 dist_man7_MANS += docs/man/cmap_keys.7
 
 EXTRA_DIST += etc/motet.yaml etc/examples/corosync-udpu.conf etc/examples/one-machine.yaml etc/examples/three-nodes-udp.yaml \

@@ -159,7 +159,7 @@ std::string help() {
     }
     return out +
            "Options:\n"
-           "  --json              the same as JSON (schema: docs/reference/motetctl-json.md)\n"
+           "  --json              the same as JSON (schema: motetctl-json(5))\n"
            "  --runtime-dir DIR   of the daemon (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR
            ")\n"
            "  --timeout SECONDS   how long to wait for the daemon (default: 2.5)\n"

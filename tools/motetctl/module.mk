@@ -22,4 +22,4 @@ motetctl_SOURCES += tools/motetctl/agent.cpp tools/motetctl/agent.h tools/motetc
 motetctl_LDADD += libs/client/libcfg.la
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS)
-dist_man8_MANS += docs/man/motetctl-sam.8
+dist_man8_MANS += docs/man/motetctl-sam.8 docs/man/motet-sam.8

@@ -5,7 +5,7 @@
 
 namespace motet::ctl {
 
-// Gives such an event the fields of docs/reference/motetctl-json.md; one that has fields stays as it is.
+// Gives such an event the fields of motetctl-json(5); one that has fields stays as it is.
 void add_fields(Json& event);
 
 }  // namespace motet::ctl

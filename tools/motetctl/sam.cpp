@@ -38,7 +38,7 @@ constexpr const char* kHelp =
     "  run [RUN-OPTION]... -- PROGRAM [ARGUMENT]...\n"
     "                              put a program under supervision; motet need not run\n"
     "Options:\n"
-    "  --json                      the same as JSON (schema: docs/reference/motetctl-json.md)\n"
+    "  --json                      the same as JSON (schema: motetctl-json(5))\n"
     "  --runtime-dir DIR           of the daemon (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")\n"
     "  --help\n"
     "Options of run:\n"

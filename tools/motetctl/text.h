@@ -1,4 +1,4 @@
-// What motetctl prints: for people, or as JSON by the schema of docs/reference/motetctl-json.md. The sections come from processes that
+// What motetctl prints: for people, or as JSON by the schema of motetctl-json(5). The sections come from processes that
 // may be broken: every field is optional, no control character reaches the terminal.
 #pragma once
 #include <string>

@@ -1,4 +1,4 @@
-// One replica, without I/O or clock. The protocol is Raft (Ongaro and Ousterhout, 2014) over a process group; docs/reference/rsm.md
+// One replica, without I/O or clock. The protocol is Raft (Ongaro and Ousterhout, 2014) over a process group; docs/internals/rsm.md
 // says where it differs. Safety rests on majorities alone: messages may be lost, and views may come late or differ. The
 // group's views make failover quick, and since all hear every acknowledgement, each replica finds out by itself what is
 // committed.
