@@ -7,6 +7,9 @@ TESTS += tests/lint/layers.sh
 dist_check_SCRIPTS += tests/lint/goals.py
 TESTS += tests/lint/goals.py
 
+dist_check_SCRIPTS += tests/lint/documents.py
+TESTS += tests/lint/documents.py
+
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py
 TESTS += tests/runner_test.py
