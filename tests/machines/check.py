@@ -4,6 +4,7 @@
   check.py --tarball FILE --version V [--only STEP,...] [--packages SUITE=DIR]... [--keep]
 
 Machines are containers with systemd of their own (tests/machines/machines). Steps:
+  tutorial  the commands of docs/guide/tutorial.md on three empty machines print what that page shows
   migrate   three nodes of Debian's corosync with Pacemaker and a resource, Debian 12 and 13 mixed, become Motet one by one
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged
@@ -33,6 +34,7 @@ import cluster_tools
 import day_two
 import fencing
 import package
+import tutorial
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import succeeds, tool, works_again
 
@@ -386,7 +388,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing")
+    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -405,9 +407,11 @@ def main() -> int:
     os.environ.setdefault("MACHINES", "motet-check")
     directory = HOME / "motet-machines"
     directory.mkdir(parents=True, exist_ok=True)
-    if unknown := set(steps) - {"migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
+    if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH else SUITES
+    if steps == ["tutorial"]:
+        suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
         root["fresh"] = make_root("trixie", directory / "fresh", FRESH)
@@ -461,7 +465,13 @@ def main() -> int:
             for suite in suites:
                 unit_tests(checks, directory, root[suite], options.tarball, options.version)
 
+    def first_cluster() -> None:
+        if "tutorial" in steps:
+            tutorial.check(checks, make_root("bookworm", directory / "empty", tutorial.EMPTY), packages["bookworm"])
+
     try:
+        # Alone and first, as the page names the addresses of its machines.
+        side_by_side(checks, first_cluster)
         side_by_side(checks, one_cluster, another)
         side_by_side(checks, managed_cluster, single_machines)
         side_by_side(checks, changed_cluster, fenced_cluster)
