@@ -88,6 +88,15 @@ def called_back(case):
     return not case.world_before.is_plain() and stayed != case.view.members and case.file.surplus(stayed) <= 0
 
 
+def device_awaited(case):
+    node = case.difference.node
+    theirs = case.corosync[node]
+    if case.difference.kind != QUORUM or not case.file.device or theirs.heard or theirs.members != case.view.members:
+        return False
+    was_lost = node in case.before and not case.before[node].quorate and not case.before[node].heard
+    return was_lost or case.file.surplus(theirs.members & case.world.around(node), device=True) <= 0
+
+
 def tie_not_gained(case):
     if not (case.lacks_only_quorum() and case.has_option("auto_tie_breaker") and case.file.surplus(case.view.members) == 0):
         return False
@@ -121,6 +130,10 @@ def other_file(case):
         return False
     if not _may_be_quorum(case.file, members):
         return True
+    # corosync-qnetd gives no vote by ffsplit while its clients' node lists differ.
+    lists = {frozenset(file.votes) for file in case.world.loaded.values()}
+    if case.file.device == "ffsplit" and len(lists) > 1 and case.file.surplus(members) <= 0:
+        return True
     # A side at work keeps quorum when nodes without quorum come.
     at_work = {case.before[node].members for node in members if case.brought_quorum(node)}
     if len(at_work) == 1 and isinstance(case.step, (Start, Heal)) and case.brought_quorum(case.difference.node):
@@ -144,6 +157,7 @@ RULES = {
     "bad-link": bad_link,
     "lists-differ": lists_differ,
     "called-back": called_back,
+    "device-awaited": device_awaited,
     "tie-not-gained": tie_not_gained,
     "odd-tie": odd_tie,
     "last-man-waits": last_man_waits,

@@ -169,6 +169,12 @@ def rules():
     comes = history(file("123"), Stop(3), Start(nodes("3"), file("1234567", edition=2)))
     expect("a side at work loses quorum to such a file", UNLISTED, comes, "123+", "123-", earlier="12+")
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
+    stale = history(file("123", device="ffsplit"), Stop(1), Start(nodes("1"), file("12", device="ffsplit", edition=2)), Stop(3))
+    expect("a tie while the device's server sees two lists", "other-file", stale, "12+", {**rings("12+"), 2: rings("12-")[2]})
+    arbitrated = file("1234", device="ffsplit")
+    for gone, wanted in (("234", "device-awaited"), ("34", UNLISTED)):
+        old = [{1: View(quorate, nodes("1234"), nodes(""))} for quorate in (True, False)]
+        expect(f"both show the old ring without {gone}", wanted, history(arbitrated, Kill(nodes(gone))), *old)
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
     page = pathlib.Path(TOP, "docs/reference/quorum.md").read_text()
