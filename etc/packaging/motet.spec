@@ -72,7 +72,6 @@ if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconf
 fi
 # An engine that runs is replaced under its process id: ring, services and clients stay.
 [ "$1" -lt 2 ] || systemctl kill --kill-who=main --signal=USR2 motet.service >/dev/null 2>&1 || :
-! systemctl --quiet is-active motet.service 2>/dev/null || systemctl start --no-block motet-await-reset.service || :
 
 %preun
 [ "$1" != 0 ] || systemctl disable --now corosync.service >/dev/null 2>&1 || :

@@ -28,6 +28,9 @@ FAULTS = {
     # What an administrator or a monitor does next.
     "it is killed and restarted": f"{KILL}; sleep 1; systemctl restart --no-block corosync",
     "it is killed and started": f"{KILL}; sleep 1; systemctl start --no-block corosync",
+    "it is killed and restarted without the waiting unit": (
+        f"systemctl stop motet-await-reset; {KILL}; sleep 1; systemctl restart --no-block corosync"
+    ),
     "it is killed and stopped": f"{KILL}; sleep 1; systemctl stop --no-block corosync",
     "it is killed, and Pacemaker restarted": f"{KILL}; sleep 1; systemctl restart --no-block pacemaker",
     "it is ended by TERM and restarted": f"{KILL.replace('KILL', 'TERM')}; sleep 1; systemctl restart --no-block corosync",
