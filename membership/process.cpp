@@ -148,7 +148,7 @@ Process::Ended Process::start(control::Message& message) {
     poller_ = std::make_unique<loop::Poller>(std::move(*poller));
     (void)!poller_->add(control::kChildFd, kTagControl);
 
-    // Without a supervisor the ring is left in order, which its closed socket brings about, but never later than in a second.
+    // Without a supervisor this process ends: its closed socket brings that about, or else this alarm.
     std::signal(SIGTERM, [](int) { ::alarm(1); });
     // The last privileged acts are behind: sockets with large buffers, the state file, memory. The network has not been read yet.
     if (const std::string why = lock_memory(); !why.empty()) unenforced_.push_back("membership: memory is not locked (" + why + ")");
@@ -206,7 +206,9 @@ Process::Ended Process::run() {
             sleep();
         }
     }
-    if (started_) {
+    // The death of the engine must look like one. Pacemaker does not fence a node that goes during its own shutdown, so only the
+    // others' wait for this node gives sbd the time to reset it.
+    if (started_ && !orphaned_) {
         send_the_rest();
         withdraw_quorum(kWithdrawalMax);
         node_->leave(now_);
@@ -273,7 +275,6 @@ void Process::send_the_rest() {
             waiting |= link->holding() && link->broken() == nullptr;
         }
         if (!waiting && node_->totem().all_sent()) return;
-        if (orphaned_ && node_->totem().waiting_for_sync()) return;     // its services have ended too, and the others wait for them
         if (!round()) handle(poller_->wait(std::min(node_->deadline(), now_ + milliseconds(5))));
     }
     MOTET_LOG(warning, "node %u leaves without having sent all its messages: the ring does not turn", settings_.self().id);

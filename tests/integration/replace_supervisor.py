@@ -90,10 +90,9 @@ def write(path, text):
 
 
 def no_half_node(checks, area):
-    """kill -9 of the supervisor: its children end within a second, and other nodes hear of it at once."""
+    """kill -9 of the supervisor: its children end within a second, and to other nodes that is a failure, which leaves time for fencing."""
     one, two = area.nodes
     pids = {name: pid for name, pid in one.pids().items() if name != "motet"}
-    checks.watch()
     since, losses = len(two.log()), two.counters().get("token_losses")
     one.process.kill()
     struck = time.monotonic()
@@ -103,7 +102,7 @@ def no_half_node(checks, area):
     print(f"# all children had ended after {took * 1000:.0f} ms")
     one.process.wait()
     checks.that("the other node goes on alone", two.wait_members(1, 10), two.log()[since:][-500:])
-    checks.steady("it was told and did not have to miss the token", losses is not None and two.counters().get("token_losses") == losses, (losses, two.counters()))
+    checks.that("only after it has missed the token", losses is not None and two.counters().get("token_losses") > losses, (losses, two.counters()))
     one.start()
     checks.that("the node comes back with a new supervisor", one.wait_members(2, 20), one.log()[-800:])
 
