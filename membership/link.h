@@ -45,7 +45,7 @@ public:
 
     // Of the quorum worker: what it says now, if that is news.
     std::optional<wire::QuorumState> take_quorum_state();
-    std::uint64_t votes_needed() { return submit_.page()->votes_needed.load(std::memory_order_relaxed); }
+    wire::VotesNeeded votes_needed() { return wire::VotesNeeded::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }
 
     // Another process has served this worker before, and take_over() is still to come.
     bool inherited() const { return inherited_; }

@@ -261,7 +261,7 @@ void Process::withdraw_quorum(Duration most) {
 
 void Process::read_quorum_state() {
     Link* const link = serving(sync::kQuorum);
-    node_->on_votes_needed(link != nullptr ? link->votes_needed() : 0);
+    node_->on_votes_needed(link != nullptr ? link->votes_needed() : wire::VotesNeeded{});
     if (const auto state = link != nullptr ? link->take_quorum_state() : std::nullopt) node_->on_quorum_state(*state, now_);
 }
 

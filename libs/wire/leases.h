@@ -30,6 +30,17 @@ std::optional<LeaseTable> decode_lease_table(Reader& in);
 // Up to `entries`, where a table of release 0.3 ends.
 std::optional<LeaseTable> decode_lease_table_head(Reader& in);
 
+// The votes of nodes that keep the ring's quorum. It travels as one word of shared memory.
+struct VotesNeeded {
+    std::uint32_t votes = 0;  // 0: there is no quorum, or no votes are counted
+    NodeId tie_breaker = 0;   // with this node among them, one vote less will do
+
+    std::uint64_t word() const { return std::uint64_t{tie_breaker} << 32 | votes; }
+    static VotesNeeded of(std::uint64_t word) {
+        return {static_cast<std::uint32_t>(word), static_cast<NodeId>(word >> 32)};
+    }
+};
+
 // What the clients of the quorum worker can read by now. It travels as one word of shared memory.
 struct QuorumState {
     std::uint64_t epoch = 0;  // of the last table that the worker has acted on

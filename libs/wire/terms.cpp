@@ -49,6 +49,7 @@ void write_statement(Writer& out, const Statement& statement) {
     write_file_rule(out, statement.file);
     write_files(out, statement.in_force);
     out.u32(statement.members);
+    out.u64(statement.counted_ring);
     out.u8(statement.heard ? 1 : 0);
     if (statement.heard) write_file_rule(out, *statement.heard);
 }
@@ -65,6 +66,7 @@ bool read_statement(Reader& in, Statement& statement) {
     if (in.remaining() == 0) return true;
     if (!read_file_rule(in, statement.file) || !read_files(in, statement.in_force)) return false;
     statement.members = in.u32();
+    statement.counted_ring = in.u64();
     return in.u8() == 0 ? in.ok() : read_file_rule(in, statement.heard.emplace());
 }
 

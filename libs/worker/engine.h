@@ -91,7 +91,7 @@ public:
     virtual void on_leases(const wire::LeaseTable&) {}
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
-    virtual std::uint32_t votes_needed() const { return 0; }
+    virtual wire::VotesNeeded votes_needed() const { return {}; }
 
     virtual bool synchronised() const = 0;  // false: clients are told to wait before sending
     virtual std::string status_json() = 0;  // bounded; asked at most five times a second

@@ -207,7 +207,7 @@ void Worker::publish() {
 void Worker::publish_quorum_state() {
     const std::uint64_t word = engine_->quorum_state().word();
     ring::Word& shared = started_.submit.page()->quorum;
-    if (word != 0) started_.submit.page()->votes_needed.store(engine_->votes_needed(), std::memory_order_relaxed);
+    if (word != 0) started_.submit.page()->votes_needed.store(engine_->votes_needed().word(), std::memory_order_relaxed);
     if (word == 0 || word == shared.load(std::memory_order_relaxed)) return;
     shared.store(word, std::memory_order_release);
     status_dirty_ = true;

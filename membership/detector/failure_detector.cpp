@@ -33,7 +33,8 @@ bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
         int reached_by = 0, its_bad_links = 1;
         for (const auto& [id, peer] : peers_)
             if (is_observer(peer, suspect)) ++(peer.report.reaches(node) ? reached_by : its_bad_links);
-        return reached_by > 0 && std::tuple(own_bad_links, suspect.votes, self_) > std::tuple(its_bad_links, votes_, node);
+        return reached_by > 0 && std::tuple(own_bad_links, suspect.votes, node == tie_breaker_, self_) >
+                                     std::tuple(its_bad_links, votes_, self_ == tie_breaker_, node);
     });
 }
 
@@ -45,7 +46,7 @@ bool FailureDetector::dispensable() const {
             return is_observer(each.second, peer) && each.second.report.reaches(suspect.first);
         };
         if (peer.considered() && (!peer.heartbeats || peer.link.usable() || std::ranges::any_of(peers_, reaches)))
-            votes += peer.votes;
+            votes += peer.votes + (suspect.first == tie_breaker_ ? 1 : 0);
     }
     return votes >= needed_;
 }

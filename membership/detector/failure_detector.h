@@ -12,13 +12,14 @@ namespace motet::detector {
 
 class FailureDetector {
 public:
-    // `needed`: the votes of nodes that make a quorum. `timeout`: token + consensus.
+    // `needed`: the votes of nodes that make a quorum, or one less with `tie_breaker`. `timeout`: token + consensus.
     FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, std::uint64_t needed, Duration timeout,
-                    Instant now)
+                    Instant now, NodeId tie_breaker = 0)
         : peers_(peers),
           self_(self),
           votes_(votes),
           needed_(needed),
+          tie_breaker_(tie_breaker),
           timeout_(timeout),
           now_(now),
           usable_(all_members_report(peers)) {}
@@ -29,7 +30,8 @@ public:
     std::vector<NodeId> dead() const { return failing(&LinkMonitor::dead_since); }
 
     // Whether this node has to step aside rather than give up these nodes. It has if an observer still reaches one of them,
-    // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the higher id.
+    // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the other one
+    // breaks ties; or else it has the higher id.
     bool at_fault(std::span<const NodeId> suspects) const;
 
     // Whether the considered nodes that somebody reaches have a quorum without this node.
@@ -47,6 +49,7 @@ private:
     NodeId self_;
     std::uint32_t votes_;
     std::uint64_t needed_;
+    NodeId tie_breaker_;
     Duration timeout_;
     Instant now_;
     bool usable_;

@@ -50,7 +50,7 @@ public:
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
     void takes_part(NodeId node, bool heartbeats);
     void on_quorum_state(const wire::QuorumState& state);
-    void on_votes_needed(std::uint64_t votes) { needed_ = votes; }
+    void on_votes_needed(wire::VotesNeeded needed) { needed_ = needed; }
 
     // Leases are asked of these nodes and granted to them. Those of all others are dropped. Ascending.
     void set_members(std::span<const NodeId> members, Instant now);
@@ -84,7 +84,8 @@ public:
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
     FailureDetector detector(Instant now) const {
-        return {peers_, config_.self, config_.votes, needed_ != 0 ? needed_ : config_.needed, config_.timeout, now};
+        const std::uint64_t needed = needed_.votes != 0 ? needed_.votes : config_.needed;
+        return {peers_, config_.self, config_.votes, needed, config_.timeout, now, needed_.tie_breaker};
     }
     MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
 
@@ -112,7 +113,7 @@ private:
     Peers peers_;
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
-    std::uint64_t needed_ = 0;  // in place of Config::needed while the worker says one
+    wire::VotesNeeded needed_;  // in place of Config::needed while the worker says one
     bool ringless_ = true, counted_ = false;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, deadline_;

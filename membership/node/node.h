@@ -108,7 +108,7 @@ public:
     // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
-    void on_votes_needed(std::uint64_t votes) { heartbeats_.on_votes_needed(votes); }
+    void on_votes_needed(wire::VotesNeeded needed) { heartbeats_.on_votes_needed(needed); }
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
     void on_time(Instant now);

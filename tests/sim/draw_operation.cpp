@@ -34,7 +34,7 @@ public:
                                              &Operation::visitor,          &Operation::missed_change,
                                              &Operation::granter_restarts, &Operation::split_during_count,
                                              &Operation::any_history,      &Operation::any_history,
-                                             &Operation::one_of_two_links};
+                                             &Operation::one_of_two_links, &Operation::bad_link_beside_a_tie};
         (this->*kStories[chance_.below(std::size(kStories))])();
         plan_.end_us = now_us_ + 3 * timeout_us_;
         for (const NodeId node : up_to(plan_.nodes)) {
@@ -126,6 +126,23 @@ private:
             send(number(1, plan_.nodes), number(1, 12), timeout_us_ / 4);
             add(Act::heal);
             pass(timeout_us_);
+        }
+    }
+
+    // One of four nodes is off and a link goes bad. The node that breaks ties keeps quorum with one other.
+    void bad_link_beside_a_tie() {
+        plan_.nodes = 4;
+        plan_.tie_breaker = 1;
+        const NodeId off = number(2, 4);
+        add(Act::leave_ring, off);
+        pass(timeout_us_);
+        keep({1}, now_us_);
+        const Ids ends = shuffled(without(up_to(4), {off}));
+        const std::uint64_t loss = number(500'000, 1'000'000);
+        for (const std::size_t from : {0U, 1U}) {
+            Step& step = add(Act::loss, ends[from]);
+            step.other = ends[1 - from];
+            step.a = loss;
         }
     }
 

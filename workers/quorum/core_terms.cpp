@@ -105,6 +105,7 @@ std::optional<Statement> Comparison::state_for_ring(std::uint32_t members) {
     if (terms_.quorum.empty()) return std::nullopt;
     told_.quorate = members != 0;
     told_.members = members;
+    told_.counted_ring = std::exchange(counted_ring_, 0);
     told_.in_force = in_force_;
     merging_ = true;
     return statement();
@@ -160,6 +161,14 @@ void Comparison::merge() {
         all, [&](const Statement* said) { return std::ranges::count(in_force_, said->file.rule, &FileRule::rule) != 0; });
     if (std::ranges::any_of(all, [&](const Statement* said) { return said->file.rule != all.front()->file.rule; }))
         for (const Statement* said : all) put_in_force(said->file);
+}
+
+bool Comparison::on_counted(std::uint64_t ring_seq, std::size_t members) {
+    counted_ring_ = ring_seq;
+    const auto alike = std::ranges::count_if(peers_, [this](const auto& peer) {
+        return !peer.second.awaited && peer.second.said.quorate && peer.second.said.counted_ring == told_.counted_ring;
+    });
+    return told_.quorate && told_.counted_ring != 0 && static_cast<std::size_t>(alike) + 1 == members;
 }
 
 void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present) {
@@ -231,6 +240,7 @@ void Comparison::save(Bytes& out) const {
     write_file_rule(w, own_);
     write_terms(w, terms_);
     write_files(w, in_force_);
+    w.u64(counted_ring_);
     write_statement(w, told_);
     write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
     w.u8(merging_ ? 1 : 0);
@@ -246,9 +256,10 @@ void Comparison::save(Bytes& out) const {
 bool Comparison::restore(Reader& in) {
     const NodeId self = own_.holder;
     std::vector<FileRule> heard;
-    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, in_force_) ||
-        !read_statement(in, told_) || !read_files(in, heard))
+    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, in_force_))
         return false;
+    counted_ring_ = in.u64();
+    if (!read_statement(in, told_) || !read_files(in, heard)) return false;
     if (!heard.empty()) heard_ = heard.front();
     merging_ = in.u8() != 0;
     const std::uint32_t peers = in.u32();

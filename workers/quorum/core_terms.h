@@ -55,6 +55,8 @@ public:
     void on_statement(NodeId from, const Statement& statement);
     // Once for each ring, when all its members have spoken.
     void merge();
+    // At the same point. True: all members were last counted in one quorate ring, and none has voted elsewhere since.
+    bool on_counted(std::uint64_t ring_seq, std::size_t members);
     // A quorate ring is heard outside of this one. `members`: as above.
     void on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present);
     // Drops the files that have been replaced.
@@ -91,9 +93,10 @@ private:
     Terms terms_;
     std::vector<FileRule> in_force_;  // no two with one rule; empty only without a rule of one's own
     Statement told_;
-    std::optional<FileRule> heard_;  // outside, and the members have not been told
-    bool merging_ = false;           // from state_for_ring() to merge(), unless an administrator speaks in between
-    std::map<NodeId, Peer> peers_;   // members that have stated their terms
+    std::optional<FileRule> heard_;   // outside, and the members have not been told
+    bool merging_ = false;            // from state_for_ring() to merge(), unless an administrator speaks in between
+    std::uint64_t counted_ring_ = 0;  // as in Statement
+    std::map<NodeId, Peer> peers_;    // members that have stated their terms
 };
 
 }  // namespace motet::quorum

@@ -95,6 +95,13 @@ std::uint32_t Votes::node_votes_needed() const {
     return needed > device ? needed - device : 1;
 }
 
+NodeId Votes::tie_breaker() const {
+    const Counted counted = in_sync_ ? counted_ : now();
+    if (!settings_.breaks_ties() || (counted.quorum - 1) * 2 != counted.expected_votes) return 0;
+    const auto found = std::ranges::find_if(settled_, [&](NodeId id) { return wins_tie({&id, 1}, counted.low, counted.high); });
+    return found == settled_.end() ? 0 : *found;
+}
+
 // `max_expected` other than 0 takes the place of the highest expected votes.
 Votes::Calculated Votes::calculate(bool decrease, std::uint32_t max_expected) const {
     if (settings_.allow_downscale && decrease && max_expected != 0) max_expected = std::max(floor_, max_expected);

@@ -100,6 +100,7 @@ public:
     void withhold(bool on, Effects& out);
     // A file with last_man_standing is in force: its holders may be quorate with few votes, so this node is as careful as they are.
     void beside_last_man(bool on);
+    void allow_tie() { tie_allowed_ = true; }   // in the count that is about to end
     bool withheld() const { return withheld_; }
     // For members that have counted this node by another file so far.
     void repeat(Effects& out);
@@ -144,6 +145,7 @@ public:
     std::optional<VoteInfo> info(NodeId node) const;                     // node 0: the own
     const Settings& settings() const { return settings_; }
     std::uint32_t quorum() const { return quorum_; }
+    NodeId tie_breaker() const;                                          // by the last count; 0: there is no tie to win
     std::uint32_t node_votes_needed() const;                             // by the last count, beside the device's vote; at least 1
     std::uint32_t total_votes() const;                                   // present, the device's vote included
     std::uint32_t expected_votes() const { return us().expected_votes; }

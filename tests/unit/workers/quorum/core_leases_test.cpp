@@ -170,7 +170,7 @@ TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
     Cluster c(3, s);
     const RingId ring = c.ring({1, 2, 3});
     Node& node = c.node(1);
-    EXPECT_EQ(node.core.votes_needed(), 3U);
+    EXPECT_EQ(node.core.votes_needed().votes, 3U);
     ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
     node.ask(8, Request::device_register, record(device_name("Qdevice")));
     c.deliver({1, 2, 3});
@@ -180,15 +180,28 @@ TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
     poll.ring_rep = ring.rep;
     poll.ring_seq = ring.seq;
     ASSERT_EQ(node.ask(8, Request::device_poll, record(poll)), kOk);
-    EXPECT_EQ(node.core.votes_needed(), 1U);
+    EXPECT_EQ(node.core.votes_needed().votes, 1U);
 
     Cluster five(5);
     five.ring({1, 2});
-    EXPECT_EQ(five.node(1).core.votes_needed(), 0U);
+    EXPECT_EQ(five.node(1).core.votes_needed().votes, 0U);
     ASSERT_EQ(five.node(1).open(8, client::Interface::votequorum), kOk);
     ASSERT_EQ(five.node(1).ask(8, Request::set_expected, record(3U)), kOk);
     five.deliver({1, 2});
-    EXPECT_EQ(five.node(2).core.votes_needed(), 2U);
+    EXPECT_EQ(five.node(2).core.votes_needed().votes, 2U);
+}
+
+TEST(VotesNeeded, NameTheNodeThatBreaksATie) {
+    for (const auto& [rule, nodes, wanted] :
+         {std::tuple(TieBreaker::lowest, 4U, 1U), {TieBreaker::highest, 4U, 3U}, {TieBreaker::lowest, 5U, 0U}}) {
+        Settings s;
+        s.auto_tie_breaker = true;
+        s.tie_breaker = rule;
+        Cluster c(nodes, s);
+        c.ring(first(nodes));
+        c.ring({1, 2, 3});
+        EXPECT_EQ(c.node(2).core.votes_needed().tie_breaker, wanted);
+    }
 }
 
 // Node 1 may have finished the count, and then the other half wins the tie.
