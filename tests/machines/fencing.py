@@ -156,7 +156,7 @@ def restart_in_order(checks: Checks) -> None:
         evidence(VICTIM),
     )
     said = run(VICTIM, "journalctl -q -b -u motet-await-reset")
-    checks.that("an orderly restart waits for no reset", "Stopped" in said and "to reset this node;" not in said, said)
+    checks.that("an orderly restart waits for no reset", "Finished" in said and "to reset this node;" not in said, said)
 
 
 def check(checks: Checks, root: Path, packages: Path, cases: Iterable[tuple[str, str]] = CASES) -> None:
