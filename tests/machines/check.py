@@ -410,7 +410,7 @@ def main() -> int:
     if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH else SUITES
-    if steps == ["tutorial"]:
+    if set(steps) <= {"tutorial", "fencing"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
