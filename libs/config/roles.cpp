@@ -121,6 +121,7 @@ Rights::Words words_in(std::string_view list) {
 bool Rights::may_join(std::string_view group) const {
     if (role != Role::member) return role > Role::member;
     return std::ranges::any_of(cpg_groups, [group](std::string_view listed) {
+        if (listed == "motet-locks" && group.starts_with("motet-locks/")) return true;  // each lock has groups of its own
         return listed.ends_with('*') ? group.starts_with(listed.substr(0, listed.size() - 1)) : group == listed;
     });
 }

@@ -2,6 +2,7 @@
 // request type; replies come back in the mailbox; events are records of the event ring. All integers native.
 #pragma once
 #include <cstdint>
+#include <string_view>
 
 #include "libs/base/ids.h"
 
@@ -11,6 +12,9 @@ inline constexpr std::uint32_t kNameMax = 128;                 // bytes of a gro
 inline constexpr std::uint32_t kAtomicMax = 1048576 - 1024;    // one multicast; longer ones are sent in parts
 inline constexpr std::uint32_t kMessageMax = 16u << 20;        // longest message in parts
 inline constexpr std::uint32_t kZeroCopyMax = 1048576;         // zcb sends, as in Corosync
+
+// The groups of `motetctl lock`; the lock's name follows the last two. Release 0.3 kept all locks in the first.
+inline constexpr std::string_view kLocks = "motet-locks", kLockQueues = "motet-locks/queue/", kLockHolders = "motet-locks/held/";
 
 // Request types (ring record field `type`); the ring record's id is the request number.
 enum class Request : std::uint16_t {
@@ -26,6 +30,7 @@ enum class Request : std::uint16_t {
     iteration_end = 10,  // u64 iteration; reply
     finalize = 11,    // empty; reply; then the worker closes
     multicast_sync = 12, // MulticastRequest + payload; reply (zero-copy sends)
+    position = 13,    // empty; reply: Reply + PositionReply
 };
 
 struct Name {
@@ -67,6 +72,11 @@ struct IterationRequest {
 struct Reply {
     std::uint32_t error = 0;        // cs_error_t
     std::uint32_t reserved = 0;
+};
+// A place in the total order, for fencing tokens.
+struct PositionReply {
+    std::uint64_t ring_seq = 0;     // of the last ring that clients were told
+    std::uint64_t holders = 0;      // joins of groups under kLockHolders since then; the same on all its members
 };
 struct MemberEntry {
     std::uint32_t nodeid = 0, pid = 0, reason = 0;

@@ -28,6 +28,8 @@ enum class Request : std::uint16_t {
     device_poll = 12,         // PollRequest; reply
     device_master_wins = 13,  // MasterWinsRequest; reply
     cancel_wait_for_all = 14, // empty; reply: on behalf of an administrator
+    // Of both:
+    lease = 15,          // empty; reply: Reply + LeaseReply
 };
 
 struct OpenRequest {
@@ -55,6 +57,14 @@ struct MasterWinsRequest {
 struct Reply {
     std::uint32_t error = 0;       // cs_error_t
     std::uint32_t reserved = 0;
+};
+// For how long the node has had quorum and will have it. Durations, since the client may have another clock.
+struct LeaseReply {
+    std::uint64_t ring_seq = 0;        // of the last ring that was synchronised
+    std::uint32_t quorate = 0;
+    std::uint32_t older_release = 0;   // a member runs release 0.3
+    std::uint32_t age_ms = 0;          // of quorum in that ring; 0 while the next one is synchronised
+    std::uint32_t left_ms = 0;         // unless leases are renewed
 };
 // struct votequorum_info without its name, then the name.
 struct InfoReply {

@@ -73,6 +73,7 @@ constexpr Rule kCpg[] = {
     {type_of(Cpg::iteration_start), "cpg_iteration_initialize", kRead},
     {type_of(Cpg::iteration_next), "cpg_iteration_next", kRead},
     {type_of(Cpg::iteration_end), "cpg_iteration_finalize", kRead},
+    {type_of(Cpg::position), "cpg position", kRead},
     {type_of(Cpg::finalize), "cpg_finalize", kRead},
 };
 
@@ -125,6 +126,7 @@ constexpr Rule kQuorum[] = {
     {type_of(Quorum::get_quorate), "quorum_getquorate", kRead},
     {type_of(Quorum::track_start), "quorum_trackstart", kRead},
     {type_of(Quorum::track_stop), "quorum_trackstop", kRead},
+    {type_of(Quorum::lease), "quorum lease", kRead},
     {type_of(Quorum::info), "votequorum_getinfo", kRead},
     {type_of(Quorum::set_expected), "votequorum_setexpected", kAdmin, Also::nothing, Action::votes, number},
     {type_of(Quorum::set_votes), "votequorum_setvotes", kAdmin, Also::nothing, Action::votes, votes},

@@ -79,6 +79,7 @@ REQUESTS: dict[str, dict[str, tuple[int, bytes]]] = {
         "iteration_start": (READ, words(3, 0) + group("")),
         "iteration_next": (READ, wide(1)),
         "iteration_end": (READ, wide(1)),
+        "position": (READ, b""),
         "finalize": (READ, b""),
     },
     "cmap": {
@@ -113,6 +114,7 @@ REQUESTS: dict[str, dict[str, tuple[int, bytes]]] = {
         "get_quorate": (READ, b""),
         "track_start": (READ, wide(0) + words(1, 0)),
         "track_stop": (READ, b""),
+        "lease": (READ, b""),
         "info": (READ, words(1)),
         "set_expected": (ADMIN, words(1)),
         "set_votes": (ADMIN, words(1, 1)),

@@ -73,6 +73,7 @@ void State::deliver(const Group& group, const Member& sender, ByteView payload, 
 void State::on_procjoin(NodeId from, const wire::cpg::ProcChange& change, bool of_predecessor, Output& out) {
     const bool own = from == self_ && !of_predecessor;
     const Change joined{from, change.pid, Reason::join};
+    if (change.group.text().starts_with(client::kLockHolders)) ++lock_holders_;
     const Inserted inserted = insert_member(change.group, from, change.pid);
     if (inserted == Inserted::beyond_bound && own) own_join_refused(change.group, change.pid, out);
     const ConnId joiner = own && inserted != Inserted::beyond_bound ? own_join(change.group, change.pid) : kNobody;

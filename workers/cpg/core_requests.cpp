@@ -39,6 +39,13 @@ void State::on_request(ConnId id, Request type, std::uint64_t request, ByteView 
             const std::array<ByteView, 2> pieces{bytes_of(ok), bytes_of(self_)};
             return out.reply(id, request, pieces);
         }
+        case Request::position: {
+            if (!payload.empty()) break;
+            const client::Reply ok{static_cast<std::uint32_t>(Code::ok)};
+            const client::PositionReply position{announced_ring_.seq, lock_holders_};
+            const std::array<ByteView, 2> pieces{bytes_of(ok), bytes_of(position)};
+            return out.reply(id, request, pieces);
+        }
         case Request::iteration_start: return on_iteration_start(id, conn, request, payload, out);
         case Request::iteration_next: return on_iteration_next(id, conn, request, payload, out);
         case Request::iteration_end: return on_iteration_end(id, conn, request, payload, out);

@@ -8,7 +8,7 @@
 namespace motet::cpg {
 namespace {
 
-constexpr std::uint32_t kSnapshotVersion = 1;
+constexpr std::uint32_t kSnapshotVersion = 2;   // 1 lacks the count of lock holders at the end
 
 void write(Writer& to, const GroupName& name) {
     to.u32(name.length);
@@ -176,11 +176,13 @@ void State::snapshot(Bytes& out) const {
     to.u64(round_);
     write(to, listed_);
     write(to, left_);
+    to.u64(lock_holders_);
 }
 
 bool State::restore(ByteView bytes) {
     In in(bytes);
-    in.need(in.u32() == kSnapshotVersion && in.u32() == self_);
+    const std::uint32_t version = in.u32();
+    in.need((version == 1 || version == kSnapshotVersion) && in.u32() == self_);
     synchronised_ = in.flag();
     dropped_ = in.u64();
     dropped_unjoined_ = in.u64();
@@ -279,6 +281,7 @@ bool State::restore(ByteView bytes) {
     round_ = in.u64();
     listed_ = in.processes();
     left_ = in.processes();
+    if (version > 1) lock_holders_ = in.u64();
     return in.ok() && in.at_end();
 }
 
@@ -298,7 +301,8 @@ bool Core::is_pure(ByteView message, bool foreign_order) const {
 }
 bool Core::is_pure(ConnId conn, wire::cpg_client::Request type) const {
     using wire::cpg_client::Request;
-    return (type == Request::multicast || type == Request::membership || type == Request::local) && state_->introduced(conn);
+    return (type == Request::multicast || type == Request::membership || type == Request::local || type == Request::position) &&
+           state_->introduced(conn);
 }
 
 }  // namespace motet::cpg

@@ -226,6 +226,7 @@ private:
 
     // The last ring announced to clients, and the one being synchronised.
     RingId announced_ring_, ring_;
+    std::uint64_t lock_holders_ = 0;  // as in PositionReply
     std::vector<NodeId> announced_members_, members_, departed_;
     Step step_ = Step::none;
     Round round_ = 0;

@@ -79,6 +79,7 @@ void State::on_activate(Round round, Output& out) {
     announce_arrivals(out);
     announce_deaths(out);
     announced_ring_ = ring_;
+    lock_holders_ = 0;
     announced_members_ = members_;
     step_ = Step::none;
     listed_.clear();

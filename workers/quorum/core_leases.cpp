@@ -46,20 +46,36 @@ std::vector<NodeId> Core::holders() const {
     return nodes;
 }
 
-bool Core::leases_suffice() const {
+bool Core::suffice(const std::vector<NodeId>& nodes, std::span<const wire::LeaseTable::Entry> pending) const {
     if (settings_.provider == Provider::none) return true;
-    const std::vector<NodeId> nodes = holders();
     if (std::ranges::count(nodes, settings_.self) == 0) return false;
     if (comparison_.unsatisfied(present(nodes)) != nullptr) return false;
     if (settings_.provider == Provider::votequorum) {
         std::vector<NodeId> granting = nodes;
-        for (const wire::LeaseTable::Entry& entry : leases_.pending) granting.push_back(entry.node);
+        for (const wire::LeaseTable::Entry& entry : pending) granting.push_back(entry.node);
         return votes_.carried_by(nodes, granting);
     }
     std::vector<NodeId> held = settled_;
     std::erase_if(held, [&](NodeId member) { return std::ranges::count(nodes, member) == 0; });
     return held.size() == settled_.size() ||
            (settings_.provider == Provider::majority && held.size() * 2 > settings_.listed);
+}
+
+// If no further lease is granted.
+Instant Core::quorate_until(Instant now) const {
+    Instant until = std::min(own_lease_ends(), now + timeout_);
+    const auto suffice_after = [this](Instant at) {
+        std::vector<NodeId> nodes;
+        for (const wire::LeaseTable::Entry& entry : leases_.entries)
+            if (entry.until > at) nodes.push_back(entry.node);
+        std::vector<wire::LeaseTable::Entry> pending = leases_.pending;
+        std::erase_if(pending, [at](const wire::LeaseTable::Entry& entry) { return entry.until <= at; });
+        return suffice(nodes, pending);
+    };
+    for (const auto* entries : {&leases_.entries, &leases_.pending})
+        for (const wire::LeaseTable::Entry& entry : *entries)
+            if (entry.until < until && !suffice_after(entry.until)) until = entry.until;
+    return until;
 }
 
 void Core::check_leases() {

@@ -117,6 +117,15 @@ std::optional<Statement> Comparison::state_news(bool due) {
     return statement();
 }
 
+// A synchronisation that is under way says it all anyway.
+void Comparison::say_again() {
+    if (!merging_) told_.file = {};
+}
+
+void Comparison::on_taken_over() {
+    if (std::exchange(rule_untold_, false)) say_again();
+}
+
 void Comparison::on_ring(std::span<const NodeId> continuing) {
     std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(continuing, peer.first) == 0; });
     for (auto& [node, peer] : peers_) peer.awaited = true;
@@ -124,10 +133,13 @@ void Comparison::on_ring(std::span<const NodeId> continuing) {
 }
 
 void Comparison::on_statement(NodeId from, const Statement& statement) {
+    if (from == own_.holder) rule_untold_ = statement.file.holder == 0;
     if (from == own_.holder || terms_.quorum.empty() || (peers_.size() >= kNodesMax && !peers_.contains(from))) return;
     // One that had to wait for the end of a synchronisation comes after the newer one that was part of it.
     if (peers_.contains(from) && statement.serial < peers_[from].said.serial) return;
     Peer& peer = peers_[from];
+    // A member that was upgraded within this ring has read only the beginning of what this node said, so it is said again.
+    if (!peer.awaited && !rule_untold_ && peer.said.file.holder == 0 && statement.file.holder != 0) say_again();
     peer.said = statement;
     // Within a ring the files differ for a moment in every reload, and that changes no count.
     const bool comparable = !statement.file.rule.nodes.empty() && !own_.rule.nodes.empty();
@@ -220,6 +232,10 @@ const FileRule* Comparison::held_by_nobody() const {
     return found == in_force_.end() ? nullptr : &*found;
 }
 
+bool Comparison::has_member_without_rule() const {
+    return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.said.file.holder == 0; });
+}
+
 bool Comparison::differs(NodeId node) const {
     const auto found = peers_.find(node);
     return found != peers_.end() && found->second.differs;
@@ -243,7 +259,7 @@ void Comparison::save(Bytes& out) const {
     w.u64(counted_ring_);
     write_statement(w, told_);
     write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
-    w.u8(merging_ ? 1 : 0);
+    w.u8((merging_ ? 1 : 0) | (rule_untold_ ? 2 : 0));
     w.u32(static_cast<std::uint32_t>(peers_.size()));
     for (const auto& [node, peer] : peers_) {
         w.u32(node);
@@ -261,7 +277,9 @@ bool Comparison::restore(Reader& in) {
     counted_ring_ = in.u64();
     if (!read_statement(in, told_) || !read_files(in, heard)) return false;
     if (!heard.empty()) heard_ = heard.front();
-    merging_ = in.u8() != 0;
+    const std::uint8_t flags = in.u8();
+    merging_ = (flags & 1) != 0;
+    rule_untold_ = (flags & 2) != 0;
     const std::uint32_t peers = in.u32();
     if (peers > kNodesMax) return false;
     for (std::uint32_t i = 0; i < peers; ++i) {
@@ -278,6 +296,8 @@ bool Comparison::restore(Reader& in) {
 bool Comparison::restore_ranked(Reader& in) {
     Statement own;
     if (!read_statement_head(in, own) || !read_statement_head(in, told_)) return false;
+    told_.file = own_;
+    rule_untold_ = true;
     if (const NodeId winner = in.u32(); winner != 0) {
         Terms terms;
         if (!read_terms(in, terms)) return false;

@@ -51,6 +51,9 @@ public:
     // What it has to say in between; mostly nothing.
     std::optional<Statement> state_news(bool due);
 
+    // The inputs of a predecessor have been repeated. One of release 0.3 has told the members no rule, so that is news.
+    void on_taken_over();
+
     void on_ring(std::span<const NodeId> continuing);
     void on_statement(NodeId from, const Statement& statement);
     // Once for each ring, when all its members have spoken.
@@ -70,6 +73,8 @@ public:
     const FileRule* held_by_nobody() const;
     // Whether a member has another rule: then its votes are those that this node's file gives it.
     bool differs(NodeId node) const;
+    // Release 0.3 states its settings, but no file.
+    bool has_member_without_rule() const;
     const std::vector<FileRule>& in_force() const { return in_force_; }
     const VotingRule& rule() const { return own_.rule; }
     // A line for each member with other settings: the first key that differs, and the remedy.
@@ -87,6 +92,7 @@ private:
     };
 
     Statement statement();
+    void say_again();
     void put_in_force(const FileRule& file);
 
     FileRule own_;
@@ -96,6 +102,7 @@ private:
     std::optional<FileRule> heard_;   // outside, and the members have not been told
     bool merging_ = false;            // from state_for_ring() to merge(), unless an administrator speaks in between
     std::uint64_t counted_ring_ = 0;  // as in Statement
+    bool rule_untold_ = false;        // this node's last statement was made by release 0.3
     std::map<NodeId, Peer> peers_;    // members that have stated their terms
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/loop/loop.h"
 #include "libs/worker/start.h"
 #include "workers/quorum/settings.h"
 #include "workers/quorum/terms.h"
@@ -31,6 +32,7 @@ void QuorumEngine::on_init(const feed::Init& init) {
 
 void QuorumEngine::on_complete(const feed::Complete& complete) {
     synchronised_ = true;
+    quorate_since_ = loop::monotonic_now();
     core_.on_complete(complete.ring, complete.all_motet, *this);
 }
 
@@ -39,6 +41,10 @@ void QuorumEngine::on_message(const feed::Message& message) {
 }
 
 void QuorumEngine::on_request(worker::ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) {
+    if (type == static_cast<std::uint16_t>(wire::quorum_client::Request::lease)) {
+        const Instant now = loop::monotonic_now();
+        return core_.on_lease_request(conn, request, synchronised_ ? quorate_since_ : now, now, *this);
+    }
     core_.on_request(conn, static_cast<wire::quorum_client::Request>(type), request, payload, *this);
 }
 
@@ -126,12 +132,13 @@ Status QuorumEngine::restore(ByteView state) {
     if (state.empty() || !core_.restore(state.subspan(1))) return error("the quorum snapshot is not one of this version");
     synchronised_ = state[0] != 0;
     successor_ = true;
+    quorate_since_ = loop::monotonic_now();
     return Done{};
 }
 
 bool QuorumEngine::is_pure_request(worker::ConnId, std::uint16_t type) const {
     using wire::quorum_client::Request;
-    return type == static_cast<std::uint16_t>(Request::info);
+    return type == static_cast<std::uint16_t>(Request::info) || type == static_cast<std::uint16_t>(Request::lease);
 }
 
 void QuorumEngine::submit(ByteView message) {
@@ -162,6 +169,7 @@ void QuorumEngine::store_expected_votes(std::uint32_t votes) {
 void QuorumEngine::note(const std::string& line) { MOTET_LOG(notice, "%s", line.c_str()); }
 
 void QuorumEngine::note_quorum(bool quorate, const std::string& reason) {
+    quorate_since_ = loop::monotonic_now();
     MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", reason), "%s: %s",
                quorate ? "quorate" : "not quorate", reason.c_str());
 }

@@ -37,7 +37,7 @@ TEST_F(CpgHostile, ARecordOfTheWrongShapeCostsTheConnection) {
         {Request::iteration_end, pattern(9)},
         {Request::finalize, pattern(1)},
         {static_cast<Request>(0), {}},
-        {static_cast<Request>(13), {}},
+        {static_cast<Request>(14), {}}, {Request::position, Bytes(1)},
         {static_cast<Request>(65535), {}},
     };
     ConnId conn = 0;

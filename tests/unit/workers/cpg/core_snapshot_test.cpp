@@ -145,5 +145,36 @@ TEST_F(CpgSnapshot, DamagedBytesNeverHurt) {
     EXPECT_LT(accepted, 3000u);
 }
 
+TEST_F(CpgSnapshot, HoldersOfLocksAreCountedForEachRingAndAcrossWorkers) {
+    ASSERT_EQ(connect(11), kOk);
+    const auto position = [&] {
+        EXPECT_EQ(request(11, Request::position, {}), kOk);
+        Reader in(rest);
+        const std::uint64_t ring_seq = in.u64();
+        return std::to_string(ring_seq) + "." + std::to_string(in.u64());
+    };
+    for (const char* group : {"motet-locks/held/a", "motet-locks/queue/a", "motet-locks/held/b"}) from(2, procjoin(group, 7));
+    EXPECT_EQ(position(), "4.2");
+    Core next(kSelf);
+    Notebook notes;
+    ASSERT_TRUE(next.restore(snapshot()));
+    next.on_request(11, Request::position, 1, {}, notes);
+    EXPECT_EQ(notes.replies.at({11, 1}).rest, rest);
+    ring(8, {1, 2}, {1, 2});
+    EXPECT_EQ(position(), "8.0");
+}
+
+TEST_F(CpgSnapshot, OfVersion1LacksOnlyThatCount) {
+    fill();
+    Bytes older = snapshot(), again;
+    older[0] = 1;
+    older.resize(older.size() - sizeof(std::uint64_t));
+    Core next(kSelf);
+    ASSERT_TRUE(next.restore(older));
+    next.snapshot(again);
+    EXPECT_EQ(again.size(), snapshot().size());
+    EXPECT_TRUE(next.synchronised());
+}
+
 }  // namespace
 }  // namespace motet::cpg::test

@@ -253,5 +253,22 @@ TEST(Leases, CarryTheProvidersWithoutVotesToo) {
     }
 }
 
+TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
+    Cluster c(5);
+    c.ring(first(5));
+    Node& node = c.node(1);
+    node.core.on_file({{}, {}, kLease});
+    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+    const Instant now = kUntil - seconds(6);
+    wire::LeaseTable table{1, false, {}, {}, {}};
+    for (const NodeId id : first(5)) table.entries.push_back({id, kUntil - seconds(id - 1)});
+    node.core.on_leases(table, node.notes);
+    node.core.on_lease_request(7, ++node.request, now - seconds(9), now, node.notes);
+    client::LeaseReply said;
+    ASSERT_EQ(node.answer(7).size(), sizeof said);
+    std::memcpy(&said, node.answer(7).data(), sizeof said);
+    EXPECT_EQ(std::tuple(said.quorate, said.age_ms, said.left_ms), std::tuple(1U, 9000U, 4000U));
+}
+
 }  // namespace
 }  // namespace motet::quorum::test

@@ -168,5 +168,17 @@ TEST(OlderSnapshot, AReloadThatItMissedIsMadeUpFor) {
     EXPECT_FALSE(out.sent.empty());
 }
 
+TEST(OlderSnapshot, WithoutARuleMakesTheSuccessorTellItsOwnOnce) {
+    Node node(votes_of(1, 3));
+    node.core.on_file(file_of_three());
+    ASSERT_TRUE(node.core.restore(from_hex(kRanked)));
+    for (int i = 0; i < 2; ++i) node.core.on_settings_seen(votes_of(1, 3), node.notes);
+    const auto tells_rule = [](const auto& message) {
+        const auto statement = wire::decode_statement(message, false);
+        return statement && statement->file.holder == 1;
+    };
+    EXPECT_EQ(std::ranges::count_if(node.notes.sent, tells_rule), 1);
+}
+
 }  // namespace
 }  // namespace motet::quorum::test
