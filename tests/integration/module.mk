@@ -27,6 +27,7 @@ integration_tests = \
 	tests/integration/knet_links.py \
 	tests/integration/live_keys.py \
 	tests/integration/lock.py \
+	tests/integration/lock_faults.py \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
 	tests/integration/long_token.py \

@@ -12,7 +12,7 @@
 #include "tools/motetctl/config.h"
 #include "tools/motetctl/create.h"
 #include "tools/motetctl/health.h"
-#include "tools/motetctl/lock.h"
+#include "tools/motetctl/lock/command.h"
 #include "tools/motetctl/timing.h"
 #include "tools/motetctl/top.h"
 #include "tools/motetctl/why.h"
@@ -94,7 +94,7 @@ constexpr std::array kCommands{
     Command{"config", run_config, "[ARGUMENT]...", "explain keys, check and convert files", "explain check convert default",
             "--node", true},
     Command{"lock", run_lock, "NAME -- COMMAND", "run a command on one node at a time", "",
-            "--lease --nodes --directory --serve", true},
+            "--nonblock --conflict-exit-code --at-least --lease --untraced --list", true},
     Command{"sam", nullptr, "[ARGUMENT]...", "applications under supervision", "list show restart fail forget data run", "",
             true},
     Command{"confdb", run_confdb, "[ARGUMENT]...", "the object database", "get set create delete watch dump load"},

@@ -2,14 +2,19 @@
 
 #include <getopt.h>
 
+#include <algorithm>
+
 namespace motet::ctl {
 
 Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options) {
     constexpr int kOperand = 1, kFirstOption = 256;
     std::vector<option> known;
-    for (const Option& one : options)
+    std::string letters = "-";
+    for (const Option& one : options) {
         known.push_back({one.name, one.has_value ? required_argument : no_argument, nullptr,
-                         kFirstOption + static_cast<int>(known.size())});
+                         one.letter != 0 ? one.letter : kFirstOption + static_cast<int>(known.size())});
+        if (one.letter != 0) letters += std::string(1, one.letter) + (one.has_value ? ":" : "");
+    }
     known.push_back({});
     words.insert(words.begin(), "motetctl");
     std::vector<char*> argv;
@@ -19,11 +24,12 @@ Arguments parse(std::vector<std::string> words, std::initializer_list<Option> op
 
     Arguments out;
     optind = opterr = 0;  // from the start, without messages of its own
-    for (int c = 0, at = 1; (c = getopt_long(argc, argv.data(), "-", known.data(), nullptr)) != -1; at = optind) {
+    for (int c = 0, at = 1; (c = getopt_long(argc, argv.data(), letters.c_str(), known.data(), nullptr)) != -1;
+         at = optind) {
         if (c == kOperand)
             out.operands.emplace_back(optarg);
-        else if (c >= kFirstOption)
-            out.options[known[static_cast<std::size_t>(c - kFirstOption)].name] = optarg != nullptr ? optarg : "";
+        else if (const auto found = std::ranges::find(known, c, &option::val); found != known.end())
+            out.options[found->name] = optarg != nullptr ? optarg : "";
         else if (out.refused.empty())
             out.refused = words[static_cast<std::size_t>(at)];
     }

@@ -16,6 +16,7 @@ struct Invocation {
 struct Option {
     const char* name;  // without its dashes
     bool has_value = false;
+    char letter = 0;  // of its short form, if it has one
 };
 
 struct Arguments {

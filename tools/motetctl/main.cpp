@@ -47,6 +47,10 @@ int main(int argc, char** argv) {
             case 'j': json = true; break;
             case 'r': runtime_dir = optarg; break;
             case 't': {
+                if (!words.empty() && words[0] == "lock") {  // behind that word it limits the wait for the lock
+                    words.push_back(std::string("--timeout=") + optarg);
+                    break;
+                }
                 char* end = nullptr;
                 const double seconds = std::strtod(optarg, &end);
                 if (*optarg == '\0' || *end != '\0' || !(seconds > 0 && seconds <= 3600)) {
@@ -69,7 +73,11 @@ int main(int argc, char** argv) {
                                  help().c_str());
                     return kUsage;
                 }
-                words.emplace_back(argv[optind - 1]);
+                // A short option is one letter of a word that getopt_long may not have left yet.
+                if (optopt == 0 || optopt == 'r' || optopt == 't')
+                    words.emplace_back(argv[optind - 1]);
+                else
+                    words.push_back({'-', static_cast<char>(optopt)});
         }
     }
     if (!words.empty() && words[0] == "lock") words.emplace_back("--");  // the options of its command are not ours

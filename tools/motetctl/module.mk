@@ -9,9 +9,15 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/file_edit.cpp tools/motetctl/file
 	tools/motetctl/quorum_rule.cpp tools/motetctl/quorum_rule.h
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config.cpp tools/motetctl/config.h tools/motetctl/create.cpp tools/motetctl/create.h \
-	tools/motetctl/why_run.cpp tools/motetctl/screen.cpp tools/motetctl/lock.cpp tools/motetctl/lock.h \
-	tools/motetctl/lock_guard.cpp tools/motetctl/lock_guard.h tools/motetctl/lock_table.cpp tools/motetctl/lock_table.h
-motetctl_LDADD = libs/client/libmotet-rsm.la tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
+	tools/motetctl/why_run.cpp tools/motetctl/screen.cpp
+motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.h \
+	tools/motetctl/lock/contender.cpp tools/motetctl/lock/contender.h \
+	tools/motetctl/lock/descendants.cpp tools/motetctl/lock/descendants.h \
+	tools/motetctl/lock/guard.cpp tools/motetctl/lock/guard.h \
+	tools/motetctl/lock/links.cpp tools/motetctl/lock/links.h \
+	tools/motetctl/lock/list.cpp tools/motetctl/lock/list.h \
+	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
+motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb.cpp tools/motetctl/confdb.h tools/motetctl/confdb_tree.cpp tools/motetctl/confdb_tree.h tools/patience.cpp tools/patience.h
 motetctl_LDADD += libs/client/libconfdb.la libs/client/libcorosync_common.la -lpthread
 motetctl_SOURCES += tools/motetctl/sam.cpp tools/motetctl/sam.h tools/motetctl/sam_run.cpp tools/motetctl/sam_run.h libs/client/sam/api.cpp
@@ -22,4 +28,4 @@ motetctl_SOURCES += tools/motetctl/agent.cpp tools/motetctl/agent.h tools/motetc
 motetctl_LDADD += libs/client/libcfg.la
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS)
-dist_man8_MANS += docs/man/motetctl-sam.8 docs/man/motet-sam.8
+dist_man8_MANS += docs/man/motetctl-lock.8 docs/man/motetctl-sam.8 docs/man/motet-sam.8

@@ -1,4 +1,4 @@
-// motetctl lock: runs a command on one node at a time. The locks are a state machine on libmotet-rsm.
+// motetctl lock: runs a command on one node at a time. motetctl-lock(8) has the promises; queue.h is the place to begin.
 #pragma once
 #include "tools/motetctl/invocation.h"
 

@@ -1,0 +1,158 @@
+#include "tools/motetctl/lock/command.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <sstream>
+
+#include "tools/motetctl/lock/guard.h"
+#include "tools/motetctl/lock/list.h"
+#include "tools/motetctl/lock/names.h"
+
+namespace motet::ctl {
+namespace lock {
+namespace {
+
+constexpr int kUsage = 2, kSignalled = 128;
+constexpr Duration kSayAfter = seconds(5), kSettle = milliseconds(20), kLookAgain = milliseconds(250);
+constexpr const char* kHelp =
+    "Usage: motetctl lock [OPTION]... NAME -- COMMAND [ARGUMENT]...\n"
+    "       motetctl lock --list\n"
+    "Runs COMMAND while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN.\n"
+    "  -n, --nonblock            fail if the lock is held or the node has no quorum\n"
+    "  -w, --timeout SECONDS     wait at most so long\n"
+    "  -E, --conflict-exit-code STATUS  of these two when another process has the lock (1)\n"
+    "  --at-least SECONDS        keep the lock so long, also if the command ends sooner\n"
+    "  --lease SECONDS           end the command if the node does not answer for so long (20), or sooner with its quorum\n"
+    "  --untraced                do not attach to the command, so that a debugger can\n"
+    "  --list                    show who holds and who waits\n"
+    "Exit status: the command's; 75 if it was ended because the lock may be lost.\n";
+
+struct Waiting {
+    std::optional<Duration> timeout;  // zero: only for what ends by itself
+    int conflict_status = kFailed;
+    Duration patience;
+};
+
+int say(const std::string& text, int status = kFailed) {
+    std::fprintf(stderr, "motetctl: lock: %s\n", text.c_str());
+    return status;
+}
+
+std::string why(cs_error_t error, const std::string& runtime_dir) {
+    if (error == CS_ERR_ACCESS)
+        return "this user may not take locks; that needs an item in uidgid with the role admin, or with the role member "
+               "and "
+               "motet-locks in cpg_groups";
+    if (error == CS_ERR_LIBRARY) return "no node answers in " + runtime_dir + "; is motet running, and of this version?";
+    if (error == CS_ERR_TIMEOUT || error == CS_ERR_TRY_AGAIN)
+        return "the node does not answer in time; see motetctl status";
+    return "the node refuses with error " + std::to_string(error) + "; see motetctl status";
+}
+
+std::string why(Turn turn, const std::optional<Process>& older) {
+    if (turn == Turn::no_quorum) return "this node has no quorum; see motetctl quorum";
+    if (turn != Turn::older_release) return "the ring is being formed; see motetctl status";
+    if (!older) return "a node of the ring runs Motet 0.3, whose locks this one cannot see; upgrade it";
+    return "process " + std::to_string(older->pid) + " on node " + std::to_string(older->node) +
+           " is a motetctl lock of Motet 0.3; stop it if it only serves";
+}
+
+int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runtime_dir) {
+    const Signals signals;
+    const Instant begun = boot_time(), deadline = waiting.timeout ? begun + *waiting.timeout : kNever;
+    const bool nonblock = waiting.timeout == Duration{};
+    std::optional<Contender> contender;
+    bool has_answered = false, said = false;
+    while (true) {
+        if (!contender) contender.emplace(job.name, waiting.patience);
+        Turn turn = Turn::settling;
+        const cs_error_t result = contender->advance(turn);
+        if (result == CS_OK && turn == Turn::ours) return run_guarded(*contender, job, signals);
+        // A node that has been there may come back.
+        const bool may_pass = result == CS_ERR_TRY_AGAIN || result == CS_ERR_TIMEOUT || result == CS_ERR_EXIST ||
+                              (result == CS_ERR_LIBRARY && has_answered);
+        if (result != CS_OK && !may_pass) return say(why(result, runtime_dir));
+        has_answered = has_answered || result != CS_ERR_LIBRARY;
+
+        const std::string reason = result == CS_OK ? why(turn, contender->older_process()) : why(result, runtime_dir);
+        const bool taken = result == CS_OK && turn == Turn::taken;
+        const bool settles = result == CS_OK && (turn == Turn::settling || turn == Turn::join_anew);
+        const Instant now = boot_time();
+        const bool gives_up = now >= deadline && !(nonblock && settles);
+        if (!gives_up && !taken && now - begun > kSayAfter && !std::exchange(said, true)) say("waiting: " + reason);
+
+        const bool anew = result != CS_OK || turn == Turn::join_anew;
+        const Instant wake = std::min(now + (settles ? kSettle : kLookAgain), nonblock ? kNever : deadline);
+        const int signal = gives_up ? 0 : signals.wait(anew ? std::vector<int>{} : contender->descriptors(), wake);
+        if (result == CS_OK && (gives_up || anew || signal != 0)) contender->leave();
+        if (signal != 0) return kSignalled + signal;
+        if (gives_up) return taken ? waiting.conflict_status : say(reason);
+        if (anew) contender.reset();
+    }
+}
+
+// It is kept for the units and scripts that start it.
+int serve() {
+    say("--serve is not needed: the nodes keep the locks themselves");
+    const Signals signals;
+    while (signals.wait({}, kNever) == 0) {
+    }
+    return 0;
+}
+
+bool read_number(const Arguments& given, const char* option, double least, double most, double& value) {
+    if (!given.has(option)) return true;
+    if (std::istringstream in(given.value(option)); in >> value && in.eof() && value >= least && value <= most) return true;
+    std::fprintf(stderr, "motetctl: lock: --%s needs a number from %.0f to %.0f\n", option, least, most);
+    return false;
+}
+
+Duration duration_of(double seconds) { return microseconds(static_cast<std::int64_t>(seconds * 1e6)); }
+
+int run(const Invocation& invocation) {
+    // --nodes and --directory told the locks of release 0.3 where to be kept; they are accepted and have no effect.
+    const Arguments given = parse(invocation.words, {{"nonblock", false, 'n'},
+                                                     {"timeout", true, 'w'},
+                                                     {"conflict-exit-code", true, 'E'},
+                                                     {"at-least", true},
+                                                     {"lease", true},
+                                                     {"untraced"},
+                                                     {"list"},
+                                                     {"serve"},
+                                                     {"nodes", true},
+                                                     {"directory", true},
+                                                     {"help"}});
+    if (given.has("help")) return std::fputs(kHelp, stdout), 0;
+    if (!given.refused.empty())
+        return say(printable(given.refused) + ": no such option, or its value is missing; see motetctl lock --help",
+                   kUsage);
+    const std::vector<std::string>& words = given.operands;
+    const bool named = words.size() >= 2 && !words[0].empty() && words[0].size() <= kNameMax;
+    if (given.has("serve") || given.has("list") ? !words.empty() : !named) return std::fputs(kHelp, stderr), kUsage;
+    constexpr double kDay = 86400, kYear = 365 * kDay;
+    double lease = 20, timeout = 0, at_least = 0, conflict = kFailed;
+    if (!read_number(given, "lease", 1, kDay, lease) || !read_number(given, "timeout", 0, kYear, timeout) ||
+        !read_number(given, "at-least", 0, kYear, at_least) || !read_number(given, "conflict-exit-code", 0, 255, conflict))
+        return kUsage;
+
+    // The command is to reach the same node.
+    setenv("MOTET_RUNTIME_DIR", invocation.runtime_dir.c_str(), 1);
+    if (given.has("serve")) return serve();
+    Waiting waiting{{}, static_cast<int>(conflict), milliseconds(invocation.limit_ms)};
+    if (given.has("list")) {
+        const cs_error_t result = print_locks(invocation.json, waiting.patience);
+        return result == CS_OK ? 0 : say(why(result, invocation.runtime_dir));
+    }
+    if (given.has("timeout")) waiting.timeout = duration_of(timeout);
+    if (given.has("nonblock")) waiting.timeout = Duration{};
+    const Job job{
+        words[0], {words.begin() + 1, words.end()}, duration_of(lease), duration_of(at_least), !given.has("untraced")};
+    return wait_and_run(job, waiting, invocation.runtime_dir);
+}
+
+}  // namespace
+}  // namespace lock
+
+int run_lock(const Invocation& invocation) { return lock::run(invocation); }
+
+}  // namespace motet::ctl

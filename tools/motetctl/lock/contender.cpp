@@ -1,0 +1,100 @@
+#include "tools/motetctl/lock/contender.h"
+
+#include "tools/motetctl/lock/names.h"
+
+namespace motet::ctl::lock {
+namespace {
+
+namespace cpg = wire::cpg_client;
+
+// Exact also where the ring's sequence has outgrown 32 bits.
+std::string token_at(GroupLink::Position position) {
+    std::string digits;
+    for (__uint128_t left = (__uint128_t{position.ring} << 32U) + position.holders; left != 0; left /= 10)
+        digits.insert(digits.begin(), static_cast<char>('0' + left % 10));
+    return digits;
+}
+
+}  // namespace
+
+cs_error_t Contender::advance(Turn& turn) {
+    const Instant limit = boot_time() + patience_;
+    turn = Turn::settling;
+    cs_error_t result = queue_ ? CS_OK : open(limit);
+    if (result == CS_OK && !queued_) {
+        result = queue_link_.join(group_of(cpg::kLockQueues, name_), limit);
+        queued_ = result == CS_OK;
+        if (result == CS_ERR_TRY_AGAIN) result = CS_OK;  // a ring is being formed; look() tells whether that is all
+    }
+    if (result == CS_OK) result = look(turn, limit);
+    if (result == CS_OK && turn == Turn::ours) return take(turn, limit);
+    holder_link_ = {};
+    return result;
+}
+
+cs_error_t Contender::open(Instant limit) {
+    cs_error_t result = queue_link_.open(limit);
+    if (result == CS_OK) result = quorum_link_.open(limit);
+    if (result == CS_OK) queue_.emplace(queue_link_.self());
+    return result;
+}
+
+// The lease comes after the notices of quorum, so that every later notice is news.
+cs_error_t Contender::look(Turn& turn, Instant limit) {
+    bool lost = false;
+    cs_error_t result = quorum_link_.read(lost);
+    if (result == CS_OK) result = quorum_link_.lease(lease_, limit);
+    if (result == CS_OK) result = queue_link_.read(&*queue_);
+    if (result != CS_OK) return result;
+    turn = queue_->turn(lease_, boot_time());
+    older_process_.reset();
+    if (turn != Turn::ours) return CS_OK;
+    std::vector<Process> older;
+    result = queue_link_.members(std::string(cpg::kLocks), older, limit);
+    if (!older.empty()) {
+        older_process_ = older.front();
+        turn = Turn::older_release;
+    }
+    return result;
+}
+
+// The join of the holders' group is counted by every node, so the count behind it is above that of each earlier holder.
+cs_error_t Contender::take(Turn& turn, Instant limit) {
+    turn = Turn::settling;
+    if (holder_link_.fd() < 0) {
+        cs_error_t result = holder_link_.open(limit);
+        if (result == CS_OK) result = holder_link_.join(group_of(cpg::kLockHolders, name_), limit);
+        if (result != CS_OK) holder_link_ = {};
+        return result == CS_ERR_TRY_AGAIN ? CS_OK : result;
+    }
+    cs_error_t result = holder_link_.read(nullptr);
+    if (result != CS_OK || !holder_link_.has_joined()) return result;
+    GroupLink::Position position;
+    result = holder_link_.position(position, limit);
+    if (result != CS_OK || position.ring != lease_.ring) return result;
+    token_ = token_at(position);
+    turn = Turn::ours;
+    return CS_OK;
+}
+
+cs_error_t Contender::keep(bool renew, Instant limit) {
+    Lease renewed = lease_;
+    bool lost = false;
+    cs_error_t result = renew ? quorum_link_.lease(renewed, limit) : CS_OK;
+    // Behind the answer: quorum that was lost and has come back is no renewal.
+    if (result == CS_OK) result = quorum_link_.read(lost);
+    if (result == CS_OK) result = queue_link_.read(nullptr);
+    if (result == CS_OK) result = holder_link_.read(nullptr);
+    if (result != CS_OK) return result;
+    if (lost || !renewed.quorate) return CS_ERR_NOT_EXIST;
+    lease_ = renewed;
+    return CS_OK;
+}
+
+void Contender::leave() {
+    const Instant limit = boot_time() + std::min(patience_, kGrace);
+    if (holder_link_.has_joined()) (void)holder_link_.leave(limit);
+    if (std::exchange(queued_, false)) (void)queue_link_.leave(limit);
+}
+
+}  // namespace motet::ctl::lock

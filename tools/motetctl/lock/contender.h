@@ -1,0 +1,44 @@
+// One attempt to get a lock: its connections, from the join of the queue to the release.
+#pragma once
+#include <string>
+
+#include "tools/motetctl/lock/links.h"
+
+namespace motet::ctl::lock {
+
+class Contender {
+public:
+    // `patience`: for each answer of a service.
+    Contender(std::string name, Duration patience) : name_(std::move(name)), patience_(patience) {}
+
+    // Does what can be done now. After an error or Turn::join_anew it takes another Contender.
+    cs_error_t advance(Turn& turn);
+    // Of Turn::older_release: a process that keeps locks the older way, if that is the reason.
+    const std::optional<Process>& older_process() const { return older_process_; }
+
+    // From Turn::ours on.
+    const std::string& token() const { return token_; }
+    Instant until() const { return lease_.until; }
+    // An error if the lock may be lost. With `renew` it asks for a later until(), and waits up to `limit`.
+    cs_error_t keep(bool renew, Instant limit);
+
+    // Without this the next in the queue waits for kGrace.
+    void leave();
+    std::vector<int> descriptors() const { return {queue_link_.fd(), holder_link_.fd(), quorum_link_.fd()}; }
+
+private:
+    cs_error_t open(Instant limit);
+    cs_error_t look(Turn& turn, Instant limit);
+    cs_error_t take(Turn& turn, Instant limit);
+
+    std::string name_, token_;
+    Duration patience_;
+    GroupLink queue_link_, holder_link_;
+    QuorumLink quorum_link_;
+    std::optional<Queue> queue_;
+    bool queued_ = false;
+    Lease lease_;
+    std::optional<Process> older_process_;
+};
+
+}  // namespace motet::ctl::lock

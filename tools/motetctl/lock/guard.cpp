@@ -1,0 +1,166 @@
+#include "tools/motetctl/lock/guard.h"
+
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+
+#include "libs/base/text.h"
+#include "tools/motetctl/lock/descendants.h"
+
+namespace motet::ctl::lock {
+namespace {
+
+constexpr Duration kLook = milliseconds(10);
+constexpr int kParentDied = SIGUSR1;
+
+int lost(const Job& job, const char* why) {
+    std::fprintf(stderr, "motetctl: lock: %s may have been lost, as %s; the command was ended\n",
+                 printable(job.name).c_str(), why);
+    return kLockLost;
+}
+
+// The kernel kills this process at a given time, also if it is stopped or waits.
+class KillTimer {
+public:
+    bool create() {
+        sigevent event{};
+        event.sigev_notify = SIGEV_SIGNAL;
+        event.sigev_signo = SIGKILL;
+        return timer_create(CLOCK_BOOTTIME, &event, &timer_) == 0;
+    }
+    void set(Instant at) const {
+        const itimerspec when{.it_interval = {}, .it_value = {at.ns / 1'000'000'000, at.ns % 1'000'000'000}};
+        timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
+    }
+
+private:
+    timer_t timer_{};
+};
+
+class Guard {
+public:
+    Guard(Contender& contender, const Job& job, const Signals& signals)
+        : contender_(contender), job_(job), signals_(signals) {}
+
+    int run() {
+        if (timer_.create()) {
+            extend(boot_time());
+            command_ = Command::start(job_.command, signals_.original_mask(), job_.trace);
+        }
+        if (!command_) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
+        setpgid(0, 0);
+        release_at_ = boot_time() + job_.at_least;
+        for (bool running = true; running || boot_time() < release_at_; running = command_->reap()) step(running);
+        timer_.set({});
+        contender_.leave();
+        return why_lost_ != nullptr ? lost(job_, why_lost_) : command_->status().value_or(kFailed);
+    }
+
+private:
+    void step(bool running) {
+        if (running && (command_->status() || boot_time() >= kill_at_)) {  // what the command leaves behind goes too
+            command_->signal(SIGKILL);
+            kill_at_ = boot_time() + kLook;
+        }
+        const Instant wake = std::min({running ? kill_at_ : release_at_, held_ ? renew_at_ : kNever});
+        if (signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{}, wake, true) != 0) end(job_.lease / 5);
+        if (held_) keep();
+    }
+
+    void keep() {
+        const Instant now = boot_time();
+        const bool renew = now >= renew_at_;
+        const cs_error_t result = contender_.keep(renew, until_);
+        if (result == CS_OK) return renew ? extend(now) : void();
+        held_ = false;
+        if (!command_->status())
+            why_lost_ = result == CS_ERR_NOT_EXIST ? "the node has no quorum"
+                        : result == CS_ERR_TIMEOUT ? "the node does not answer"
+                                                   : "the connection to the node has ended";
+        timer_.set(std::min(until_, boot_time()) + kEnding);
+        // No new ring follows when a user's rights are taken away, so the next holder may not wait.
+        end(result == CS_ERR_ACCESS ? Duration{} : kEnding - kEnding / 5);
+    }
+
+    void extend(Instant asked) {
+        until_ = std::min(contender_.until(), asked + job_.lease);
+        renew_at_ = asked + std::max((until_ - asked) / 4, kLook);
+        timer_.set(until_ + kEnding);
+    }
+
+    void end(Duration warning) {
+        if (kill_at_ == kNever) command_->signal(SIGTERM);
+        kill_at_ = std::min(kill_at_, boot_time() + warning);
+        release_at_ = {};
+    }
+
+    Contender& contender_;
+    const Job& job_;
+    const Signals& signals_;
+    KillTimer timer_;
+    std::optional<Command> command_;
+    Instant until_, renew_at_, release_at_, kill_at_ = kNever;
+    bool held_ = true;
+    const char* why_lost_ = nullptr;  // set only if the command still ran then
+};
+
+}  // namespace
+
+Signals::Signals() {
+    sigset_t handled;
+    sigemptyset(&handled);
+    for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
+        struct sigaction now {};
+        sigaction(number, nullptr, &now);
+        if (now.sa_handler != SIG_IGN) sigaddset(&handled, number);  // as under nohup
+    }
+    std::signal(SIGCHLD, SIG_DFL);
+    sigaddset(&handled, SIGCHLD);
+    sigaddset(&handled, kParentDied);
+    sigprocmask(SIG_BLOCK, &handled, &original_);
+    fd_ = UniqueFd(signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK));
+}
+
+int Signals::wait(const std::vector<int>& others, Instant until, bool skip_keys) const {
+    constexpr std::int64_t kLongestMs = 1000;  // poll() does not count a suspension
+    std::vector<pollfd> events{{fd_.get(), POLLIN, 0}};
+    for (const int fd : others) events.push_back({fd, POLLIN, 0});
+    poll(events.data(), events.size(),
+         static_cast<int>(std::clamp<std::int64_t>((until - boot_time()).ms() + 1, 0, kLongestMs)));
+    int ending = 0;
+    for (signalfd_siginfo got{}; read(fd_.get(), &got, sizeof got) == sizeof got;) {
+        const auto number = static_cast<int>(got.ssi_signo);
+        const bool key = got.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);
+        if (number != SIGCHLD && !(key && skip_keys)) ending = number;
+    }
+    return ending;
+}
+
+int run_guarded(Contender& contender, const Job& job, const Signals& signals) {
+    setenv("MOTET_LOCK_TOKEN", contender.token().c_str(), 1);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t self = getpid(), guard = fork();
+    if (guard < 0) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
+    if (guard == 0) {
+        sigset_t quiet;  // it writes to the terminal from the background, and perhaps to a pipe without a reader
+        sigemptyset(&quiet);
+        for (const int number : {SIGTSTP, SIGTTOU, SIGTTIN, SIGPIPE}) sigaddset(&quiet, number);
+        sigprocmask(SIG_BLOCK, &quiet, nullptr);
+        prctl(PR_SET_CHILD_SUBREAPER, 1);
+        prctl(PR_SET_PDEATHSIG, kParentDied);
+        _exit(getppid() == self ? Guard(contender, job, signals).run() : kFailed);
+    }
+    int wait_status = 0;
+    while (waitpid(guard, &wait_status, WNOHANG) == 0)
+        if (signals.wait({}, kNever, true) != 0) kill(guard, kParentDied);
+    if (WIFEXITED(wait_status)) return WEXITSTATUS(wait_status);
+    kill_descendants();
+    return lost(job, "the process that kept it was killed or did not run in time");
+}
+
+}  // namespace motet::ctl::lock

@@ -1,0 +1,41 @@
+// Runs a command for as long as a lock is held.
+//
+// Two processes do that. The guard is the command's parent and keeps the lock. It has a process group of its own, so that
+// it goes on when the terminal stops the job. The process that the user has started waits for the guard. Both hold the
+// connections open, and each ends the command if the other one dies, so the lock is not free before that is done.
+#pragma once
+#include <csignal>
+
+#include "libs/base/unique_fd.h"
+#include "tools/motetctl/lock/contender.h"
+
+namespace motet::ctl::lock {
+
+inline constexpr int kFailed = 1, kLockLost = 75;  // exit statuses; the latter is EX_TEMPFAIL
+
+// Those that end motetctl lock, and SIGCHLD, are blocked and come through a descriptor.
+class Signals {
+public:
+    Signals();
+    // Waits until a signal comes, one of `others` is readable, or `until`. The number of a signal that asks to end, else 0.
+    // The command gets the keys of the terminal itself, so with `skip_keys` these do not count.
+    int wait(const std::vector<int>& others, Instant until, bool skip_keys = false) const;
+    const sigset_t& original_mask() const { return original_; }
+
+private:
+    sigset_t original_{};
+    UniqueFd fd_;
+};
+
+struct Job {
+    std::string name;
+    std::vector<std::string> command;
+    Duration lease = seconds(20);  // how long one answer of the node counts at most
+    Duration at_least;             // for which the lock is kept
+    bool trace = true;
+};
+
+// Of a contender whose turn it is. Returns the exit status.
+int run_guarded(Contender& contender, const Job& job, const Signals& signals);
+
+}  // namespace motet::ctl::lock
