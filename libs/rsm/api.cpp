@@ -23,6 +23,8 @@ namespace {
 
 static_assert(RSM_REPLICAS_MAX == core::kVotersMax && RSM_COMMAND_MAX == core::kDataMax);
 
+constexpr motet::Duration kEndSyncEvery = motet::seconds(1);
+
 std::int64_t clock_ns(clockid_t clock) {
     timespec now{};
     clock_gettime(clock, &now);
@@ -54,12 +56,13 @@ struct rsm final : core::Host {
             store.open(options.directory != nullptr ? options.directory : "", random[0] | 1U, stored);
         if (opened != core::Store::Opened::ok)
             return stop(store.error()), opened == core::Store::Opened::in_use ? CS_ERR_BUSY : CS_ERR_FAILED_OPERATION;
-        if (stored.snapshot.config.version > options.version)
+        if (std::max(stored.snapshot.config.version, stored.snapshot.layout.value_or(0)) > options.version)
             return stop("the directory has the state of a later version of the application");
         if (stored.snapshot.index != 0 && !restore()) return stop("the application's restore has failed");
         core::Settings settings{.nodes = std::move(nodes),
                                 .durable = options.directory != nullptr,
                                 .damaged = store.damaged(),
+                                .recover = store.recovering(),
                                 .version = options.version,
                                 .random = random[1] | 1U,
                                 .least_term = std::min<core::Term>(
@@ -85,6 +88,10 @@ struct rsm final : core::Host {
         const Instant now{clock_ns(CLOCK_MONOTONIC)};
         replica->flush(now);
         dispatching = false;
+        if (now >= end_due) {
+            end_due = now + kEndSyncEvery;
+            if (!store.sync_end()) return stop(store.error());
+        }
         if (!replica->failure().empty())
             return stop(replica->failure() + (store.error().empty() ? "" : ": " + store.error()));
         wake_at(std::min(replica->deadline(), group->deadline(now)));
@@ -139,6 +146,7 @@ struct rsm final : core::Host {
     bool receive(std::uint64_t offset, ByteView piece) override { return store.receive(offset, piece); }
     std::optional<core::Checkpoint> check_received() override { return store.check_received(); }
     bool restore_received() override { return store.keep_received() && restore(); }
+    bool recovered() override { return store.recovered(); }
 
     Bytes apply(core::Index index, ByteView command) override {
         rsm_out result{.most = core::kDataMax};
@@ -146,7 +154,7 @@ struct rsm final : core::Host {
         return std::move(result.buffer);
     }
     std::uint32_t checksum() override {
-        rsm_out sum;
+        rsm_out sum{.agreed = agreed};
         return callbacks.save(context, &sum) == 0 ? sum.sum : ~sum.sum;
     }
     void done(std::uint64_t request, core::Outcome outcome, ByteView result) override {
@@ -154,6 +162,7 @@ struct rsm final : core::Host {
             callbacks.done(context, request, static_cast<rsm_outcome>(outcome), result.data(), result.size());
     }
     void tell(const core::Status& status) override {
+        agreed = status.config.version;
         rsm_status now{static_cast<rsm_state>(status.state),
                        group ? group->node() : 0,
                        status.leader,
@@ -171,9 +180,11 @@ struct rsm final : core::Host {
     void* const context;
     const motet::UniqueFd epoll{epoll_create1(EPOLL_CLOEXEC)},
         timer{timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)};
-    Instant armed = motet::kNever;
+    Instant armed = motet::kNever, end_due;
+    std::uint32_t agreed = 0;  // the version, as told
     bool dispatching = false;
     std::string error;
+    mutable std::string obstacle;  // what rsm_error() has returned
     core::Store store;
     std::optional<core::Group> group;  // nothing once the replica has stopped
     std::optional<core::Replica> replica;
@@ -246,14 +257,30 @@ int rsm_read(rsm_in* from, void* data, size_t size) try {
     return -1;
 }
 
-const char* rsm_error(const rsm* handle) {
+uint32_t rsm_agreed_version(const rsm_out* to) { return to->agreed; }
+
+int rsm_set_layout(rsm_out* to, uint32_t version) { return to->set_layout(version) ? 0 : -1; }
+
+uint32_t rsm_layout(const rsm_in* from) { return from->layout; }
+
+size_t rsm_seats(const rsm* handle, rsm_seat* seats, size_t room) try {
+    if (handle == nullptr || !handle->replica) return 0;
+    const std::vector<core::Seat> all = handle->replica->seats();
+    for (std::size_t i = 0; i < std::min(all.size(), room); ++i)
+        seats[i] = {all[i].node, static_cast<rsm_seat_state>(all[i].state)};
+    return all.size();
+} catch (const std::bad_alloc&) {
+    return 0;
+}
+
+const char* rsm_error(const rsm* handle) try {
     if (handle == nullptr) return "an argument is not valid, or there is no memory";
     if (!handle->group || !handle->replica) return handle->error.c_str();
     if (!handle->group->error().empty()) return handle->group->error().c_str();
-    if (!handle->store.damaged() || !handle->replica->empty()) return "";
-    return "the state was damaged and lies in the subdirectory \"damaged\"; waiting for it from another replica. If none "
-           "has it, "
-           "remove that subdirectory on all of them to begin anew";
+    handle->obstacle = handle->replica->obstacle();
+    return handle->obstacle.c_str();
+} catch (const std::bad_alloc&) {
+    return "out of memory";
 }
 
 void rsm_close(rsm* handle) {

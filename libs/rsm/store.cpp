@@ -17,6 +17,8 @@ using motet::Bytes;
 using motet::ByteView;
 
 constexpr std::size_t kBlock = std::size_t{1} << 20;
+// A snapshot's header ends with a u32 1 and the version of its layout, where release 0.3 has zeros.
+constexpr std::size_t kSnapshotHeader = 512, kLayoutAt = kSnapshotHeader - 8;
 
 bool write_at(int file, std::uint64_t offset, ByteView bytes) {
     while (!bytes.empty()) {
@@ -71,6 +73,17 @@ bool rsm_out::flush() {
     return !failed;
 }
 
+bool rsm_out::set_layout(std::uint32_t version) {
+    if (file < 0) return most == 0;  // a checksum has no header
+    if (size != 0 || buffer.size() != kSnapshotHeader) return false;
+    buffer.resize(kLayoutAt);
+    motet::Writer out(buffer);
+    out.u32(1);
+    out.u32(version);
+    sum = motet::crc32c(buffer);
+    return true;
+}
+
 bool rsm_in::read(std::span<std::uint8_t> bytes) {
     if (bytes.size() > buffer.size() - taken + (end - offset)) return false;
     while (!bytes.empty()) {
@@ -93,7 +106,7 @@ namespace {
 
 constexpr std::uint32_t kLogMagic = 0x4c4d5352, kSnapshotMagic = 0x534d5352;  // "RSML", "RSMS"
 constexpr std::uint32_t kFormat = 1;
-constexpr std::size_t kLogHeader = 24, kFrameHeader = 12, kSnapshotHeader = 512, kSum = 4;
+constexpr std::size_t kLogHeader = 24, kFrameHeader = 12, kSum = 4, kEndRecord = 16;
 enum Record : std::uint8_t { kPromise = 1, kEntry = 2 };
 
 // The salt and the place are part of the sum, so that a command cannot hold what passes for a frame.
@@ -159,36 +172,84 @@ Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& 
         return fail("lock", "another process uses this directory"), Opened::in_use;
     if (made) fsync(UniqueFd(openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get());
 
+    recovering_ = faccessat(directory_.get(), "recover", F_OK, 0) == 0;
     const Read read = load(stored);
     if (read == Read::failed) return Opened::failed;
     if (read == Read::damaged) {
-        // The mark first: the rest looks like a directory that was never used.
-        if (mkdirat(directory_.get(), "damaged", 0700) != 0 && errno != EEXIST) return fail("damaged"), Opened::failed;
-        if (fsync(directory_.get()) != 0) return fail("damaged"), Opened::failed;
-        for (const std::string name : {"log", "snapshot"})
-            if (renameat(directory_.get(), name.c_str(), directory_.get(), ("damaged/" + name).c_str()) != 0 &&
-                errno != ENOENT)
-                return fail(name.c_str()), Opened::failed;
-        drop_snapshot();
-        stored = {};
-        stored.promise.identity = fresh;
+        if (recovering_ && stored.log.last() == 0)
+            return fail("recover", "nothing can be read to go on from"), Opened::failed;
+        if (!set_aside(recovering_)) return Opened::failed;
+        if (!recovering_) {
+            drop_snapshot();
+            stored = {};
+        }
+        stored.promise = {fresh, stored.promise.term, 0};
     }
     damaged_ = faccessat(directory_.get(), "damaged", F_OK, 0) == 0;
     return rewrite(stored.promise, stored.log, stored.snapshot.index) ? Opened::ok : Opened::failed;
 }
+
+// Nothing that was set aside before is replaced: it may be the last copy. With `keep` the files stay in their place too.
+bool Store::set_aside(bool keep) {
+    const int at = directory_.get();
+    std::string folder = "damaged";
+    for (int number = 2; mkdirat(at, folder.c_str(), 0700) != 0; ++number) {
+        if (errno != EEXIST) return fail(folder.c_str());
+        folder = "damaged/" + std::to_string(number);
+    }
+    // The mark first: the rest looks like a directory that was never used.
+    if (fsync(at) != 0) return fail("damaged");
+    for (const char* name : {"log", "snapshot", "end"}) {
+        const std::string to = folder + "/" + name;
+        if ((keep ? linkat(at, name, at, to.c_str(), 0) : renameat(at, name, at, to.c_str())) != 0 && errno != ENOENT)
+            return fail(name);
+    }
+    return true;
+}
+
+bool Store::recovered() {
+    return (unlinkat(directory_.get(), "recover", 0) == 0 && fsync(directory_.get()) == 0) || fail("recover");
+}
+
+// Nothing if the record is missing, damaged or about another log.
+std::optional<std::uint64_t> Store::recorded_end(std::uint32_t salt) const {
+    const UniqueFd file(openat(directory_.get(), "end", O_RDONLY | O_CLOEXEC));
+    Bytes record(kEndRecord);
+    if (!file || !read_at(file.get(), 0, record)) return std::nullopt;
+    Reader in(record);
+    const bool ours = in.u32() == salt;
+    const std::uint64_t end = in.u64();
+    return ours && in.u32() == crc32c(ByteView(record).first(kEndRecord - kSum)) ? std::optional(end) : std::nullopt;
+}
+
+// Only after the frames are durable, so a log that is shorter than this says was damaged, not torn.
+bool Store::record_end() {
+    if (!end_file_)
+        end_file_ = UniqueFd(openat(directory_.get(), "end", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    Bytes record;
+    Writer out(record);
+    out.u32(salt_);
+    out.u64(end_);
+    out.u32(crc32c(record));
+    end_unsynced_ = true;
+    return (end_file_ && write_at(end_file_.get(), 0, record)) || fail("end");
+}
+
+bool Store::sync_end() { return !std::exchange(end_unsynced_, false) || fdatasync(end_file_.get()) == 0 || fail("end"); }
 
 Store::Read Store::load(Stored& stored) {
     snapshot_ = UniqueFd(openat(directory_.get(), "snapshot", O_RDONLY | O_CLOEXEC));
     if (!snapshot_ && errno != ENOENT) return fail("snapshot"), Read::failed;
     if (snapshot_) {
         if (const Read read = check_snapshot(snapshot_.get(), stored.snapshot); read != Read::whole) return read;
+        layout_ = stored.snapshot.layout.value_or(stored.snapshot.config.version);
         snapshot_size_ = size_of(snapshot_.get());
         stored.log = Log(stored.snapshot);
     }
     const UniqueFd log(openat(directory_.get(), "log", O_RDONLY | O_CLOEXEC));
     if (log) return load_log(log.get(), stored);
     if (errno != ENOENT) return fail("log"), Read::failed;
-    return snapshot_ ? Read::damaged : Read::whole;
+    return snapshot_ || faccessat(directory_.get(), "end", F_OK, 0) == 0 ? Read::damaged : Read::whole;
 }
 
 Store::Read Store::load_log(int file, Stored& stored) {
@@ -208,7 +269,7 @@ Store::Read Store::load_log(int file, Stored& stored) {
         if (!replay(*records, stored, continues)) return Read::damaged;
     // A frame is written when those before it are durable, and the first one before the file has its name. So only the last
     // can be torn.
-    if (offset == kLogHeader) return Read::damaged;
+    if (offset == kLogHeader || offset < recorded_end(salt).value_or(0)) return Read::damaged;
     while (++offset < bytes.size())
         if (bytes[offset] == (salt & 0xffU) && frame_at(bytes, offset, salt)) return Read::damaged;
     return Read::whole;
@@ -230,6 +291,7 @@ Store::Read Store::check_snapshot(int file, Checkpoint& checkpoint) {
     if (Reader(written).u32() != sum || in.u32() != kSnapshotMagic) return Read::damaged;
     if (in.u32() != kFormat)
         return fail("snapshot", "written by a later release of libmotet-rsm; upgrade it"), Read::failed;
+    if (Reader stamp(ByteView(header).subspan(kLayoutAt)); stamp.u32() != 0) checkpoint.layout = stamp.u32();
     return get(in, checkpoint) && checkpoint.index != 0 ? Read::whole : Read::damaged;
 }
 
@@ -248,8 +310,9 @@ void Store::write(Index index, const Entry& entry) {
     put(out, entry);
 }
 
-bool Store::sync() {
-    if (records_.empty()) return true;
+bool Store::sync() { return records_.empty() || (write_frame() && record_end()); }
+
+bool Store::write_frame() {
     if (records_.size() > UINT32_MAX) return fail("log", "more than 4 GiB in one write");
     Bytes frame;
     Writer out(frame);
@@ -268,6 +331,7 @@ bool Store::sync() {
 
 bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     if (!directory_) return true;
+    salt_ += 2;
     Bytes header;
     Writer out(header);
     out.u32(kLogMagic);
@@ -281,7 +345,7 @@ bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     records_.clear();
     write(promise);
     for (Index index = snapshot + 1; index <= log.last(); ++index) write(index, log.at(index));
-    return sync() && publish(log_.get(), "log.new", "log");
+    return write_frame() && publish(log_.get(), "log.new", "log") && record_end();
 }
 
 UniqueFd Store::create(const char* name) {
@@ -312,8 +376,9 @@ bool Store::save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&
     out.u32(kFormat);
     put(out, checkpoint);
     header.resize(kSnapshotHeader);
-    rsm_out stream{.file = file.get()};
+    rsm_out stream{.file = file.get(), .agreed = checkpoint.config.version};
     stream.write(header);
+    if (checkpoint.layout) stream.set_layout(*checkpoint.layout);
     if (!state(stream) && !stream.failed) return fail("snapshot.new", "the application's save has failed");
     Writer(sum).u32(stream.sum);
     if (!stream.write(sum) || !stream.flush()) return fail("snapshot.new");
@@ -341,12 +406,18 @@ bool Store::receive(std::uint64_t offset, ByteView piece) {
 
 std::optional<Checkpoint> Store::check_received() {
     Checkpoint checkpoint;
-    if (check_snapshot(received_.get(), checkpoint) == Read::whole) return checkpoint;
-    return std::nullopt;
+    if (check_snapshot(received_.get(), checkpoint) != Read::whole) return std::nullopt;
+    received_layout_ = checkpoint.layout.value_or(checkpoint.config.version);
+    return checkpoint;
 }
 
-bool Store::keep_received() { return keep_snapshot(std::move(received_), "snapshot.received"); }
+bool Store::keep_received() {
+    layout_ = received_layout_;
+    return keep_snapshot(std::move(received_), "snapshot.received");
+}
 
-rsm_in Store::state() const { return {.file = snapshot_.get(), .offset = kSnapshotHeader, .end = snapshot_size_ - kSum}; }
+rsm_in Store::state() const {
+    return {.file = snapshot_.get(), .offset = kSnapshotHeader, .end = snapshot_size_ - kSum, .layout = layout_};
+}
 
 }  // namespace motet::rsm

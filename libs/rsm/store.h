@@ -1,5 +1,5 @@
-// A replica's directory: `log`, `snapshot` and `lock`; docs/internals/rsm.md has their formats. Without a directory only snapshots
-// for newcomers are kept, in memory.
+// A replica's directory: `log`, `end`, `snapshot` and `lock`; docs/internals/rsm.md has their formats. Without a directory
+// only snapshots for newcomers are kept, in memory.
 #pragma once
 #include <functional>
 #include <string>
@@ -15,9 +15,11 @@ struct rsm_out {
     std::uint64_t size = 0;
     std::uint32_t sum = 0;
     bool failed = false;
+    std::uint32_t agreed = 0;  // the version of the state
 
     bool write(motet::ByteView bytes);
     bool flush();
+    bool set_layout(std::uint32_t version);  // before anything is written
 };
 
 struct rsm_in {
@@ -25,6 +27,7 @@ struct rsm_in {
     std::uint64_t offset = 0, end = 0;  // of what has not been read from the file
     motet::Bytes buffer = {};
     std::size_t taken = 0;
+    std::uint32_t layout = 0;
 
     bool read(std::span<std::uint8_t> bytes);
 };
@@ -38,6 +41,8 @@ public:
     // What is damaged is set aside, and the replica begins without state under `fresh`, its new identity.
     Opened open(const std::string& directory, Identity fresh, Stored& stored);
     bool damaged() const { return damaged_; }  // now, or at an earlier start
+    // The administrator has put the file `recover` there. What can be read of a damaged log is then kept.
+    bool recovering() const { return recovering_; }
     const std::string& error() const { return error_; }
 
     // As those of Host.
@@ -52,6 +57,9 @@ public:
     bool receive(std::uint64_t offset, ByteView piece);
     std::optional<Checkpoint> check_received();
     bool keep_received();
+    bool recovered();
+    // Makes the record of the log's end durable too. Acknowledgements do not wait for that.
+    bool sync_end();
     // The application's part of the stored snapshot.
     rsm_in state() const;
 
@@ -59,6 +67,10 @@ private:
     enum class Read : std::uint8_t { whole, damaged, failed };
 
     Read load(Stored& stored);
+    bool set_aside(bool keep);
+    std::optional<std::uint64_t> recorded_end(std::uint32_t salt) const;
+    bool write_frame();
+    bool record_end();
     Read load_log(int file, Stored& stored);
     Read check_snapshot(int file, Checkpoint& checkpoint);
     UniqueFd create(const char* name);
@@ -67,12 +79,13 @@ private:
     bool fail(const char* name, const char* why = nullptr);
 
     std::string path_, error_;
-    bool damaged_ = false;
-    UniqueFd directory_, lock_, log_, snapshot_, received_;
+    bool damaged_ = false, recovering_ = false, end_unsynced_ = false;
+    UniqueFd directory_, lock_, log_, end_file_, snapshot_, received_;
     std::uint64_t snapshot_size_ = 0;
-    std::uint32_t salt_ = 0;
-    std::uint64_t end_ = 0, zeroed_ = 0;  // of the log's frames, and of the zeros behind them
-    Bytes records_;                       // of the next frame
+    std::uint32_t salt_ = 0;                          // another for each log
+    std::uint32_t layout_ = 0, received_layout_ = 0;  // of the snapshot that is restored, and of the next
+    std::uint64_t end_ = 0, zeroed_ = 0;              // of the log's frames, and of the zeros behind them
+    Bytes records_;                                   // of the next frame
 };
 
 }  // namespace motet::rsm

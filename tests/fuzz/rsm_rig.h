@@ -38,6 +38,7 @@ private:
         last_ = Reader(state).u64();
         return true;
     }
+    bool recovered() override { return store.recovered(); }
     Bytes apply(rsm::Index index, ByteView) override {
         MOTET_ASSERT(index > last_, "a command is applied twice, or out of order");
         last_ = index;

@@ -50,10 +50,11 @@ void Replica::consider_vote(Identity candidate, const Report& theirs) {
 }
 
 // The way on where no majority of voters exists: at the very beginning, and when most replicas without a directory have
-// started again. It takes a replica on every node. Directories are trusted: where most are lost, nothing goes on.
+// started again. It takes a replica on every node. Directories are trusted: where most are lost, nothing goes on
+// by itself.
 std::optional<Config> Replica::new_voters(const Test& test) const {
     Config next = log_.config();
-    if (next.durable) return std::nullopt;
+    if (next.durable) return new_partner(test);
     if (empty()) {
         next = {.origin = settings_.random, .generation = 0, .version = UINT32_MAX, .durable = true, .voters = {}};
         for (const NodeId node : settings_.nodes) next.voters.push_back({node, 0});
@@ -75,6 +76,48 @@ std::optional<Config> Replica::new_voters(const Test& test) const {
     };
     if (2 * kept > next.voters.size() || std::ranges::any_of(peers_, knows_more)) return std::nullopt;
     return next;
+}
+
+// Each of two voters has every committed entry, so one can give the other's seat to a replica that has lost its state. That
+// holds unless the other may have gone on with a third, which would have begun with an entry that is not committed here.
+std::optional<Config> Replica::new_partner(const Test& test) const {
+    const Voter own{self_.node, promise_.identity};
+    const auto is_pair = [&](const Config& config) {
+        return config.voters.size() == 2 && std::ranges::count(config.voters, own) == 1;
+    };
+    Config next = log_.config();
+    if (!is_pair(next)) return std::nullopt;
+    Voter& other = next.voters[next.voters[0] == own ? 1 : 0];
+    const Peer* successor = find(other.node, [&](const Peer& peer) {
+        return peer.report.durable && log_rank(peer.report) <= log_rank(report()) && test(peer);
+    });
+    if (successor == nullptr || find(other.node, [&](const Peer& peer) { return peer.identity == other.identity; }))
+        return std::nullopt;
+    if (!std::ranges::all_of(nodes_, [&](NodeId node) { return has_node(next, node); })) return std::nullopt;
+    for (Index index = std::max<Index>(commit_, 1); index <= log_.last(); ++index)
+        if (!is_pair(log_.config_at(index)) || (index > commit_ && log_.at(index).kind == Kind::nodes)) return std::nullopt;
+    other.identity = successor->identity;
+    return next;
+}
+
+// This replica becomes the only voter of a state of a new origin, with all that its log has. It listens first, since a
+// group that works must not get a rival.
+void Replica::recover() {
+    if (empty()) return fail("the directory has no state to go on from; remove its file \"recover\"");
+    if (leader_)
+        return fail("node " + std::to_string(leader_->node) +
+                    " leads this state, so there is nothing to recover; remove the file \"recover\" from the directory");
+    if (!peers_.contains(self_) || beats_ < 2 * kBeatsPerTimeout) return;
+    for (commit_ = match_ = log_.last(); applied_ < commit_ && failure_.empty();) apply();
+    if (!failure_.empty()) return;
+    enter(std::max({promise_.term + 1, log_.term_at(applied_) + 1, settings_.least_term}));
+    if (!std::ranges::binary_search(nodes_, self_.node)) nodes_ = {self_.node};
+    const Config alone{settings_.random, promise_.term, log_.config().version, true, {{self_.node, promise_.identity}}};
+    commit_ = match_ = ++applied_;
+    log_ = Log({applied_, promise_.term, alone, nodes_});
+    for (auto& [member, peer] : peers_) peer = {};
+    if (save() && !host_.recovered()) fail("the file \"recover\" cannot be removed");
+    recovering_ = false;
 }
 
 // Only where it can win, so that a replica that comes back disturbs no leader. The best log goes first; the others wait

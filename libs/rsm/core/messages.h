@@ -57,6 +57,8 @@ struct Checkpoint {
     Term term = 0;
     Config config;
     std::vector<NodeId> nodes;  // that are to vote
+    // The application's version in whose layout the state is written. Release 0.3 does not say. It is the Store's to keep.
+    std::optional<std::uint32_t> layout = {};
 };
 
 // What a replica must never forget.
@@ -84,6 +86,8 @@ struct Report {
     std::uint32_t checksum = 0;  // of its state at `checked`
     Index applied = 0;
     std::uint64_t beat = 0;
+    // That are to vote, as far as it knows. Release 0.3 does not say.
+    std::optional<std::vector<NodeId>> nodes = {};
     bool operator==(const Report&) const = default;
 };
 

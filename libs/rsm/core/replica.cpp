@@ -8,6 +8,7 @@ namespace motet::rsm {
 Replica::Replica(Settings settings, Stored stored, Host& host)
     : settings_(std::move(settings)),
       host_(host),
+      recovering_(settings_.recover),
       promise_(stored.promise),
       log_(std::move(stored.log)),
       applied_(stored.snapshot.index),
@@ -56,15 +57,28 @@ void Replica::on_message(Member from, ByteView bytes) {
         in_touch_at_ = beat_sent_at_;
         return;
     }
-    if (const std::uint64_t origin = log_.config().origin;
-        origin != 0 && message->origin != 0 && message->origin != origin) {
-        if (report != nullptr && report->role == Role::leader && !leader_)
-            fail(
-                "the group has another state, which was begun without this replica; remove its directory to take that one");
-        return;
-    }
+    if (is_foreign(from, *message)) return;
     if (message->term > promise_.term) enter(message->term);
     std::visit([&](const auto& body) { on(from, *message, body); }, message->body);
+}
+
+// A replica of another state with the same name, such as a trial, is ignored. Only one that has taken over this replica's
+// own nodes stops it.
+bool Replica::is_foreign(Member from, const Message& message) {
+    const std::uint64_t origin = log_.config().origin;
+    if (message.origin == 0 || message.origin == (origin != 0 ? origin : heeded_origin_)) return false;
+    const Report* report = std::get_if<Report>(&message.body);
+    const bool wants_us = report != nullptr && report->nodes && std::ranges::count(*report->nodes, self_.node) != 0;
+    const bool listed = std::ranges::count(wanted(), from.node) != 0;
+    if (origin == 0 && (listed || wants_us || std::ranges::count(wanted(), self_.node) == 0)) {
+        heeded_origin_ = message.origin;
+        return false;
+    }
+    if (listed && wants_us && report->role == Role::leader && !leader_)
+        fail("node " + std::to_string(from.node) +
+             " leads another state, which was begun without this replica; to take that one, move this directory aside");
+    peers_[from] = {.report = {}, .foreign = true};
+    return true;
 }
 
 void Replica::on(Member from, const Message& message, const Report& report) {
@@ -95,7 +109,8 @@ Report Replica::report() const {
                      : behind  ? match_ + 1
                                : 0,
             .checked = checked_,
-            .checksum = checksum_};
+            .checksum = checksum_,
+            .nodes = wanted()};
 }
 
 // Only what is durable is said, and counted as this replica's own vote.
@@ -150,7 +165,7 @@ void Replica::tell_status() {
 void Replica::flush(Instant now) {
     if (!failure_.empty()) return;
     now_ = now;
-    elect();
+    recovering_ ? recover() : elect();
     commit();
     apply();
     submitted_ = false;

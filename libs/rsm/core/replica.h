@@ -1,10 +1,11 @@
-// One replica, without I/O or clock. The protocol is Raft (Ongaro and Ousterhout, 2014) over a process group; docs/internals/rsm.md
-// says where it differs. Safety rests on majorities alone: messages may be lost, and views may come late or differ. The
-// group's views make failover quick, and since all hear every acknowledgement, each replica finds out by itself what is
-// committed.
+// One replica, without I/O or clock. The protocol is Raft (Ongaro and Ousterhout, 2014) over a process group;
+// docs/internals/rsm.md says where it differs. Safety rests on majorities alone: messages may be lost, and views may come
+// late or differ. The group's views make failover quick, and since all hear every acknowledgement, each replica finds out
+// by itself what is committed.
 //
 // election.cpp chooses leaders and voters, replication.cpp copies and applies the log, requests.cpp looks after this
-// replica's own commands, and snapshots.cpp bounds the log and hands the state to newcomers.
+// replica's own commands, snapshots.cpp bounds the log and hands the state to newcomers, and
+// seats.cpp tells what a replica waits for.
 #pragma once
 #include <deque>
 #include <functional>
@@ -26,6 +27,14 @@ struct Status {
     Term token = 0;
     Config config;  // as applied
     bool operator==(const Status&) const = default;
+};
+
+// A node that votes or is to vote.
+struct Seat {
+    enum class State : std::uint8_t { heard, silent, lost, awaited };
+    NodeId node = 0;
+    State state = State::awaited;
+    bool operator==(const Seat&) const = default;
 };
 
 struct Member {
@@ -53,6 +62,7 @@ public:
     virtual bool receive(std::uint64_t offset, ByteView piece) = 0;
     virtual std::optional<Checkpoint> check_received() = 0;  // nothing if it is damaged
     virtual bool restore_received() = 0;                     // it becomes the stored snapshot and the application's state
+    virtual bool recovered() = 0;                            // Settings::recover is done, and holds for no later start
 
     virtual Bytes apply(Index index, ByteView command) = 0;
     virtual std::uint32_t checksum() = 0;
@@ -64,6 +74,7 @@ struct Settings {
     std::vector<NodeId> nodes;  // ascending
     bool durable = false;
     bool damaged = false;  // its directory had a state that could not be read
+    bool recover = false;  // the administrator's word: this replica's state is to be the group's
     std::uint32_t version = 0;
     Duration timeout = seconds(2), request_timeout = seconds(30);
     std::size_t log_bytes = std::size_t{64} << 20;
@@ -95,6 +106,8 @@ public:
     Instant deadline() const;                                // of the next flush()
     const std::string& failure() const { return failure_; }  // empty unless it has stopped for good
     bool empty() const { return log_.last() == 0; }
+    std::vector<Seat> seats() const;
+    std::string obstacle() const;  // what keeps it from taking part, or from having its vote; empty if nothing does
 
 private:
     struct Peer {
@@ -102,6 +115,7 @@ private:
         Term term = 0;
         Report report;
         std::uint64_t heard = 0;  // at which of our beats
+        bool foreign = false;     // it has another state, and nothing else is known of it
     };
     struct Request {
         std::uint64_t number = 0;
@@ -118,6 +132,7 @@ private:
     // replica.cpp
     void send(Body body);
     void fail(std::string why);
+    bool is_foreign(Member from, const Message& message);
     void on(Member from, const Message& message, const Report& report);
     Report report() const;
     void send_report(Instant now);
@@ -132,6 +147,8 @@ private:
     void lose_leader();
     void consider_vote(Identity candidate, const Report& report);
     std::optional<Config> new_voters(const Test& test) const;
+    std::optional<Config> new_partner(const Test& test) const;
+    void recover();
     bool should_stand() const;
     void elect();
     void lead(const Config& config);
@@ -162,12 +179,17 @@ private:
     void fetch_snapshot(Index at_least);
     void on(Member from, const Message& message, const FetchSnapshot& fetch);
     void on(Member from, const Message& message, const Piece& piece);
-    void install(const Checkpoint& checkpoint);
+    void install(const Checkpoint& checkpoint, std::uint32_t donor_version);
+
+    // seats.cpp
+    const std::vector<NodeId>& wanted() const { return nodes_.empty() ? settings_.nodes : nodes_; }
 
     const Settings settings_;
     Host& host_;
     std::string failure_;
-    Status told_;
+    std::optional<Status> told_;
+    bool recovering_;
+    std::uint64_t heeded_origin_ = 0;  // of the state that it is about to take
 
     Promise promise_;
     Log log_;

@@ -26,6 +26,15 @@ void Replica::on(Member from, const Message& message, const Append& sent) {
     if (!failure_.empty()) return;
     const Index end = sent.previous + sent.entries.size();
     leader_last_ = std::max(leader_last_, end);
+    const auto conflicts = [this](Index index, Term term) {
+        if (index == 0 || index < log_.base() || index > match_ || log_.has(index, term)) return false;
+        fail("the leader's entry " + std::to_string(index) +
+             " is not the one that was committed, so a replica has forgotten what it acknowledged. Keep this directory: it "
+             "may "
+             "be the only one with those commands");
+        return true;
+    };
+    if (conflicts(sent.previous, sent.previous_term)) return;
     if (sent.previous > match_ && !log_.has(sent.previous, sent.previous_term)) {
         if (sent.oldest) needs_snapshot_ = sent.previous;
         return;
@@ -33,8 +42,10 @@ void Replica::on(Member from, const Message& message, const Append& sent) {
     if (sent.previous == 0 && end > 0 && sent.entries[0].kind != Kind::config) return;
     const Index before = match_;
     Index index = sent.previous;
-    for (const Entry& entry : sent.entries)
-        if (++index > match_ && !log_.has(index, entry.term)) append(index, entry);
+    for (const Entry& entry : sent.entries) {
+        if (conflicts(++index, entry.term)) return;
+        if (index > match_ && !log_.has(index, entry.term)) append(index, entry);
+    }
     match_ = std::max(match_, end);
     commit_ = std::max(commit_, std::min(sent.commit, match_));
     if (match_ > before) fetched_.reset();
@@ -109,11 +120,12 @@ void Replica::compare_checksums() {
     for (const auto& [member, other] : peers_) {
         const Report& theirs = other.report;
         if (checked_ == 0 || theirs.checked != checked_ || theirs.checksum == checksum_) continue;
+        if (theirs.version != settings_.version) continue;  // it may save in another layout
         if (majority(log_.config(), [&](const Peer& peer) {
                 return peer.report.checked == checked_ && peer.report.checksum == theirs.checksum;
             }))
             fail("at index " + std::to_string(checked_) +
-                 " its state differs from the majority's; make apply and save deterministic, and remove its directory");
+                 " its state differs from the majority's; make apply and save deterministic, and move its directory aside");
     }
 }
 

@@ -14,7 +14,7 @@ constexpr Index kUncommittedMax = 1 << 20;  // entries; proposals beyond are dro
 }  // namespace
 
 std::optional<std::uint64_t> Replica::submit(Kind kind, ByteView data) {
-    if (!failure_.empty() || told_.state != State::primary || pending_bytes_ >= kPendingMax) return std::nullopt;
+    if (!failure_.empty() || !told_ || told_->state != State::primary || pending_bytes_ >= kPendingMax) return std::nullopt;
     if (pending_.empty()) progress_ = beats_;
     pending_.push_back({.number = ++requests_, .entry = {.kind = kind, .data = {data.begin(), data.end()}}});
     pending_bytes_ += pending_.back().entry.cost();

@@ -15,7 +15,7 @@ constexpr std::uint64_t kStretch = 4;  // of the log's bounds, for the sake of a
 }  // namespace
 
 bool Replica::save() {
-    if (!host_.save({applied_, log_.term_at(applied_), log_.config_at(applied_), nodes_}) ||
+    if (!host_.save({applied_, log_.term_at(applied_), log_.config_at(applied_), nodes_, settings_.version}) ||
         !host_.rewrite(promise_, log_, applied_)) {
         fail("the state cannot be saved");
         return false;
@@ -51,10 +51,13 @@ void Replica::fetch_snapshot(Index at_least) {
         transfer_.reset();
     if (transfer_ && beats_ - transfer_->asked < kAskAgainBeats) return;
     if (!transfer_) {
-        // The leader only if nobody else has it.
+        // One of a later version, or the leader, only if nobody else has it.
+        const auto cost = [this](const Peer& peer) {
+            return std::pair(peer.report.version > settings_.version, peer.report.role == Role::leader);
+        };
         const Peer* donor = nullptr;
         for (const auto& [member, peer] : peers_)
-            if (alive(peer) && peer.report.applied >= at_least && (donor == nullptr || donor->report.role == Role::leader))
+            if (alive(peer) && peer.report.applied >= at_least && (donor == nullptr || cost(peer) < cost(*donor)))
                 donor = &peer;
         if (donor == nullptr) {
             needs_snapshot_ = 0;  // it is found out anew
@@ -66,7 +69,9 @@ void Replica::fetch_snapshot(Index at_least) {
     send(transfer_->next);
 }
 
-void Replica::on(Member, const Message& message, const FetchSnapshot& fetch) {
+void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch) {
+    // Release 0.3 would read a later layout as its own.
+    if (const Report& asker = peers_.at(from).report; !asker.nodes && asker.version < settings_.version) return;
     if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
     if (snapshot_ < fetch.at_least && !save()) return;
     Piece piece{message.from, snapshot_, fetch.index == snapshot_ ? fetch.offset : 0, host_.snapshot_size(), {}};
@@ -77,7 +82,7 @@ void Replica::on(Member, const Message& message, const FetchSnapshot& fetch) {
     send(std::move(piece));
 }
 
-void Replica::on(Member, const Message& message, const Piece& piece) {
+void Replica::on(Member from, const Message& message, const Piece& piece) {
     if (!transfer_ || piece.to != promise_.identity || message.from != transfer_->next.donor || piece.data.empty()) return;
     FetchSnapshot& next = transfer_->next;
     if (piece.offset != (piece.index == next.index ? next.offset : 0)) return;
@@ -90,10 +95,11 @@ void Replica::on(Member, const Message& message, const Piece& piece) {
     transfer_.reset();
     needs_snapshot_ = 0;
     fetched_.reset();
-    if (const std::optional<Checkpoint> checkpoint = host_.check_received()) install(*checkpoint);
+    if (const std::optional<Checkpoint> checkpoint = host_.check_received())
+        install(*checkpoint, peers_.at(from).report.version);
 }
 
-void Replica::install(const Checkpoint& checkpoint) {
+void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version) {
     if (checkpoint.index <= commit_) return;
     if (checkpoint.config.version > settings_.version)
         return fail("the replicas have agreed on version " + std::to_string(checkpoint.config.version) +
@@ -104,6 +110,8 @@ void Replica::install(const Checkpoint& checkpoint) {
         match_ = std::max(match_, commit_);
         return;
     }
+    if (const std::uint32_t layout = checkpoint.layout.value_or(donor_version); layout > settings_.version)
+        return fail("it needs a snapshot, and that is written by version " + std::to_string(layout) + "; upgrade this one");
     // The term first: a snapshot on disk must not be of a later one.
     if (!host_.sync() || !host_.restore_received()) return fail("a snapshot cannot be restored");
     log_ = Log(checkpoint);

@@ -47,6 +47,18 @@ typedef struct {
     uint32_t voter[RSM_REPLICAS_MAX];
 } rsm_status;
 
+typedef enum {
+    RSM_SEAT_HEARD,  /* its replica votes and answers; before the first state: a replica runs there */
+    RSM_SEAT_SILENT, /* its replica does not answer */
+    RSM_SEAT_LOST,   /* it counts for the size of a majority, but the replica that had it has lost its state */
+    RSM_SEAT_AWAITED /* it is to vote once its replica runs and has the state */
+} rsm_seat_state;
+
+typedef struct {
+    uint32_t node;
+    rsm_seat_state state;
+} rsm_seat;
+
 typedef struct {
     /* Changes the state; must give the same state on every replica. What it writes to `result` goes to done. */
     void (*apply)(void* context, uint64_t index, const void* command, size_t size, rsm_out* result);
@@ -55,7 +67,7 @@ typedef struct {
     int (*restore)(void* context, rsm_in* from);
     /* Optional. Once for each request of this handle, in their order. */
     void (*done)(void* context, uint64_t request, rsm_outcome outcome, const void* result, size_t size);
-    /* Optional. When any field has changed. */
+    /* Optional. In the first rsm_dispatch(), and when any field has changed. */
     void (*status)(void* context, const rsm_status* now);
 } rsm_callbacks;
 
@@ -102,6 +114,19 @@ cs_error_t rsm_set_nodes(rsm* handle, const uint32_t* nodes, size_t count, uint6
 /* 0 for success. rsm_read() fails unless it gets all of `size`. */
 int rsm_write(rsm_out* to, const void* data, size_t size);
 int rsm_read(rsm_in* from, void* data, size_t size);
+
+/*
+ * A snapshot is marked with options.version, and a replica with a lower one refuses it. A save that writes the layout of an
+ * earlier version, usually rsm_agreed_version(), says so before its first rsm_write(); 0 for success.
+ */
+uint32_t rsm_agreed_version(const rsm_out* to);
+int rsm_set_layout(rsm_out* to, uint32_t version);
+/* For restore: that mark. */
+uint32_t rsm_layout(const rsm_in* from);
+
+/* The nodes that vote or are to vote, ascending. Fills at most `room`, and returns how many there are: up to twice
+ * RSM_REPLICAS_MAX. */
+size_t rsm_seats(const rsm* handle, rsm_seat* seats, size_t room);
 
 /* Why the replica has stopped, or what keeps it from taking part; "" if nothing does. Valid until the next call. */
 const char* rsm_error(const rsm* handle);

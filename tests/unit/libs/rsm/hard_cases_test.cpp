@@ -228,6 +228,68 @@ TEST(Rsm, OneOfTwoNeverGoesOnAlone) {
     EXPECT_FALSE(w[1].write_command() || w[2].write_command());
 }
 
+TEST(Rsm, OneOfTwoGivesTheOtherItsStateBack) {
+    for (const NodeId lost : {1U, 2U}) {
+        World w(2, true);
+        w.start_all();
+        w.write(1, 3);
+        w.kill(lost), w.wipe(lost), w.start(lost);
+        w.write(lost, 1);
+        w.expect_equal_states();
+    }
+}
+
+// Nodes 1 and 3 may have committed more without node 2.
+TEST(Rsm, ButNotWhileAThirdMayHaveJoined) {
+    World w(2, true);
+    w.start_all();
+    ASSERT_TRUE(w[1].replica->submit(Kind::nodes, encoded(std::vector<NodeId>{1, 2, 3})));
+    w.run(seconds(1));
+    w.kill(2);
+    w.start(3);
+    w.write(1, 1);
+    for (const NodeId node : {1U, 3U}) w.kill(node);
+    w.wipe(1);
+    w.start(1), w.start(2);
+    w.run(seconds(20));
+    EXPECT_FALSE(w[2].primary());
+}
+
+TEST(Rsm, AStrayReplicaNeitherStopsNorFeedsTheRealOnes) {
+    World w(3, true);
+    w.start_all();
+    w.write(1, 1);
+    for (const NodeId node : {1U, 2U, 3U}) w.kill(node);
+    w.wipe(3);
+    const std::vector<NodeId> real = std::exchange(w.settings.nodes, {4});
+    w.start(4);
+    ASSERT_TRUE(w.until([&] { return w[4].primary(); }));
+    w.settings.nodes = real;
+    w.start(3), w.start(1);
+    w.run(seconds(5));
+    EXPECT_NE(w[1].replica->obstacle().find("node 4 has another state"), std::string::npos) << w[1].replica->obstacle();
+    w.start(2);
+    w.write(3, 1);
+    w.kill(4);
+    w.expect_equal_states();
+}
+
+TEST(Rsm, AReplicaSaysWhatItWaitsFor) {
+    World w(3, true);
+    w.start(1), w.start(4);
+    w.run(seconds(3));
+    EXPECT_EQ(w[1].replica->obstacle(), "the first start needs a replica on every node, and none runs on nodes 2, 3");
+    EXPECT_NE(w[4].replica->obstacle().find("this is node 4, which is not in"), std::string::npos);
+    w.start(2), w.start(3);
+    w.write(1, 1);
+    EXPECT_EQ(w[1].replica->obstacle(), "");
+    w.kill(3);
+    w.settings.durable = false;
+    w.start(3);
+    w.write(3, 1);
+    EXPECT_NE(w[3].replica->obstacle().find("no directory"), std::string::npos);
+}
+
 TEST(Rsm, ALeaderThatHangsOrIsDeadAndStillAMemberIsReplaced) {
     World w(3, true);
     w.start_all();

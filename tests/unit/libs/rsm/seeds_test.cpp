@@ -1,17 +1,11 @@
 // Faults by chance under load; World checks the promises at every step. MOTET_SIM_SEEDS=n runs more, MOTET_SIM_FIRST=n
 // others.
 #include <algorithm>
-#include <cstdlib>
 
 #include "tests/unit/libs/rsm/world.h"
 
 namespace motet::rsm::test {
 namespace {
-
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-    const char* given = std::getenv(name);
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : otherwise;
-}
 
 // Brings everybody back, and waits until each replica that is to vote does.
 void mend(World& w, NodeId machines) {

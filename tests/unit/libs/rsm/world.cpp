@@ -1,9 +1,26 @@
 #include "tests/unit/libs/rsm/world.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <fstream>
 #include <numeric>
 
 namespace motet::rsm::test {
+
+std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+    const char* given = std::getenv(name);
+    return given != nullptr ? std::strtoull(given, nullptr, 10) : otherwise;
+}
+
+std::string read_file(const std::filesystem::path& path) {
+    std::ostringstream text;
+    text << std::ifstream(path, std::ios::binary).rdbuf();
+    return text.str();
+}
+
+void write_file(const std::filesystem::path& path, const std::string& text) {
+    std::ofstream(path, std::ios::binary) << text;
+}
 
 Process::Process(World& world, Member member, Settings settings, Disk& disk) : self(member), world_(world), disk_(disk) {
     if (disk.promise.identity == 0) disk.promise.identity = world.random() | 1U;
@@ -13,9 +30,42 @@ Process::Process(World& world, Member member, Settings settings, Disk& disk) : s
         for (Index index = stored.snapshot.index + 1; index <= disk.log.last(); ++index)
             stored.log.put(index, disk.log.at(index));
     disk.log = stored.log;
+    if (!world.root_.empty()) stored = open_directory(settings);
     settings.random = world.random() | 1U;
     settings.least_term = static_cast<Term>(world.now_.ns / 1'000'000);
     replica.emplace(std::move(settings), std::move(stored), *this);
+}
+
+Stored Process::open_directory(Settings& settings) {
+    Stored stored;
+    store_ = Store();
+    EXPECT_EQ(store_->open(world_.directory(self.node), world_.random() | 1U, stored), Store::Opened::ok)
+        << store_->error();
+    EXPECT_TRUE(stored.snapshot.index == 0 || restore_stored());
+    settings.damaged = store_->damaged();
+    settings.recover = store_->recovering();
+    return stored;
+}
+
+bool Process::restore_stored() {
+    rsm_in in = store_->state();
+    state.clear();
+    for (Bytes number(sizeof(std::uint64_t)); in.read(number);) state.push_back(Reader(number).u64());
+    return true;
+}
+
+// The power fails while a frame is written: some of its sectors arrive, and the record of its end is never written.
+bool Process::tear() {
+    constexpr std::size_t kSector = 64;  // small, as the frames are
+    const std::filesystem::path log = world_.directory(self.node) / "log", end = world_.directory(self.node) / "end";
+    const std::string log_before = read_file(log), end_before = read_file(end);
+    EXPECT_TRUE(store_->sync());
+    std::string torn = read_file(log);
+    for (std::size_t at = 0; at < std::min(torn.size(), log_before.size()); at += kSector)
+        if (world_.random() % 2 == 0) log_before.copy(&torn[at], kSector, at);
+    write_file(log, torn);
+    write_file(end, end_before);
+    return false;
 }
 
 std::optional<std::uint64_t> Process::write_command() {
@@ -38,14 +88,17 @@ void Process::send(Bytes message) {
 }
 
 void Process::write(const Promise& promise) {
+    if (store_) return store_->write(promise);
     unsynced_.emplace_back([this, promise] { disk_.promise = promise; });
 }
 
 void Process::write(Index index, const Entry& entry) {
+    if (store_) return store_->write(index, entry);
     unsynced_.emplace_back([this, index, entry] { disk_.log.put(index, entry); });
 }
 
 bool Process::sync() {
+    if (store_) return dies_in_sync ? tear() : store_->sync();
     if (dies_in_sync && world_.random() % 2 == 0) return false;
     for (const auto& write : std::exchange(unsynced_, {})) write();
     return !dies_in_sync;
@@ -53,6 +106,7 @@ bool Process::sync() {
 
 bool Process::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     if (dies_in_sync) return false;  // between the snapshot and the log
+    if (store_) return store_->rewrite(promise, log, snapshot);
     unsynced_.clear();
     disk_.promise = promise;
     for (disk_.log = log; disk_.log.base() < snapshot;) disk_.log.drop_oldest();
@@ -60,6 +114,11 @@ bool Process::rewrite(const Promise& promise, const Log& log, Index snapshot) {
 }
 
 bool Process::save(const Checkpoint& checkpoint) {
+    if (store_)
+        return store_->save(checkpoint, [this](rsm_out& to) {
+            EXPECT_TRUE(!world_.saves_agreed_layout || to.set_layout(to.agreed));
+            return to.write({reinterpret_cast<const std::uint8_t*>(state.data()), state.size() * sizeof state[0]});
+        });
     for (const auto& write : std::exchange(unsynced_, {})) write();
     disk_.snapshot = encoded(checkpoint);
     Writer out(disk_.snapshot);
@@ -80,11 +139,13 @@ Checkpoint Process::load(const Bytes& snapshot) {
 }
 
 bool Process::read_snapshot(std::uint64_t offset, Bytes& piece) {
+    if (store_) return store_->read_snapshot(offset, piece);
     std::copy_n(disk_.snapshot.begin() + static_cast<std::ptrdiff_t>(offset), piece.size(), piece.begin());
     return true;
 }
 
 bool Process::receive(std::uint64_t offset, ByteView piece) {
+    if (store_) return store_->receive(offset, piece);
     EXPECT_TRUE(offset == 0 || offset == received_.size());
     received_.resize(offset);
     received_.insert(received_.end(), piece.begin(), piece.end());
@@ -92,14 +153,16 @@ bool Process::receive(std::uint64_t offset, ByteView piece) {
 }
 
 std::optional<Checkpoint> Process::check_received() {
+    if (store_) return store_->check_received();
     Reader in(received_);
     Checkpoint checkpoint;
     return get(in, checkpoint) ? std::optional(checkpoint) : std::nullopt;
 }
 
 bool Process::restore_received() {
-    load(disk_.snapshot = received_);
     ++restores;
+    if (store_) return store_->keep_received() && restore_stored();
+    load(disk_.snapshot = received_);
     return true;
 }
 
@@ -143,6 +206,22 @@ void Process::tell(const Status& now) {
 World::World(NodeId nodes, bool durable, std::uint64_t seed) : random(seed), sides_(16, 'a') {
     for (NodeId node = 1; node <= nodes; ++node) settings.nodes.push_back(node);
     settings.durable = durable;
+}
+
+World::~World() {
+    if (!root_.empty()) std::filesystem::remove_all(root_);
+}
+
+// In memory where that is possible, as replicas sync all the time.
+void World::use_directories() {
+    root_ = std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : std::filesystem::temp_directory_path();
+    root_ /= "motet-rsm-world-" + std::to_string(getpid());
+    std::filesystem::create_directory(root_);
+}
+
+void World::wipe(NodeId node) {
+    disks_.erase(node);
+    if (!root_.empty()) std::filesystem::remove_all(directory(node));
 }
 
 void World::start(NodeId node) {

@@ -3,16 +3,21 @@
 #pragma once
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <memory>
 #include <random>
 #include <set>
 
-#include "libs/rsm/core/replica.h"
+#include "libs/rsm/store.h"
 
 namespace motet::rsm::test {
 
 using Commands = std::vector<std::uint64_t>;
 class World;
+
+std::string read_file(const std::filesystem::path& path);
+void write_file(const std::filesystem::path& path, const std::string& text);
+std::uint64_t from_environment(const char* name, std::uint64_t otherwise);
 
 struct Disk {
     Promise promise;
@@ -43,20 +48,25 @@ private:
     bool sync() override;
     bool rewrite(const Promise& promise, const Log& log, Index snapshot) override;
     bool save(const Checkpoint& checkpoint) override;
-    std::uint64_t snapshot_size() const override { return disk_.snapshot.size(); }
+    std::uint64_t snapshot_size() const override { return store_ ? store_->snapshot_size() : disk_.snapshot.size(); }
     bool read_snapshot(std::uint64_t offset, Bytes& piece) override;
     void drop_snapshot() override { disk_.snapshot.clear(); }
     bool receive(std::uint64_t offset, ByteView piece) override;
     std::optional<Checkpoint> check_received() override;
     bool restore_received() override;
+    bool recovered() override { return store_->recovered(); }
     Bytes apply(Index index, ByteView command) override;
     std::uint32_t checksum() override;
     void done(std::uint64_t request, Outcome outcome, ByteView result) override;
     void tell(const Status& now) override;
     Checkpoint load(const Bytes& snapshot);
+    Stored open_directory(Settings& settings);
+    bool restore_stored();
+    bool tear();
 
     World& world_;
     Disk& disk_;
+    std::optional<Store> store_;  // in the place of disk_
     std::vector<std::function<void()>> unsynced_;
     Bytes received_;
     std::map<std::uint64_t, std::uint64_t> commands_;  // by request
@@ -66,12 +76,16 @@ private:
 class World {
 public:
     World(NodeId nodes, bool durable, std::uint64_t seed = 1);
+    ~World();
+    // From now on replicas keep real directories, which a test can damage.
+    void use_directories();
+    std::filesystem::path directory(NodeId node) const { return root_ / std::to_string(node); }
     Process& operator[](NodeId node) { return *processes.at(node); }
 
     void start(NodeId node);
     void start_all();
     void kill(NodeId node, bool stays_in_view = false);
-    void wipe(NodeId node) { disks_.erase(node); }
+    void wipe(NodeId node);
     // Nodes with the same letter are together; what is under way may be lost, for each receiver differently.
     void split(const std::string& sides);
     void run(Duration time, const std::function<void()>& each_step = {});
@@ -85,7 +99,7 @@ public:
     std::mt19937_64 random;
     std::map<NodeId, std::unique_ptr<Process>> processes;
     std::size_t padding = 0;  // of each snapshot
-    bool reuse_pids = false;
+    bool reuse_pids = false, saves_agreed_layout = false;
 
 private:
     friend class Process;
@@ -93,6 +107,7 @@ private:
 
     Instant now_{1'000'000'000'000};
     std::string sides_;
+    std::filesystem::path root_;
     std::map<NodeId, Disk> disks_;
     std::set<Member> ghosts_;  // dead, and still members
     std::map<NodeId, std::vector<Member>> views_;
