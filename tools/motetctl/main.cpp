@@ -47,10 +47,6 @@ int main(int argc, char** argv) {
             case 'j': json = true; break;
             case 'r': runtime_dir = optarg; break;
             case 't': {
-                if (!words.empty() && words[0] == "lock") {  // behind that word it limits the wait for the lock
-                    words.push_back(std::string("--timeout=") + optarg);
-                    break;
-                }
                 char* end = nullptr;
                 const double seconds = std::strtod(optarg, &end);
                 if (*optarg == '\0' || *end != '\0' || !(seconds > 0 && seconds <= 3600)) {
@@ -73,11 +69,7 @@ int main(int argc, char** argv) {
                                  help().c_str());
                     return kUsage;
                 }
-                // A short option is one letter of a word that getopt_long may not have left yet.
-                if (optopt == 0 || optopt == 'r' || optopt == 't')
-                    words.emplace_back(argv[optind - 1]);
-                else
-                    words.push_back({'-', static_cast<char>(optopt)});
+                words.emplace_back(argv[optind - 1]);
         }
     }
     if (!words.empty() && words[0] == "lock") words.emplace_back("--");  // the options of its command are not ours
