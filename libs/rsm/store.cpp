@@ -267,7 +267,7 @@ Store::Read Store::load_log(int file, Stored& stored) {
     for (std::optional<ByteView> records; (records = frame_at(bytes, offset, salt));
          offset += kFrameHeader + records->size())
         if (!replay(*records, stored, continues)) return Read::damaged;
-    // A frame is written when those before it are durable, and the first one before the file has its name. So only the last
+    // A frame is written when those before it are durable, or before the file has its name. So only the last
     // can be torn.
     if (offset == kLogHeader || offset < recorded_end(salt).value_or(0)) return Read::damaged;
     while (++offset < bytes.size())
@@ -310,25 +310,31 @@ void Store::write(Index index, const Entry& entry) {
     put(out, entry);
 }
 
-bool Store::sync() { return records_.empty() || (write_frame() && record_end()); }
+bool Store::sync() { return records_.empty() || (close_frame() && write_frames() && record_end()); }
 
-bool Store::write_frame() {
+bool Store::close_frame() {
     if (records_.size() > UINT32_MAX) return fail("log", "more than 4 GiB in one write");
-    Bytes frame;
-    Writer out(frame);
+    Writer out(frames_);
     for (const std::uint32_t field : {salt_, static_cast<std::uint32_t>(records_.size()), frame_sum(records_, salt_, end_)})
         out.u32(field);
     out.bytes(records_);
+    end_ += kFrameHeader + records_.size();
     records_.clear();
-    const std::uint64_t offset = std::exchange(end_, end_ + frame.size());
-    // Where the file's blocks exist already, the file system has nothing of its own to write with each frame.
-    if (end_ > zeroed_) {
-        out.zeros(kBlock);
-        zeroed_ = end_ + kBlock;
-    }
-    return (write_at(log_.get(), offset, frame) && fdatasync(log_.get()) == 0) || fail("log");
+    return true;
 }
 
+bool Store::write_frames() {
+    Bytes frames = std::exchange(frames_, {});
+    const std::uint64_t offset = end_ - frames.size();
+    // Where the file's blocks exist already, the file system has nothing of its own to write with each frame.
+    if (end_ > zeroed_) {
+        Writer(frames).zeros(kBlock);
+        zeroed_ = end_ + kBlock;
+    }
+    return (write_at(log_.get(), offset, frames) && fdatasync(log_.get()) == 0) || fail("log");
+}
+
+// A frame for each entry, so that a recovery loses only what lies behind a damaged one.
 bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     if (!directory_) return true;
     salt_ += 2;
@@ -344,8 +350,8 @@ bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     end_ = zeroed_ = header.size();
     records_.clear();
     write(promise);
-    for (Index index = snapshot + 1; index <= log.last(); ++index) write(index, log.at(index));
-    return write_frame() && publish(log_.get(), "log.new", "log") && record_end();
+    for (Index index = snapshot + 1; index <= log.last() && close_frame(); ++index) write(index, log.at(index));
+    return close_frame() && write_frames() && publish(log_.get(), "log.new", "log") && record_end() && sync_end();
 }
 
 UniqueFd Store::create(const char* name) {

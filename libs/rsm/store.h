@@ -69,7 +69,8 @@ private:
     Read load(Stored& stored);
     bool set_aside(bool keep);
     std::optional<std::uint64_t> recorded_end(std::uint32_t salt) const;
-    bool write_frame();
+    bool close_frame();
+    bool write_frames();
     bool record_end();
     Read load_log(int file, Stored& stored);
     Read check_snapshot(int file, Checkpoint& checkpoint);
@@ -86,6 +87,7 @@ private:
     std::uint32_t layout_ = 0, received_layout_ = 0;  // of the snapshot that is restored, and of the next
     std::uint64_t end_ = 0, zeroed_ = 0;              // of the log's frames, and of the zeros behind them
     Bytes records_;                                   // of the next frame
+    Bytes frames_;                                    // up to end_, and not written yet
 };
 
 }  // namespace motet::rsm

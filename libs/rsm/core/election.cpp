@@ -79,7 +79,7 @@ std::optional<Config> Replica::new_voters(const Test& test) const {
 }
 
 // Each of two voters has every committed entry, so one can give the other's seat to a replica that has lost its state. That
-// holds unless the other may have gone on with a third, which would have begun with an entry that is not committed here.
+// holds unless the other may have gone on alone or with a third, which begins with an entry that is not committed here.
 std::optional<Config> Replica::new_partner(const Test& test) const {
     const Voter own{self_.node, promise_.identity};
     const auto is_pair = [&](const Config& config) {
@@ -93,9 +93,13 @@ std::optional<Config> Replica::new_partner(const Test& test) const {
     });
     if (successor == nullptr || find(other.node, [&](const Peer& peer) { return peer.identity == other.identity; }))
         return std::nullopt;
-    if (!std::ranges::all_of(nodes_, [&](NodeId node) { return has_node(next, node); })) return std::nullopt;
-    for (Index index = std::max<Index>(commit_, 1); index <= log_.last(); ++index)
-        if (!is_pair(log_.config_at(index)) || (index > commit_ && log_.at(index).kind == Kind::nodes)) return std::nullopt;
+    const std::vector<NodeId> both{std::min(own.node, other.node), std::max(own.node, other.node)};
+    if (!nodes_.empty() && nodes_ != both) return std::nullopt;
+    for (Index index = std::max<Index>(commit_, 1); index <= log_.last(); ++index) {
+        const bool names_others =
+            index > commit_ && log_.at(index).kind == Kind::nodes && log_.at(index).data != encoded(both);
+        if (names_others || !is_pair(log_.config_at(index))) return std::nullopt;
+    }
     other.identity = successor->identity;
     return next;
 }
@@ -111,7 +115,7 @@ void Replica::recover() {
     for (commit_ = match_ = log_.last(); applied_ < commit_ && failure_.empty();) apply();
     if (!failure_.empty()) return;
     enter(std::max({promise_.term + 1, log_.term_at(applied_) + 1, settings_.least_term}));
-    if (!std::ranges::binary_search(nodes_, self_.node)) nodes_ = {self_.node};
+    nodes_ = std::ranges::binary_search(settings_.nodes, self_.node) ? settings_.nodes : std::vector{self_.node};
     const Config alone{settings_.random, promise_.term, log_.config().version, true, {{self_.node, promise_.identity}}};
     commit_ = match_ = ++applied_;
     log_ = Log({applied_, promise_.term, alone, nodes_});

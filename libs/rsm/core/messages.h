@@ -86,8 +86,9 @@ struct Report {
     std::uint32_t checksum = 0;  // of its state at `checked`
     Index applied = 0;
     std::uint64_t beat = 0;
-    // That are to vote, as far as it knows. Release 0.3 does not say.
+    // That are to vote, as far as it knows. Release 0.3 does not say, nor what follows.
     std::optional<std::vector<NodeId>> nodes = {};
+    std::uint64_t generation = 0;
     bool operator==(const Report&) const = default;
 };
 

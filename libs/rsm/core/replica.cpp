@@ -62,8 +62,8 @@ void Replica::on_message(Member from, ByteView bytes) {
     std::visit([&](const auto& body) { on(from, *message, body); }, message->body);
 }
 
-// A replica of another state with the same name, such as a trial, is ignored. Only one that has taken over this replica's
-// own nodes stops it.
+// A replica of another state with the same name, such as a trial, is ignored. Only a later one that has taken over this
+// replica's own nodes stops it.
 bool Replica::is_foreign(Member from, const Message& message) {
     const std::uint64_t origin = log_.config().origin;
     if (message.origin == 0 || message.origin == (origin != 0 ? origin : heeded_origin_)) return false;
@@ -74,9 +74,9 @@ bool Replica::is_foreign(Member from, const Message& message) {
         heeded_origin_ = message.origin;
         return false;
     }
-    if (listed && wants_us && report->role == Role::leader && !leader_)
+    if (listed && wants_us && report->role == Role::leader && report->generation > log_.config().generation)
         fail("node " + std::to_string(from.node) +
-             " leads another state, which was begun without this replica; to take that one, move this directory aside");
+             " leads a later state, which was begun without this replica; to take that one, move this directory aside");
     peers_[from] = {.report = {}, .foreign = true};
     return true;
 }
@@ -110,7 +110,8 @@ Report Replica::report() const {
                                : 0,
             .checked = checked_,
             .checksum = checksum_,
-            .nodes = wanted()};
+            .nodes = wanted(),
+            .generation = log_.config().generation};
 }
 
 // Only what is durable is said, and counted as this replica's own vote.

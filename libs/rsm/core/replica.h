@@ -220,10 +220,11 @@ private:
     Term session_term_ = 0;
     bool submitted_ = false;  // since the last flush()
 
-    Index snapshot_ = 0;         // of the stored one
-    std::uint64_t written_ = 0;  // to the log since then
-    std::uint64_t donated_ = 0;  // beat of the last piece sent
-    Index needs_snapshot_ = 0;   // at least this one
+    Index snapshot_ = 0;           // of the stored one
+    bool voters_changed_ = false;  // in what was applied since then
+    std::uint64_t written_ = 0;    // to the log since then
+    std::uint64_t donated_ = 0;    // beat of the last piece sent
+    Index needs_snapshot_ = 0;     // at least this one
     std::optional<Transfer> transfer_;
 };
 

@@ -21,6 +21,7 @@ bool Replica::save() {
         return false;
     }
     snapshot_ = applied_;
+    voters_changed_ = false;
     written_ = 0;
     return true;
 }
@@ -38,6 +39,8 @@ void Replica::compact() {
         if (snapshot_ != 0 && !donating) host_.drop_snapshot(), snapshot_ = 0;
         return;
     }
+    // After a restart only the snapshot is known to be committed, and one of a pair needs to know that it is one.
+    if (voters_changed_ && applied_ > snapshot_ && log_.config_at(applied_).voters.size() == 2 && !save()) return;
     // A large state is saved less often. Replicas take turns, since each stands still meanwhile.
     const std::vector<Voter>& voters = log_.config().voters;
     const auto place = static_cast<std::uint64_t>(std::ranges::find(voters, self_.node, &Voter::node) - voters.begin());

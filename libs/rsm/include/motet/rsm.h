@@ -74,7 +74,7 @@ typedef struct {
 /* Zero it first: 0 and NULL choose the defaults. */
 typedef struct {
     const char* group;     /* name of the cpg group; required */
-    const uint32_t* nodes; /* that run one replica each; required, but read only while there is no state yet */
+    const uint32_t* nodes; /* that run one replica each; required, but read only without a state, and to recover */
     size_t node_count;
     const char* directory;       /* for the log and the snapshot; without it the state is in memory only */
     uint32_t version;            /* of the application's commands and state */

@@ -166,6 +166,7 @@ TEST_F(RsmDirectories, WhatCanBeReadOfADamagedLogIsRecovered) {
     w.start_all();
     for (int i = 0; i < 5; ++i) w.write(1, 1);
     for (const NodeId node : {1U, 2U, 3U}) w.kill(node);
+    w.start(1), w.kill(1);  // the log is written anew
     zero_end_of_log(w, 1, 4);
     const std::string log = read_file(w.directory(1) / "log");
     write_file(w.directory(1) / "recover", "");
@@ -173,6 +174,17 @@ TEST_F(RsmDirectories, WhatCanBeReadOfADamagedLogIsRecovered) {
     ASSERT_TRUE(w.until([&] { return w[1].primary(); }));
     EXPECT_EQ(w[1].state.size(), 4U);
     EXPECT_TRUE(read_file(w.directory(1) / "damaged/log") == log);
+}
+
+TEST_F(RsmDirectories, ReplicasOfTheOldStateStopWhenTheyHearTheRecoveredOne) {
+    w.start_all();
+    w.split("baa");
+    recover(1);
+    ASSERT_TRUE(w.until([&] { return w[1].primary() && w[2].primary(); }));
+    w.split("aaa");
+    w.run(seconds(5));
+    EXPECT_EQ(w[1].replica->failure(), "");
+    for (const NodeId node : {2U, 3U}) EXPECT_TRUE(says(w[node].replica->failure(), "leads a later state"));
 }
 
 TEST_F(RsmDirectories, AGroupThatWorksIsNotRecovered) {

@@ -255,6 +255,40 @@ TEST(Rsm, ButNotWhileAThirdMayHaveJoined) {
     EXPECT_FALSE(w[2].primary());
 }
 
+TEST(Rsm, NorWhileTheOtherMayHaveGoneOnAlone) {
+    World w(2, true);
+    w.start_all();
+    ASSERT_TRUE(w[1].replica->submit(Kind::nodes, encoded(std::vector<NodeId>{1})));
+    // Node 2 acknowledges and applies that entry, and hears nothing of what follows.
+    w[2].hung = true;
+    w.run(milliseconds(100));
+    std::swap(w[1].hung, w[2].hung);
+    w.run(milliseconds(100));
+    std::swap(w[1].hung, w[2].hung);
+    w.write(1, 1);
+    ASSERT_EQ(w[1].status.config.voters.size(), 1U);
+    w[2].inbox.clear();
+    w[2].hung = false;
+    w.kill(1), w.wipe(1), w.start(1);
+    w.run(seconds(20));
+    EXPECT_FALSE(w[2].primary());
+}
+
+TEST(Rsm, APairThatWasThreeKnowsItAfterARestart) {
+    World w(3, true);
+    w.start_all();
+    for (int i = 0; i < 2; ++i) {
+        ASSERT_TRUE(w[1].replica->submit(Kind::nodes, encoded(std::vector<NodeId>{1, 2})));
+        w.run(seconds(2));
+    }
+    w.write(1, 1);
+    for (const NodeId node : {1U, 2U, 3U}) w.kill(node);
+    w.wipe(1);
+    w.start(1), w.start(2);
+    w.write(1, 1);
+    w.expect_equal_states();
+}
+
 TEST(Rsm, AStrayReplicaNeitherStopsNorFeedsTheRealOnes) {
     World w(3, true);
     w.start_all();
