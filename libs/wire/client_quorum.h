@@ -63,7 +63,7 @@ struct LeaseReply {
     std::uint64_t ring_seq = 0;        // of the last ring that was synchronised
     std::uint32_t quorate = 0;
     std::uint32_t older_release = 0;   // a member runs release 0.3
-    std::uint32_t age_ms = 0;          // of quorum in that ring; 0 while the next one is synchronised
+    std::uint32_t age_ms = 0;          // for how long no node outside that ring can have been quorate; 0 during a synchronisation
     std::uint32_t left_ms = 0;         // unless leases are renewed
 };
 // struct votequorum_info without its name, then the name.

@@ -31,7 +31,7 @@ def lock(number, script, *options, user=None):
     words.append(f'export NOTES={notes}; note() {{ echo "$1 {number} $MOTET_LOCK_TOKEN" >>$NOTES; }}; {script}')
     if user:
         words = ["/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups", *words]
-    return cluster.node(number).client(*words)
+    return cluster.node(number).client(*words, preexec_fn=os.setpgrp)  # as a job of a shell
 
 
 def ended(job):
@@ -77,6 +77,9 @@ def one_at_a_time():
 
 def like_flock():
     holder = holding(1, "note holds; sleep 60")
+    stopped = lock(2, "note wrong")
+    wait_for("its place in the queue", lambda: listed() == {"job": [[1], [2]]}, 20)
+    stopped.send_signal(signal.SIGTSTP)
     waiter = lock(3, "note follows")
     wait_for("the list to show both", lambda: listed() == {"job": [[1], [3]]}, 20)
     checks.that("--nonblock fails in silence", ended(lock(2, "note wrong", "--nonblock")) == (1, ""))
@@ -102,6 +105,8 @@ def like_flock():
     checks.that("a line in each crontab runs a short job once", late == [(0, "")] * 2 and noted()[-1][0] == "once", late)
     checks.that("and reports that job's status", ended(first) == (0, ""))
 
+    said = cluster.node(1).ctl("lock", "-w10", "job", "echo", "a", "-n", "--", "--timeout").stdout
+    checks.that("all words of the command are its own, also without --", said == "a -n -- --timeout\n", said)
     passed = cluster.run(1, "bash", "-c", f"{binary('motetctl')} lock job -- cat <(echo passed)")
     checks.that("the command has the caller's descriptors", passed.stdout == "passed\n", passed)
     at_a_terminal()

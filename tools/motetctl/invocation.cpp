@@ -6,7 +6,7 @@
 
 namespace motet::ctl {
 
-Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options) {
+Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options, std::size_t verbatim_from) {
     constexpr int kOperand = 1, kFirstOption = 256;
     std::vector<option> known;
     std::string letters = "-";
@@ -24,7 +24,8 @@ Arguments parse(std::vector<std::string> words, std::initializer_list<Option> op
 
     Arguments out;
     optind = opterr = 0;  // from the start, without messages of its own
-    for (int c = 0, at = 1; (c = getopt_long(argc, argv.data(), letters.c_str(), known.data(), nullptr)) != -1;
+    for (int c = 0, at = 1; out.operands.size() < verbatim_from &&
+                            (c = getopt_long(argc, argv.data(), letters.c_str(), known.data(), nullptr)) != -1;
          at = optind) {
         if (c == kOperand)
             out.operands.emplace_back(optarg);

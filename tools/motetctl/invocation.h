@@ -1,5 +1,6 @@
 // What a command of motetctl is given.
 #pragma once
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -30,7 +31,8 @@ struct Arguments {
     }
 };
 
-// A command's own words, read by getopt_long.
-Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options);
+// A command's own words, read by getopt_long. Behind operand number `verbatim_from` all words are operands.
+Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options,
+                std::size_t verbatim_from = SIZE_MAX);
 
 }  // namespace motet::ctl

@@ -41,7 +41,8 @@ int main(int argc, char** argv) {
     std::vector<std::string> words;
     const auto command = [&] { return words.empty() ? nullptr : find_command(words[0]); };
     opterr = 0;
-    for (int c; (c = getopt_long(argc, argv, "-h", known, nullptr)) != -1;) {
+    // lock reads all words behind it itself: its --timeout is another, and the options of its command are not ours.
+    for (int c; (words.empty() || words[0] != "lock") && (c = getopt_long(argc, argv, "-h", known, nullptr)) != -1;) {
         switch (c) {
             case 1: words.emplace_back(optarg); break;
             case 'j': json = true; break;
@@ -72,7 +73,6 @@ int main(int argc, char** argv) {
                 words.emplace_back(argv[optind - 1]);
         }
     }
-    if (!words.empty() && words[0] == "lock") words.emplace_back("--");  // the options of its command are not ours
     words.insert(words.end(), argv + optind, argv + argc);
     if (const Command* const chosen = command(); chosen != nullptr && chosen->run != nullptr)
         return chosen->run(

@@ -145,6 +145,7 @@ public:
     std::optional<VoteInfo> info(NodeId node) const;                     // node 0: the own
     const Settings& settings() const { return settings_; }
     std::uint32_t quorum() const { return quorum_; }
+    std::uint32_t member_votes() const;
     NodeId tie_breaker() const;                                          // by the last count; 0: there is no tie to win
     std::uint32_t node_votes_needed() const;                             // by the last count, beside the device's vote; at least 1
     std::uint32_t total_votes() const;                                   // present, the device's vote included
@@ -171,7 +172,6 @@ private:
     Voter& insert(NodeId id);
     bool is_member(NodeId id) const;
     std::uint32_t member_count() const;
-    std::uint32_t member_votes() const;
 
     struct Calculated {
         std::uint32_t quorum, total;

@@ -51,7 +51,8 @@ std::string why(cs_error_t error, const std::string& runtime_dir) {
 
 std::string why(Turn turn, const std::optional<Process>& older) {
     if (turn == Turn::no_quorum) return "this node has no quorum; see motetctl quorum";
-    if (turn != Turn::older_release) return "the ring is being formed; see motetctl status";
+    if (turn != Turn::older_release)
+        return "the ring is being formed, or is so new that a lost node may still hold the lock";
     if (!older) return "a node of the ring runs Motet 0.3, whose locks this one cannot see; upgrade it";
     return "process " + std::to_string(older->pid) + " on node " + std::to_string(older->node) +
            " is a motetctl lock of Motet 0.3; stop it if it only serves";
@@ -59,7 +60,8 @@ std::string why(Turn turn, const std::optional<Process>& older) {
 
 int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runtime_dir) {
     const Signals signals;
-    const Instant begun = boot_time(), deadline = waiting.timeout ? begun + *waiting.timeout : kNever;
+    Instant begun = boot_time();  // of the wait for something else than the other contenders
+    const Instant deadline = waiting.timeout ? begun + *waiting.timeout : kNever;
     const bool nonblock = waiting.timeout == Duration{};
     std::optional<Contender> contender;
     bool has_answered = false, said = false;
@@ -69,8 +71,8 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
         const cs_error_t result = contender->advance(turn);
         if (result == CS_OK && turn == Turn::ours) return run_guarded(*contender, job, signals);
         // A node that has been there may come back.
-        const bool may_pass = result == CS_ERR_TRY_AGAIN || result == CS_ERR_TIMEOUT || result == CS_ERR_EXIST ||
-                              (result == CS_ERR_LIBRARY && has_answered);
+        const bool may_pass =
+            result == CS_ERR_TRY_AGAIN || result == CS_ERR_TIMEOUT || (result == CS_ERR_LIBRARY && has_answered);
         if (result != CS_OK && !may_pass) return say(why(result, runtime_dir));
         has_answered = has_answered || result != CS_ERR_LIBRARY;
 
@@ -78,13 +80,20 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
         const bool taken = result == CS_OK && turn == Turn::taken;
         const bool settles = result == CS_OK && (turn == Turn::settling || turn == Turn::join_anew);
         const Instant now = boot_time();
+        if (taken) begun = now;
         const bool gives_up = now >= deadline && !(nonblock && settles);
-        if (!gives_up && !taken && now - begun > kSayAfter && !std::exchange(said, true)) say("waiting: " + reason);
+        if (!gives_up && now - begun > kSayAfter && !std::exchange(said, true)) say("waiting: " + reason);
 
         const bool anew = result != CS_OK || turn == Turn::join_anew;
         const Instant wake = std::min(now + (settles ? kSettle : kLookAgain), nonblock ? kNever : deadline);
         const int signal = gives_up ? 0 : signals.wait(anew ? std::vector<int>{} : contender->descriptors(), wake);
         if (result == CS_OK && (gives_up || anew || signal != 0)) contender->leave();
+        if (signal == SIGTSTP) {  // a contender that is stopped would hold up all behind it
+            contender.reset();
+            Signals::suffer(signal);
+            continue;
+        }
+        if (signal == SIGINT) Signals::suffer(signal);
         if (signal != 0) return kSignalled + signal;
         if (gives_up) return taken ? waiting.conflict_status : say(reason);
         if (anew) contender.reset();
@@ -95,8 +104,8 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
 int serve() {
     say("--serve is not needed: the nodes keep the locks themselves");
     const Signals signals;
-    while (signals.wait({}, kNever) == 0) {
-    }
+    for (int signal = 0; signal == 0 || signal == SIGTSTP;)
+        if ((signal = signals.wait({}, kNever)) == SIGTSTP) Signals::suffer(signal);
     return 0;
 }
 
@@ -111,17 +120,21 @@ Duration duration_of(double seconds) { return microseconds(static_cast<std::int6
 
 int run(const Invocation& invocation) {
     // --nodes and --directory told the locks of release 0.3 where to be kept; they are accepted and have no effect.
-    const Arguments given = parse(invocation.words, {{"nonblock", false, 'n'},
-                                                     {"timeout", true, 'w'},
-                                                     {"conflict-exit-code", true, 'E'},
-                                                     {"at-least", true},
-                                                     {"lease", true},
-                                                     {"untraced"},
-                                                     {"list"},
-                                                     {"serve"},
-                                                     {"nodes", true},
-                                                     {"directory", true},
-                                                     {"help"}});
+    const Arguments given = parse(invocation.words,
+                                  {{"nonblock", false, 'n'},
+                                   {"timeout", true, 'w'},
+                                   {"conflict-exit-code", true, 'E'},
+                                   {"at-least", true},
+                                   {"lease", true},
+                                   {"untraced"},
+                                   {"list"},
+                                   {"serve"},
+                                   {"nodes", true},
+                                   {"directory", true},
+                                   {"json"},
+                                   {"runtime-dir", true},
+                                   {"help", false, 'h'}},
+                                  2);
     if (given.has("help")) return std::fputs(kHelp, stdout), 0;
     if (!given.refused.empty())
         return say(printable(given.refused) + ": no such option, or its value is missing; see motetctl lock --help",
@@ -136,18 +149,19 @@ int run(const Invocation& invocation) {
         return kUsage;
 
     // The command is to reach the same node.
-    setenv("MOTET_RUNTIME_DIR", invocation.runtime_dir.c_str(), 1);
+    const std::string runtime_dir = given.value("runtime-dir", invocation.runtime_dir);
+    setenv("MOTET_RUNTIME_DIR", runtime_dir.c_str(), 1);
     if (given.has("serve")) return serve();
     Waiting waiting{{}, static_cast<int>(conflict), milliseconds(invocation.limit_ms)};
     if (given.has("list")) {
-        const cs_error_t result = print_locks(invocation.json, waiting.patience);
-        return result == CS_OK ? 0 : say(why(result, invocation.runtime_dir));
+        const cs_error_t result = print_locks(invocation.json || given.has("json"), waiting.patience);
+        return result == CS_OK ? 0 : say(why(result, runtime_dir));
     }
     if (given.has("timeout")) waiting.timeout = duration_of(timeout);
     if (given.has("nonblock")) waiting.timeout = Duration{};
     const Job job{
         words[0], {words.begin() + 1, words.end()}, duration_of(lease), duration_of(at_least), !given.has("untraced")};
-    return wait_and_run(job, waiting, invocation.runtime_dir);
+    return wait_and_run(job, waiting, runtime_dir);
 }
 
 }  // namespace

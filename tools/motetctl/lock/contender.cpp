@@ -24,6 +24,10 @@ cs_error_t Contender::advance(Turn& turn) {
     if (result == CS_OK && !queued_) {
         result = queue_link_.join(group_of(cpg::kLockQueues, name_), limit);
         queued_ = result == CS_OK;
+        if (result == CS_ERR_EXIST) {  // a process with this pid in another namespace
+            turn = Turn::taken;
+            return CS_OK;
+        }
         if (result == CS_ERR_TRY_AGAIN) result = CS_OK;  // a ring is being formed; look() tells whether that is all
     }
     if (result == CS_OK) result = look(turn, limit);

@@ -16,7 +16,8 @@ namespace motet::ctl::lock {
 namespace {
 
 constexpr Duration kLook = milliseconds(10);
-constexpr int kParentDied = SIGUSR1;
+// To the guard: end the command; release the lock as soon as the command has ended.
+constexpr int kEnd = SIGUSR1, kRelease = SIGUSR2;
 
 int lost(const Job& job, const char* why) {
     std::fprintf(stderr, "motetctl: lock: %s may have been lost, as %s; the command was ended\n",
@@ -53,7 +54,7 @@ public:
             command_ = Command::start(job_.command, signals_.original_mask(), job_.trace);
         }
         if (!command_) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
-        setpgid(0, 0);
+        setsid();
         release_at_ = boot_time() + job_.at_least;
         for (bool running = true; running || boot_time() < release_at_; running = command_->reap()) step(running);
         timer_.set({});
@@ -68,7 +69,10 @@ private:
             kill_at_ = boot_time() + kLook;
         }
         const Instant wake = std::min({running ? kill_at_ : release_at_, held_ ? renew_at_ : kNever});
-        if (signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{}, wake, true) != 0) end(job_.lease / 5);
+        bool key = false;
+        const int signal = signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{}, wake, &key);
+        if (signal == kRelease) release_at_ = {};
+        if (signal != 0 && signal != kRelease && signal != SIGTSTP && !key) end(job_.lease / 5);
         if (held_) keep();
     }
 
@@ -114,31 +118,40 @@ private:
 Signals::Signals() {
     sigset_t handled;
     sigemptyset(&handled);
-    for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
+    for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGTSTP}) {
         struct sigaction now {};
         sigaction(number, nullptr, &now);
         if (now.sa_handler != SIG_IGN) sigaddset(&handled, number);  // as under nohup
     }
     std::signal(SIGCHLD, SIG_DFL);
     sigaddset(&handled, SIGCHLD);
-    sigaddset(&handled, kParentDied);
+    sigaddset(&handled, kEnd);
+    sigaddset(&handled, kRelease);
     sigprocmask(SIG_BLOCK, &handled, &original_);
     fd_ = UniqueFd(signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
-int Signals::wait(const std::vector<int>& others, Instant until, bool skip_keys) const {
+int Signals::wait(const std::vector<int>& others, Instant until, bool* key) const {
     constexpr std::int64_t kLongestMs = 1000;  // poll() does not count a suspension
     std::vector<pollfd> events{{fd_.get(), POLLIN, 0}};
     for (const int fd : others) events.push_back({fd, POLLIN, 0});
     poll(events.data(), events.size(),
          static_cast<int>(std::clamp<std::int64_t>((until - boot_time()).ms() + 1, 0, kLongestMs)));
-    int ending = 0;
     for (signalfd_siginfo got{}; read(fd_.get(), &got, sizeof got) == sizeof got;) {
         const auto number = static_cast<int>(got.ssi_signo);
-        const bool key = got.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);
-        if (number != SIGCHLD && !(key && skip_keys)) ending = number;
+        if (key != nullptr) *key = got.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);
+        if (number != SIGCHLD) return number;
     }
-    return ending;
+    return 0;
+}
+
+void Signals::suffer(int number) {
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, number);
+    raise(number);
+    sigprocmask(SIG_UNBLOCK, &one, nullptr);
+    sigprocmask(SIG_BLOCK, &one, nullptr);
 }
 
 int run_guarded(Contender& contender, const Job& job, const Signals& signals) {
@@ -147,17 +160,26 @@ int run_guarded(Contender& contender, const Job& job, const Signals& signals) {
     const pid_t self = getpid(), guard = fork();
     if (guard < 0) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
     if (guard == 0) {
-        sigset_t quiet;  // it writes to the terminal from the background, and perhaps to a pipe without a reader
+        sigset_t quiet;  // it may write to a pipe without a reader
         sigemptyset(&quiet);
-        for (const int number : {SIGTSTP, SIGTTOU, SIGTTIN, SIGPIPE}) sigaddset(&quiet, number);
+        sigaddset(&quiet, SIGPIPE);
         sigprocmask(SIG_BLOCK, &quiet, nullptr);
         prctl(PR_SET_CHILD_SUBREAPER, 1);
-        prctl(PR_SET_PDEATHSIG, kParentDied);
+        prctl(PR_SET_PDEATHSIG, kEnd);
         _exit(getppid() == self ? Guard(contender, job, signals).run() : kFailed);
     }
     int wait_status = 0;
-    while (waitpid(guard, &wait_status, WNOHANG) == 0)
-        if (signals.wait({}, kNever, true) != 0) kill(guard, kParentDied);
+    bool interrupted = false;
+    while (waitpid(guard, &wait_status, WNOHANG) == 0) {
+        bool key = false;
+        const int signal = signals.wait({}, kNever, &key);
+        interrupted = interrupted || (key && signal == SIGINT);
+        if (signal == SIGTSTP)
+            Signals::suffer(signal);
+        else if (signal != 0)
+            kill(guard, key ? kRelease : kEnd);
+    }
+    if (interrupted && wait_status == W_EXITCODE(128 + SIGINT, 0)) Signals::suffer(SIGINT);
     if (WIFEXITED(wait_status)) return WEXITSTATUS(wait_status);
     kill_descendants();
     return lost(job, "the process that kept it was killed or did not run in time");

@@ -1,6 +1,6 @@
 // Runs a command for as long as a lock is held.
 //
-// Two processes do that. The guard is the command's parent and keeps the lock. It has a process group of its own, so that
+// Two processes do that. The guard is the command's parent and keeps the lock. It has a session of its own, so that
 // it goes on when the terminal stops the job. The process that the user has started waits for the guard. Both hold the
 // connections open, and each ends the command if the other one dies, so the lock is not free before that is done.
 #pragma once
@@ -13,13 +13,15 @@ namespace motet::ctl::lock {
 
 inline constexpr int kFailed = 1, kLockLost = 75;  // exit statuses; the latter is EX_TEMPFAIL
 
-// Those that end motetctl lock, and SIGCHLD, are blocked and come through a descriptor.
+// Those that end or stop motetctl lock, and SIGCHLD, are blocked and come through a descriptor.
 class Signals {
 public:
     Signals();
-    // Waits until a signal comes, one of `others` is readable, or `until`. The number of a signal that asks to end, else 0.
-    // The command gets the keys of the terminal itself, so with `skip_keys` these do not count.
-    int wait(const std::vector<int>& others, Instant until, bool skip_keys = false) const;
+    // Waits until a signal comes, one of `others` is readable, or `until`. Returns that signal, unless it is SIGCHLD; else
+    // 0. `key`: whether it came from the terminal's keyboard, which sends it to the command too.
+    int wait(const std::vector<int>& others, Instant until, bool* key = nullptr) const;
+    // Lets a signal have its usual effect, so that the shell sees a job that was stopped or interrupted.
+    static void suffer(int number);
     const sigset_t& original_mask() const { return original_; }
 
 private:

@@ -270,5 +270,25 @@ TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
     EXPECT_EQ(std::tuple(said.quorate, said.age_ms, said.left_ms), std::tuple(1U, 9000U, 4000U));
 }
 
+TEST(Leases, QuorumByTheDeviceAgesOnlyWhenALostNodeCanHaveItsVoteNoLonger) {
+    Settings s;
+    s.device = {.configured = true, .votes = 1, .sync_timeout = seconds(30)};
+    s.expected_votes = 3;
+    Cluster c(2, s);
+    Node& node = c.node(1);
+    node.core.on_file({{}, {}, kLease});
+    c.ring({1, 2});
+    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+    const auto age_ms = [&] {
+        node.core.on_lease_request(7, ++node.request, kUntil - seconds(40), kUntil, node.notes);
+        client::LeaseReply said;
+        std::memcpy(&said, node.answer(7).data(), sizeof said);
+        return said.age_ms;
+    };
+    EXPECT_EQ(age_ms(), 40'000U);
+    c.ring({1});
+    EXPECT_EQ(age_ms(), 2'000U);
+}
+
 }  // namespace
 }  // namespace motet::quorum::test
