@@ -32,7 +32,7 @@ Bytes payload_of(Draw& draw, std::uint32_t& length) {
 void request(Rig& rig) {
     Draw& draw = rig.draw;
     const ConnId conn = rig.any_client();
-    const std::uint16_t type = draw.one_in(16) ? draw.u16() : static_cast<std::uint16_t>(1 + draw.below(12));
+    const std::uint16_t type = draw.one_in(16) ? draw.u16() : static_cast<std::uint16_t>(1 + draw.below(13));
     const std::uint32_t pid = draw.below(4);
     std::uint32_t length = 0;
     Bytes payload;

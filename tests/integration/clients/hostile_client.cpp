@@ -217,7 +217,7 @@ void lying_requests() {
     });
 }
 void unknown_types() {
-    const std::uint16_t types[] = {0, 13, 14, 99, 255, 256, 0x7FFF, 0xFFFE};
+    const std::uint16_t types[] = {0, 14, 15, 99, 255, 256, 0x7FFF, 0xFFFE};
     each(std::size(types) + 2, 5, [&](Link& link, unsigned i) {
         if (i < std::size(types)) return link.post(types[i], ByteView{});
         header_at(link, at(link), {.length = 0, .type = 7, .flags = static_cast<std::uint8_t>(i % 2), .sub = 0, .id = 5});
