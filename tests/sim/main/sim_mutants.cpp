@@ -336,7 +336,7 @@ int main(int argc, char** argv) {
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
-        mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}),
+        mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, 790),
     };
     int missed = 0;
     for (const Mutant& m : all) {
