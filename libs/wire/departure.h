@@ -1,4 +1,5 @@
-// Why a node leaves its ring of its own accord. It tells the others in its heartbeats; docs/internals/totem.md has the rules.
+// Why a node leaves its ring of its own accord. It tells the others in its heartbeats; docs/internals/totem.md has the
+// rules.
 #pragma once
 #include <cstdint>
 

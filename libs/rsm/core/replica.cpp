@@ -8,7 +8,6 @@ namespace motet::rsm {
 Replica::Replica(Settings settings, Stored stored, Host& host)
     : settings_(std::move(settings)),
       host_(host),
-      recovering_(settings_.recover),
       promise_(stored.promise),
       log_(std::move(stored.log)),
       applied_(stored.snapshot.index),

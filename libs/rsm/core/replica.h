@@ -188,12 +188,11 @@ private:
     Host& host_;
     std::string failure_;
     std::optional<Status> told_;
-    bool recovering_;
     std::uint64_t heeded_origin_ = 0;  // of the state that it is about to take
 
     Promise promise_;
     Log log_;
-    bool unsynced_ = false;
+    bool unsynced_ = false, recovering_ = settings_.recover;
     // log_.base() <= applied_ <= commit_ <= match_ <= log_.last()
     Index applied_ = 0, commit_ = 0, match_ = 0;
     std::vector<NodeId> nodes_;  // that are to vote, as applied
@@ -218,13 +217,13 @@ private:
     std::size_t pending_bytes_ = 0, proposed_ = 0;  // the latter: how many of them need not be sent now
     std::uint64_t requests_ = 0, session_ = 0, session_first_ = 0, progress_ = 0;  // the last: beat of the latest answer
     Term session_term_ = 0;
-    bool submitted_ = false;  // since the last flush()
+    bool submitted_ = false;       // since the last flush()
+    bool voters_changed_ = false;  // in what was applied since the stored snapshot
 
-    Index snapshot_ = 0;           // of the stored one
-    bool voters_changed_ = false;  // in what was applied since then
-    std::uint64_t written_ = 0;    // to the log since then
-    std::uint64_t donated_ = 0;    // beat of the last piece sent
-    Index needs_snapshot_ = 0;     // at least this one
+    Index snapshot_ = 0;         // of the stored one
+    std::uint64_t written_ = 0;  // to the log since then
+    std::uint64_t donated_ = 0;  // beat of the last piece sent
+    Index needs_snapshot_ = 0;   // at least this one
     std::optional<Transfer> transfer_;
 };
 
