@@ -20,9 +20,9 @@ constexpr const char* kHelp =
     "Runs COMMAND while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN.\n"
     "  -n, --nonblock            fail if the lock is held or the node has no quorum\n"
     "  -w, --timeout SECONDS     wait at most so long\n"
-    "  -E, --conflict-exit-code STATUS  of these two when another process has the lock (1)\n"
+    "  -E, --conflict-exit-code STATUS  exit status if -n or -w fails because the lock is held (1)\n"
     "  --at-least SECONDS        keep the lock so long, also if the command ends sooner\n"
-    "  --lease SECONDS           end the command if the node does not answer for so long (20), or sooner with its quorum\n"
+    "  --lease SECONDS           end the command if the node does not answer for so long (20)\n"
     "  --untraced                do not attach to the command, so that a debugger can\n"
     "  --list                    show who holds and who waits\n"
     "Exit status: the command's; 75 if it was ended because the lock may be lost.\n";
@@ -41,8 +41,7 @@ int say(const std::string& text, int status = kFailed) {
 std::string why(cs_error_t error, const std::string& runtime_dir) {
     if (error == CS_ERR_ACCESS)
         return "this user may not take locks; that needs an item in uidgid with the role admin, or with the role member "
-               "and "
-               "motet-locks in cpg_groups";
+               "and motet-locks in cpg_groups";
     if (error == CS_ERR_LIBRARY) return "no node answers in " + runtime_dir + "; is motet running, and of this version?";
     if (error == CS_ERR_TIMEOUT || error == CS_ERR_TRY_AGAIN)
         return "the node does not answer in time; see motetctl status";
@@ -119,7 +118,7 @@ bool read_number(const Arguments& given, const char* option, double least, doubl
 Duration duration_of(double seconds) { return microseconds(static_cast<std::int64_t>(seconds * 1e6)); }
 
 int run(const Invocation& invocation) {
-    // --nodes and --directory told the locks of release 0.3 where to be kept; they are accepted and have no effect.
+    // --nodes and --directory have no effect; they are accepted for the scripts that pass them.
     const Arguments given = parse(invocation.words,
                                   {{"nonblock", false, 'n'},
                                    {"timeout", true, 'w'},
