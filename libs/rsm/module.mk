@@ -1,7 +1,7 @@
 # libmotet-rsm. Of Motet it needs only the public libcpg, so it runs on Corosync too.
 noinst_LTLIBRARIES += libs/rsm/libcore.la
 libs_rsm_libcore_la_SOURCES = libs/rsm/core/election.cpp libs/rsm/core/log.h libs/rsm/core/messages.cpp libs/rsm/core/messages.h \
-	libs/rsm/core/replica.cpp libs/rsm/core/replica.h libs/rsm/core/replication.cpp libs/rsm/core/requests.cpp \
+	libs/rsm/core/proposals.h libs/rsm/core/reads.cpp libs/rsm/core/replica.cpp libs/rsm/core/replica.h libs/rsm/core/replication.cpp libs/rsm/core/requests.cpp \
 	libs/rsm/core/seats.cpp libs/rsm/core/snapshots.cpp libs/rsm/store.cpp libs/rsm/store.h
 # Built beside the other client libraries, so that one folder in LD_LIBRARY_PATH finds them all.
 lib_LTLIBRARIES += libs/client/libmotet-rsm.la

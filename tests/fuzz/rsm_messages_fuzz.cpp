@@ -23,7 +23,7 @@ std::vector<Entry> draw_entries(Draw& draw) {
 }
 
 Body draw_body(Draw& draw) {
-    switch (draw.below(6)) {
+    switch (draw.below(9)) {
         case 0:
             return Report{.role = static_cast<Role>(draw.below(3)),
                           .led = draw.one_in(2),
@@ -39,11 +39,15 @@ Body draw_body(Draw& draw) {
                           .checked = draw.number(),
                           .checksum = draw.u8(),
                           .applied = draw.number(),
-                          .beat = draw.number()};
+                          .beat = draw.number(),
+                          .nodes = draw.one_in(2) ? std::optional(std::vector<NodeId>{1, 2, 3}) : std::nullopt};
         case 1: return Propose{draw.number(), draw_entries(draw)};
         case 2: return Append{draw.number(), draw.number(), draw.number(), draw.one_in(2), draw_entries(draw)};
         case 3: return Fetch{draw.number(), draw.number(), draw.number()};
         case 4: return FetchSnapshot{draw.number(), draw.number(), draw.number(), draw.number()};
+        case 5: return AppendHeard{{draw.number(), draw.number(), draw.number(), false, draw_entries(draw)}};
+        case 6: return Probe{draw.number()};
+        case 7: return Echo{draw.number(), draw.number()};
         default:
             return Piece{draw.number(), draw.number(), draw.number(), draw.number(),
                          fuzz::operator+(Bytes(), draw.bytes(32))};

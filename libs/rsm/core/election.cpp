@@ -25,6 +25,8 @@ void Replica::enter(Term term) {
     unsynced_ = true;
     match_ = commit_;
     leader_last_ = 0;
+    heard_ = {};
+    probing_.reset();
 }
 
 void Replica::follow(Member leader) {

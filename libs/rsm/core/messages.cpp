@@ -16,10 +16,12 @@ bool fields(T& b, F each) {
         return each(b.role, b.led, b.caught_up, b.durable, b.damaged, b.version, b.vote, b.match, b.last_term, b.last,
                     b.needs, b.checked, b.checksum, b.applied, b.beat);
     if constexpr (std::is_same_v<Plain, Propose>) return each(b.first, b.entries);
-    if constexpr (std::is_same_v<Plain, Append>) return each(b.previous, b.previous_term, b.commit, b.oldest, b.entries);
+    if constexpr (std::is_base_of_v<Append, Plain>) return each(b.previous, b.previous_term, b.commit, b.oldest, b.entries);
     if constexpr (std::is_same_v<Plain, Fetch>) return each(b.match, b.last, b.last_term);
     if constexpr (std::is_same_v<Plain, FetchSnapshot>) return each(b.donor, b.at_least, b.index, b.offset);
     if constexpr (std::is_same_v<Plain, Piece>) return each(b.to, b.index, b.offset, b.size, b.data);
+    if constexpr (std::is_same_v<Plain, Probe>) return each(b.id);
+    if constexpr (std::is_same_v<Plain, Echo>) return each(b.id, b.last);
 }
 
 template <class T>

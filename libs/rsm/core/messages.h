@@ -21,7 +21,7 @@ using Identity = std::uint64_t;
 
 inline constexpr Index kIndexMax = UINT64_MAX / 2;  // of what is read, so that counting on from it cannot wrap
 inline constexpr std::size_t kVotersMax = 15;
-inline constexpr std::size_t kDataMax = std::size_t{512} << 10;  // of an entry, and of a piece of a snapshot
+inline constexpr std::size_t kDataMax = std::size_t{512} << 10;  // of an entry, and of a piece that is received
 inline constexpr std::size_t kBatchMax = std::size_t{256}
                                          << 10;  // a message takes further entries until it has so many bytes
 
@@ -107,6 +107,21 @@ struct Append {
     std::vector<Entry> entries;
 };
 
+// An entry with the term 0 stands for the proposal of that session and request, which all have heard. Release 0.3 ignores
+// this message and the two for reads.
+struct AppendHeard : Append {};
+
+// To all, for a read: is this term still the present one?
+struct Probe {
+    std::uint64_t id = 0;
+};
+
+// It is, as far as the sender knows.
+struct Echo {
+    std::uint64_t id = 0;
+    Index last = 0;  // of the leader's log; 0 from any other replica
+};
+
 // To the leader, from a replica that lacks entries.
 struct Fetch {
     Index match = 0, last = 0;
@@ -127,7 +142,7 @@ struct Piece {
     Bytes data;
 };
 
-using Body = std::variant<Report, Propose, Append, Fetch, FetchSnapshot, Piece>;
+using Body = std::variant<Report, Propose, Append, Fetch, FetchSnapshot, Piece, AppendHeard, Probe, Echo>;
 
 struct Message {
     Identity from = 0;

@@ -39,6 +39,7 @@ void Replica::on_view(Member self, std::span<const Member> members) {
     // Whatever was under way may have missed somebody.
     reported_.reset();
     fetched_.reset();
+    probing_.reset();
     proposed_ = 0;
     beat_sent_ = beats_;
     beat_sent_at_ = {};
@@ -146,6 +147,11 @@ bool Replica::majority(const Config& config, const Test& test) const {
     return 2 * static_cast<std::size_t>(count) > config.voters.size();
 }
 
+bool Replica::older_release_heard() const {
+    return std::ranges::any_of(peers_,
+                               [](const auto& peer) { return peer.second.identity != 0 && !peer.second.report.nodes; });
+}
+
 void Replica::tell_status() {
     const auto anybody = [](const Peer&) { return true; };
     const bool in_reach = now_ - in_touch_at_ < settings_.timeout &&
@@ -170,6 +176,7 @@ void Replica::flush(Instant now) {
     apply();
     submitted_ = false;
     expire(now);
+    probe();
     propose();
     // The leader's entries leave before its own sync(), so that all disks work at the same time.
     while (role_ == Role::leader && leader_last_ < log_.last()) leader_last_ = send_entries(leader_last_, false);
@@ -177,6 +184,7 @@ void Replica::flush(Instant now) {
     if (failure_.empty()) send_report(now);
     commit();
     apply();
+    finish_confirmed_reads();
     compare_checksums();
     compact();
     if (failure_.empty()) tell_status();
@@ -185,8 +193,9 @@ void Replica::flush(Instant now) {
 Instant Replica::deadline() const {
     if (submitted_ || applied_ < commit_) return now_;
     if (role_ == Role::candidate) return now_ + milliseconds(5);  // its own vote may be the last
-    const Instant beat = beat_sent_at_ + settings_.timeout / kBeatsPerTimeout;
-    return beat > now_ ? beat : now_ + settings_.timeout / kBeatsPerTimeout;
+    const Duration interval = settings_.timeout / kBeatsPerTimeout;
+    const Instant beat = beat_sent_at_ + interval > now_ ? beat_sent_at_ + interval : now_ + interval;
+    return transfer_ && transfer_->ask_at ? std::min(beat, *transfer_->ask_at) : beat;
 }
 
 }  // namespace motet::rsm

@@ -4,17 +4,19 @@
 // by itself what is committed.
 //
 // election.cpp chooses leaders and voters, replication.cpp copies and applies the log, requests.cpp looks after this
-// replica's own commands, snapshots.cpp bounds the log and hands the state to newcomers, and
-// seats.cpp tells what a replica waits for.
+// replica's own commands, reads.cpp after its barriers, snapshots.cpp bounds the log and hands the state to newcomers,
+// and seats.cpp tells what a replica waits for.
 #pragma once
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 
 #include "libs/base/time.h"
 #include "libs/rsm/core/log.h"
+#include "libs/rsm/core/proposals.h"
 
 namespace motet::rsm {
 
@@ -123,9 +125,21 @@ private:
         Instant given_up = kNever;
         bool sent = false;  // in this session
     };
+    struct Read {
+        std::uint64_t number = 0;
+        Instant given_up = kNever;
+    };
+    struct Probing {
+        std::uint64_t id = 0, beat = 0;
+        std::uint64_t covers = 0;  // the reads up to this number
+        Index last = 0;            // as the leader has answered
+        std::set<Identity> echoes;
+    };
     struct Transfer {
         FetchSnapshot next;
         std::uint64_t asked = 0, answered = 0;  // beats
+        Instant asked_at = {};
+        std::optional<Instant> ask_at = {};  // the last piece asked for has come; kNever until flush() has seen that
     };
     using Test = std::function<bool(const Peer&)>;
 
@@ -139,6 +153,7 @@ private:
     bool alive(const Peer& peer) const { return beats_ - peer.heard < kBeatsPerTimeout; }
     const Peer* find(NodeId node, const Test& test) const;
     bool majority(const Config& config, const Test& test) const;
+    bool older_release_heard() const;
     void tell_status();
 
     // election.cpp
@@ -157,6 +172,7 @@ private:
     // replication.cpp
     void append(Index index, Entry entry);
     void on(Member from, const Message& message, const Append& append);
+    void on(Member from, const Message& message, const AppendHeard& append);
     void on(Member from, const Message& message, const Fetch& fetch);
     Index send_entries(Index previous, bool asked_for);
     void catch_up();
@@ -165,6 +181,7 @@ private:
     void compare_checksums();
 
     // requests.cpp
+    void enqueue(Kind kind, ByteView data);
     void on(Member from, const Message& message, const Propose& propose);
     void accept(const Propose& propose);
     void propose();
@@ -172,6 +189,13 @@ private:
     void give_up_sent();
     void begin_session();
     void expire(Instant now);
+
+    // reads.cpp
+    void on(Member from, const Message& message, const Probe& probe);
+    void on(Member from, const Message& message, const Echo& echo);
+    void probe();
+    void finish_confirmed_reads();
+    void finish_reads(std::uint64_t through, Outcome outcome);
 
     // snapshots.cpp
     bool save();
@@ -213,8 +237,14 @@ private:
     std::optional<std::uint64_t> fetched_;             // beat of a Fetch that is not answered yet
     std::map<std::uint64_t, std::uint64_t> sessions_;  // of a leader: the next request of each
 
+    Proposals heard_;  // in this term
+
+    // Requests are numbered for the application. Entries have numbers of their own, which have no gaps for the reads.
     std::deque<Request> pending_;
-    std::size_t pending_bytes_ = 0, proposed_ = 0;  // the latter: how many of them need not be sent now
+    std::deque<Read> reads_;
+    std::optional<Probing> probing_;
+    std::uint64_t entries_ = 0, probes_ = 0, confirmed_ = 0;  // the last: reads up to this number may be done
+    std::size_t pending_bytes_ = 0, proposed_ = 0;            // the latter: how many of them need not be sent now
     std::uint64_t requests_ = 0, session_ = 0, session_first_ = 0, progress_ = 0;  // the last: beat of the latest answer
     Term session_term_ = 0;
     bool submitted_ = false;       // since the last flush()

@@ -16,6 +16,7 @@ void Replica::append(Index index, Entry entry) {
     host_.write(index, entry);
     unsynced_ = true;
     written_ += entry.cost();
+    heard_.forget_through(entry);
     log_.put(index, std::move(entry));
     match_ = index;
 }
@@ -51,13 +52,32 @@ void Replica::on(Member from, const Message& message, const Append& sent) {
     if (match_ > before) fetched_.reset();
 }
 
+// What it has not heard, it fetches.
+void Replica::on(Member from, const Message& message, const AppendHeard& sent) {
+    if (message.term != promise_.term || sent.previous > kIndexMax) return;
+    Append whole{sent.previous, sent.previous_term, sent.commit, false, {}};
+    for (const Entry& entry : sent.entries) {
+        std::optional<Entry> known = entry.term != 0 ? entry : heard_.take(entry);
+        if (!known) break;
+        whole.entries.push_back(std::move(*known));
+        whole.entries.back().term = promise_.term;
+    }
+    leader_last_ = std::max(leader_last_, sent.previous + sent.entries.size());
+    on(from, message, whole);
+}
+
 // One message with the entries behind `previous`; the last of them.
 Index Replica::send_entries(Index previous, bool asked_for) {
     Append message{previous, log_.term_at(previous), commit_, asked_for && previous == log_.base(), {}};
     Index index = previous;
-    for (std::size_t bytes = 0; index < log_.last() && bytes < kBatchMax; bytes += message.entries.back().cost())
-        message.entries.push_back(log_.at(++index));
-    send(std::move(message));
+    const bool may_refer = !asked_for && !older_release_heard();
+    for (std::size_t bytes = 0; index < log_.last() && bytes < kBatchMax; bytes += message.entries.back().cost()) {
+        const Entry& entry = log_.at(++index);
+        const bool heard = may_refer && entry.kind == Kind::command && entry.session != session_;
+        message.entries.push_back(heard ? Entry{0, entry.kind, entry.session, entry.request, {}} : entry);
+    }
+    const bool refers = std::ranges::count(message.entries, Term{0}, &Entry::term) != 0;
+    send(refers ? Body(AppendHeard{std::move(message)}) : Body(std::move(message)));
     return index;
 }
 
@@ -101,6 +121,8 @@ void Replica::apply() {
         const bool other_voters =
             applied_ != 0 && entry.kind == Kind::config && config.voters != log_.config_at(applied_).voters;
         voters_changed_ = voters_changed_ || other_voters || (entry.kind == Kind::nodes && entry.data != encoded(nodes_));
+        const bool own = !pending_.empty() && entry.session == session_ && entry.request == pending_.front().entry.request;
+        if (own) finish_reads(pending_.front().number, Outcome::applied);  // it was proposed after they were asked for
         ++applied_;
         Bytes result;
         switch (entry.kind) {
@@ -114,8 +136,7 @@ void Replica::apply() {
                 tell_status();  // the version changes between the same two commands on every replica
                 break;
         }
-        if (!pending_.empty() && entry.session == session_ && entry.request == pending_.front().number)
-            finish(Outcome::applied, result);
+        if (own) finish(Outcome::applied, result);
     }
 }
 

@@ -14,18 +14,28 @@ constexpr Index kUncommittedMax = 1 << 20;  // entries; proposals beyond are dro
 }  // namespace
 
 std::optional<std::uint64_t> Replica::submit(Kind kind, ByteView data) {
-    if (!failure_.empty() || !told_ || told_->state != State::primary || pending_bytes_ >= kPendingMax) return std::nullopt;
-    if (pending_.empty()) progress_ = beats_;
-    pending_.push_back({.number = ++requests_, .entry = {.kind = kind, .data = {data.begin(), data.end()}}});
-    pending_bytes_ += pending_.back().entry.cost();
+    if (!failure_.empty() || !told_ || told_->state != State::primary) return std::nullopt;
+    if (pending_bytes_ + reads_.size() * Entry().cost() >= kPendingMax) return std::nullopt;
+    ++requests_;
+    if (kind == Kind::barrier)
+        reads_.push_back({.number = requests_});
+    else
+        enqueue(kind, data);
     submitted_ = true;
     return requests_;
+}
+
+void Replica::enqueue(Kind kind, ByteView data) {
+    if (pending_.empty()) progress_ = beats_;
+    pending_.push_back(
+        {.number = requests_, .entry = {.kind = kind, .request = ++entries_, .data = {data.begin(), data.end()}}});
+    pending_bytes_ += pending_.back().entry.cost();
 }
 
 void Replica::begin_session() {
     ++session_;
     session_term_ = promise_.term;
-    session_first_ = pending_.empty() ? requests_ + 1 : pending_.front().number;
+    session_first_ = pending_.empty() ? entries_ + 1 : pending_.front().entry.request;
     proposed_ = 0;
     for (Request& request : pending_) request.sent = false;
 }
@@ -40,21 +50,23 @@ void Replica::propose() {
              bytes += batch.entries.back().cost()) {
             Request& request = pending_[proposed_++];
             request.sent = true;
-            batch.entries.push_back({0, request.entry.kind, session_, request.number, request.entry.data});
+            batch.entries.push_back({0, request.entry.kind, session_, request.entry.request, request.entry.data});
         }
-        if (role_ == Role::leader)
-            accept(batch);
-        else
-            send(std::move(batch));
+        accept(batch);
+        if (role_ != Role::leader) send(std::move(batch));
     }
 }
 
 void Replica::on(Member, const Message& message, const Propose& proposal) {
-    if (role_ == Role::leader && message.term == promise_.term) accept(proposal);
+    if (message.term == promise_.term) accept(proposal);
 }
 
 void Replica::accept(const Propose& proposal) {
     for (Entry entry : proposal.entries) {
+        if (role_ != Role::leader) {
+            heard_.keep(std::move(entry));
+            continue;
+        }
         if (sessions_.size() >= kSessionsMax) return lose_leader();
         const bool full =
             log_.last() - commit_ >= kUncommittedMax || log_.bytes() > 4 * settings_.log_bytes + kVotersMax * kPendingMax;
@@ -69,11 +81,13 @@ void Replica::accept(const Propose& proposal) {
 // The application may submit from its callback.
 void Replica::finish(Outcome outcome, ByteView result) {
     const std::uint64_t number = pending_.front().number;
+    const bool for_reads = pending_.front().entry.kind == Kind::barrier;
+    finish_reads(number, Outcome::rejected);
     pending_bytes_ -= pending_.front().entry.cost();
     pending_.pop_front();
     proposed_ -= std::min<std::size_t>(proposed_, 1);
     progress_ = beats_;
-    host_.done(number, outcome, result);
+    if (!for_reads) host_.done(number, outcome, result);
 }
 
 void Replica::give_up_sent() {
@@ -82,17 +96,23 @@ void Replica::give_up_sent() {
 }
 
 void Replica::expire(Instant now) {
-    for (auto at = pending_.rbegin(); at != pending_.rend() && at->given_up == kNever; ++at)
-        at->given_up = now + settings_.request_timeout;
-    if (pending_.empty() || pending_.front().given_up > now) return;
-    give_up_sent();  // those behind it would wait for it at the leader
+    const auto stamp = [&](auto& queue) {
+        for (auto at = queue.rbegin(); at != queue.rend() && at->given_up == kNever; ++at)
+            at->given_up = now + settings_.request_timeout;
+    };
+    stamp(pending_);
+    stamp(reads_);
+    if (!pending_.empty() && pending_.front().given_up <= now)
+        give_up_sent();  // those behind it would wait for it at the leader
     while (!pending_.empty() && pending_.front().given_up <= now) finish(Outcome::rejected);
+    while (!reads_.empty() && reads_.front().given_up <= now) finish_reads(reads_.front().number, Outcome::rejected);
 }
 
 void Replica::close() {
     fail("it is closed");
     give_up_sent();
     while (!pending_.empty()) finish(Outcome::rejected);
+    finish_reads(requests_, Outcome::rejected);
 }
 
 }  // namespace motet::rsm

@@ -11,6 +11,8 @@ constexpr std::uint64_t kAskAgainBeats = Replica::kBeatsPerTimeout;
 constexpr std::uint64_t kDonorBeats =
     16 * Replica::kBeatsPerTimeout;    // a donor is silent while it saves; then another is asked
 constexpr std::uint64_t kStretch = 4;  // of the log's bounds, for the sake of a newcomer
+// Whatever else the donor's node sends waits behind a piece.
+constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -52,7 +54,10 @@ void Replica::fetch_snapshot(Index at_least) {
     const auto is_donor = [this](const auto& peer) { return peer.second.identity == transfer_->next.donor; };
     if (transfer_ && (std::ranges::none_of(peers_, is_donor) || beats_ - transfer_->answered > kDonorBeats))
         transfer_.reset();
-    if (transfer_ && beats_ - transfer_->asked < kAskAgainBeats) return;
+    // A pause as long as the last piece took leaves the ring to others for half of the time, whatever its speed.
+    if (transfer_ && transfer_->ask_at == kNever)
+        transfer_->ask_at = now_ + std::min(now_ - transfer_->asked_at, settings_.timeout / kBeatsPerTimeout);
+    if (transfer_ && (transfer_->ask_at ? now_ < *transfer_->ask_at : beats_ - transfer_->asked < kAskAgainBeats)) return;
     if (!transfer_) {
         // One of a later version, or the leader, only if nobody else has it.
         const auto cost = [this](const Peer& peer) {
@@ -69,6 +74,8 @@ void Replica::fetch_snapshot(Index at_least) {
         transfer_ = {.next = {.donor = donor->identity, .at_least = at_least}, .answered = beats_};
     }
     transfer_->asked = beats_;
+    transfer_->asked_at = now_;
+    transfer_->ask_at.reset();
     send(transfer_->next);
 }
 
@@ -79,7 +86,7 @@ void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch
     if (snapshot_ < fetch.at_least && !save()) return;
     Piece piece{message.from, snapshot_, fetch.index == snapshot_ ? fetch.offset : 0, host_.snapshot_size(), {}};
     if (piece.offset >= piece.size) return;
-    piece.data.resize(std::min<std::uint64_t>(kDataMax, piece.size - piece.offset));
+    piece.data.resize(std::min<std::uint64_t>(kPieceBytes, piece.size - piece.offset));
     if (!host_.read_snapshot(piece.offset, piece.data)) return fail("the snapshot cannot be read");
     donated_ = beats_;
     send(std::move(piece));
@@ -91,8 +98,8 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
     if (piece.offset != (piece.index == next.index ? next.offset : 0)) return;
     next.index = piece.index;
     next.offset = piece.offset + piece.data.size();
-    transfer_->asked = transfer_->answered = beats_;
-    if (next.offset < piece.size) send(next);  // the donor reads while this one is written
+    transfer_->answered = beats_;
+    transfer_->ask_at = kNever;
     if (!host_.receive(piece.offset, piece.data)) return fail("a snapshot cannot be written");
     if (next.offset < piece.size) return;
     transfer_.reset();

@@ -25,11 +25,13 @@ void run_seed(std::uint64_t seed) {
     w.settings.log_bytes = seed % 5 == 0 ? 1 << 20 : 2000;
     w.settings.request_timeout = seconds(seed % 7 == 0 ? 1 : 30);
     w.reuse_pids = seed % 4 == 0;
+    if (seed % 11 == 0) w.older_release = {2};
     w.start_all();
     const auto load = [&] {
         for (auto& [node, process] : w.processes)
             if (!process->hung && w.random() % 20 == 0)
-                w.random() % 3 == 0 ? void(process->barrier()) : void(process->write_command());
+                w.random() % 3 == 0 || (node == 1 && seed % 13 < 6) ? void(process->barrier())
+                                                                    : void(process->write_command());
     };
     for (int round = 0; round < 2 && !testing::Test::HasFailure(); ++round) {
         // The promise needs a majority that keeps its memory: one replica loses it in a round, or the voters change.
@@ -85,8 +87,15 @@ TEST(RsmSeeds, ThePromisesHold) {
 TEST(RsmSeeds, DamagedMessagesCrashNobody) {
     const std::vector<Entry> entries = {{5, Kind::config, 0, 0, encoded(Config{1, 0, 0, false, {{1, 1}}})},
                                         {5, Kind::barrier, 1, 1, {}}};
-    const Body bodies[] = {Report{}, Propose{1, entries}, Append{0, 0, 2, false, entries},
-                           Fetch{},  FetchSnapshot{},     Piece{}};
+    const Body bodies[] = {Report{},
+                           Propose{1, entries},
+                           Append{0, 0, 2, false, entries},
+                           Fetch{},
+                           FetchSnapshot{},
+                           Piece{},
+                           AppendHeard{{0, 0, 2, false, entries}},
+                           Probe{},
+                           Echo{}};
     std::mt19937_64 random(1);
     for (int round = 0; round < 100; ++round) {
         World w(1, true, random());
@@ -100,6 +109,7 @@ TEST(RsmSeeds, DamagedMessagesCrashNobody) {
             const auto message = decode_message(bytes);
             // The test's own application takes only its numbers.
             const auto* append = message ? std::get_if<Append>(&message->body) : nullptr;
+            if (message && append == nullptr) append = std::get_if<AppendHeard>(&message->body);
             if (append != nullptr && std::ranges::count(append->entries, Kind::command, &Entry::kind) != 0) continue;
             w[1].inbox.emplace_back(std::pair(Member{2, 1}, bytes));
             w.leaders.clear();

@@ -71,6 +71,7 @@ bool Process::tear() {
 std::optional<std::uint64_t> Process::write_command() {
     Bytes command;
     Writer(command).u64(world_.commands_ + 1);
+    command.resize(command.size() + world_.command_padding);
     const auto request = replica->submit(Kind::command, command);
     if (!request) return std::nullopt;
     return commands_[*request] = ++world_.commands_;
@@ -83,8 +84,21 @@ bool Process::barrier() {
 }
 
 void Process::send(Bytes message) {
+    world_.bytes_sent += message.size();
+    bool is_new = false;
+    if (world_.on_send || !world_.older_release.empty()) {
+        Message sent = decode_message(message).value_or(Message{});
+        if (world_.on_send) world_.on_send(sent);
+        is_new = sent.body.index() > Body(Piece{}).index();
+        if (Report* report = std::get_if<Report>(&sent.body);
+            report != nullptr && world_.older_release.contains(self.node)) {
+            report->nodes.reset();
+            message = encode(sent);
+        }
+    }
     for (auto& [node, process] : world_.processes)
-        if (world_.sides_[node - 1] == world_.sides_[self.node - 1]) process->inbox.emplace_back(std::pair(self, message));
+        if (world_.sides_[node - 1] == world_.sides_[self.node - 1] && !(is_new && world_.older_release.contains(node)))
+            process->inbox.emplace_back(std::pair(self, message));
 }
 
 void Process::write(const Promise& promise) {
@@ -98,6 +112,7 @@ void Process::write(Index index, const Entry& entry) {
 }
 
 bool Process::sync() {
+    ++world_.syncs;
     if (store_) return dies_in_sync ? tear() : store_->sync();
     if (dies_in_sync && world_.random() % 2 == 0) return false;
     for (const auto& write : std::exchange(unsynced_, {})) write();
@@ -173,6 +188,7 @@ Bytes Process::apply(Index index, ByteView bytes) {
     EXPECT_TRUE(!fresh || world_.applied.insert(command).second) << command << " is applied twice";
     EXPECT_FALSE(world_.rejected.contains(command)) << command << " was rejected";
     state.push_back(command + (odd ? 1 : 0));
+    world_.done_length = std::max(world_.done_length, state.size());
     return {bytes.begin(), bytes.end()};
 }
 
@@ -181,7 +197,9 @@ std::uint32_t Process::checksum() {
 }
 
 void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
+    EXPECT_EQ(request, ++done_) << "outcomes are out of order on node " << self.node;
     if (const auto barrier = barriers_.find(request); barrier != barriers_.end()) {
+        reads += outcome == Outcome::applied ? 1 : 0;
         EXPECT_TRUE(outcome != Outcome::applied || state.size() >= barrier->second) << "a stale read on node " << self.node;
     }
     if (!commands_.contains(request)) return;
@@ -194,7 +212,6 @@ void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
     if (outcome != Outcome::applied) return;
     EXPECT_EQ(Reader(result).u64(), command);
     world_.reported.insert(command);
-    world_.done_length = std::max(world_.done_length, state.size());
 }
 
 void Process::tell(const Status& now) {

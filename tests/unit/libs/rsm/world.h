@@ -39,7 +39,7 @@ public:
     std::map<std::uint64_t, Outcome> outcomes;  // by command
     std::deque<std::variant<std::vector<Member>, std::pair<Member, Bytes>>> inbox;
     bool hung = false, dies_in_sync = false, odd = false;  // the last: it applies differently
-    unsigned restores = 0;
+    unsigned restores = 0, reads = 0;
 
 private:
     void send(Bytes message) override;
@@ -69,6 +69,7 @@ private:
     std::optional<Store> store_;  // in the place of disk_
     std::vector<std::function<void()>> unsynced_;
     Bytes received_;
+    std::uint64_t done_ = 0;                           // the last request
     std::map<std::uint64_t, std::uint64_t> commands_;  // by request
     std::map<std::uint64_t, std::size_t> barriers_;    // by request: how many commands were done when it was asked for
 };
@@ -98,7 +99,11 @@ public:
     Settings settings;
     std::mt19937_64 random;
     std::map<NodeId, std::unique_ptr<Process>> processes;
-    std::size_t padding = 0;  // of each snapshot
+    std::size_t padding = 0, command_padding = 0;  // the first: of each snapshot
+    std::set<NodeId> older_release;                // these hear and say only what release 0.3 knows
+    std::function<void(const Message&)> on_send;
+    std::size_t bytes_sent = 0;
+    unsigned syncs = 0;
     bool reuse_pids = false, saves_agreed_layout = false;
 
 private:
@@ -118,7 +123,7 @@ public:
     // What the promises are checked against.
     std::map<Index, std::uint64_t> order;
     std::set<std::uint64_t> applied, reported, rejected;
-    std::size_t done_length = 0;  // of the longest state in which a command was reported as applied
+    std::size_t done_length = 0;  // of the longest state that any replica has had
     std::map<Term, NodeId> leaders;
 };
 
