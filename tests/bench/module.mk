@@ -3,11 +3,11 @@ tests_bench_cpgload_SOURCES = tests/bench/cpgload.c
 tests_bench_cpgload_CFLAGS = $(AM_CFLAGS) -pthread
 tests_bench_cpgload_LDADD = libs/client/libcpg.la libs/client/libcorosync_common.la -lpthread
 
-# libmotet-rsm beside etcd, part of make bench.
+# libmotet-rsm beside libraft and etcd, part of make bench.
 check_PROGRAMS += tests/bench/rsmload
 tests_bench_rsmload_SOURCES = tests/bench/rsmload.cpp
 tests_bench_rsmload_LDADD = libs/client/libmotet-rsm.la
-EXTRA_DIST += tests/bench/rsm.py
+EXTRA_DIST += tests/bench/rsm.py tests/bench/raftload.cpp
 
 # Networks with a rate, loss and delay, part of make bench.
 EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/wires/cluster.py tests/bench/wires/delay.c \

@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
-"""libmotet-rsm beside etcd: three replicas on loopback with their directories on one disk, 100-byte writes at the leader, in turns.
-Then a large state is handed to a newcomer while writes go on.
+"""libmotet-rsm beside libraft: three replicas on loopback with their directories on one disk, writes of 104 bytes at the leader and at a
+follower, in turns. etcd's figures follow. Then a large state is handed to a newcomer while writes go on, and a smaller one over slow links
+while another group sends.
 
-Usage: rsm.py [TURNS [MIB]]   (MOTET_BUILD as in make bench; TMPDIR chooses the disk; etcd needs etcd-server and nghttp2-client)"""
+Usage: rsm.py [TURNS [MIB]]   (MOTET_BUILD as in make bench; TMPDIR chooses the disk; libraft needs libraft-dev and libuv1-dev, and etcd
+needs etcd-server and nghttp2-client)"""
 
 import contextlib
+import functools
 import json
 import os
 import shutil
+import signal
 import socket
 import statistics
 import struct
@@ -21,27 +25,50 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import Cluster, wait_for  # noqa: E402
 from harness.rsm import Replica  # noqa: E402
 
-SECONDS, SIZE = 4, 100
+SECONDS, SIZE = 4, 104
+LEADER, FOLLOWER = 1, 2
 
 
-def start_replicas(cluster, *options):
-    """Node 1 leads, since logs are equal and its id is the lowest; it has the clients."""
-    return [start_replica(node, *(options if node.number == 1 else ())) for node in cluster.nodes]
+def start_replicas(cluster, *options, at=LEADER):
+    """Node 1 leads, since logs are equal and its id is the lowest. Only one node gets the options."""
+    return [start_replica(node, *(options if node.number == at else ())) for node in cluster.nodes]
 
 
 def start_replica(node, *options):
     return Replica(node, "--directory", node.cluster.file(f"rsm{node.number}"), *options)
 
 
-def motet(clients):
+def one_turn(reports):
     """Writes a second, and their median time in microseconds."""
+    wait_for("writes", lambda: reports() and int(reports()[-1][2]) > 0, 30)
+    skipped = len(reports()) + 1
+    wait_for("the turn", lambda: len(reports()) >= skipped + SECONDS, 10 * SECONDS)
+    seconds = reports()[skipped:][:SECONDS]
+    return statistics.mean(int(line[2]) for line in seconds), statistics.median(int(line[3]) for line in seconds)
+
+
+def motet(clients, at):
     with Cluster(3) as cluster:
-        first = start_replicas(cluster, "--clients", clients, "--size", SIZE)[0]
-        wait_for("writes", lambda: first.last()[1] > 0, 30)
-        skipped = len(first.reports()) + 1
-        wait_for("the turn", lambda: len(first.reports()) >= skipped + SECONDS, 10 * SECONDS)
-        seconds = first.reports()[skipped:][:SECONDS]
-        return statistics.mean(int(line[2]) for line in seconds), statistics.median(int(line[3]) for line in seconds)
+        return one_turn(start_replicas(cluster, "--clients", clients, "--size", SIZE, at=at)[at - 1].reports)
+
+
+def libraft(program, batch, clients, at):
+    with contextlib.ExitStack() as stack:
+        folder, port = stack.enter_context(tempfile.TemporaryDirectory()), 20000 + os.getpid() % 2000 * 4
+
+        def reports(replica):
+            with open(f"{folder}/{replica}.out") as file:
+                return [line.split() for line in file if line.endswith("\n")]
+
+        for replica in (1, 3, 2):
+            if replica == FOLLOWER:  # it connects to a leader
+                wait_for("a leader of libraft", lambda: any(line[0] == "primary" for line in reports(LEADER)), 30)
+            os.mkdir(f"{folder}/{replica}")
+            words = [program, replica, f"{folder}/{replica}", port, clients if replica == at else 0, int(batch)]
+            out = stack.enter_context(open(f"{folder}/{replica}.out", "w"))
+            stack.callback(stack.enter_context(subprocess.Popen(list(map(str, words)), stdout=out, stderr=out)).kill)
+        time.sleep(2)  # the last replica catches up
+        return one_turn(lambda: reports(at))
 
 
 def free_ports(count):
@@ -76,7 +103,7 @@ def start_etcd(stack, folder):
 
 
 def etcd(clients):
-    """As motet(). Each client is a stream of one gRPC connection, which costs etcd least."""
+    """As one_turn(). Each client is a stream of one gRPC connection, which costs etcd least."""
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         leader = start_etcd(stack, folder)
@@ -111,16 +138,56 @@ def transfer(mib):
         print(f"{size} MiB reach a newcomer in {seconds:.1f} s; meanwhile {rate:.0f} writes a second, the longest {longest:.2f} s")
 
 
+def slow_links():
+    """What another group's message waits on the donor's node."""
+    def delay(node):
+        done = node.run("tests/bench/cpgload", "latency", "-g", "other", "-s", 64, "-r", 100, "-t", 3)
+        return "{p50:.0f} us, 99th percentile {p99:.0f} us".format(**json.loads(done.stdout)["lat"])
+
+    with Cluster(3, namespaces=True) as cluster:
+        cluster.wait_members(3)
+        first, _, third = start_replicas(cluster, "--clients", 1, "--size", 65536, "--state", 64, "--log-bytes", 1 << 20)
+        wait_for("a short log", lambda: first.last()[1] > 100, 60)
+        first.signal(signal.SIGUSR1)
+        third.kill()
+        shutil.rmtree(cluster.file("rsm3"))
+        for node in cluster.nodes:
+            cluster.must(node.number, *"tc qdisc add dev eth0 root tbf rate 100mbit burst 6400 limit 32m".split())
+        quiet, begun = delay(cluster.node(2)), time.monotonic()
+        third = start_replica(cluster.node(3))
+        wait_for("the first piece", lambda: os.path.exists(cluster.file("rsm3/snapshot.received")), 60)
+        during = delay(cluster.node(2))
+        wait_for("the newcomer", lambda: third.last()[0] == "primary", 300)
+        print(f"At 100 Mbit/s 64 MiB take {time.monotonic() - begun:.0f} s. Another group's message takes {during}; otherwise {quiet}")
+
+
+def spread(values, digits=0):
+    return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f} to {max(values):.{digits}f})"
+
+
+def compare(turns, folder):
+    engines = {"libmotet-rsm": motet}
+    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "raftload.cpp")
+    if subprocess.run(["c++", "-std=c++20", "-O2", source, "-o", f"{folder}/raftload", "-lraft", "-luv"], check=False).returncode == 0:
+        engines["libraft"] = functools.partial(libraft, f"{folder}/raftload", False)
+        engines["libraft, batched"] = functools.partial(libraft, f"{folder}/raftload", True)
+    for clients, figure, unit in ((64, 0, "writes a second"), (1, 1, "us for a write")):
+        for at, place in ((LEADER, "the leader"), (FOLLOWER, "a follower")):
+            print(f"{clients} clients at {place}, {unit}:")
+            results = [[engine(clients, at)[figure] for engine in engines.values()] for _ in range(turns)]
+            for number, name in enumerate(engines):
+                ratio = f"; libmotet-rsm has {spread([turn[0] / turn[number] for turn in results], 2)} times that" if number else ""
+                print(f"  {name}: {spread([turn[number] for turn in results])}{ratio}", flush=True)
+        if shutil.which("etcd") and shutil.which("h2load"):
+            print(f"{clients} clients of etcd, which does other work: {spread([etcd(clients)[figure] for _ in range(turns)])} {unit}")
+
+
 def main():
     turns, mib = (*map(int, sys.argv[1:]), *(5, 1024)[len(sys.argv) - 1 :])
-    engines = [motet, etcd] if shutil.which("etcd") and shutil.which("h2load") else [motet]
-    for clients, figure, unit in ((64, 0, "writes a second"), (1, 1, "us for a write")):
-        results = [[engine(clients)[figure] for engine in engines] for _ in range(turns)]
-        for engine, values in zip(engines, zip(*results)):
-            print(f"{clients} clients, {engine.__name__}: {statistics.median(values):.0f} ({min(values):.0f} to {max(values):.0f}) {unit}")
-        if ratios := [result[0] / result[1] for result in results if len(result) == 2]:
-            print(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
+    with tempfile.TemporaryDirectory() as folder:
+        compare(turns, folder)
     transfer(mib)
+    slow_links()
 
 
 if __name__ == "__main__":
