@@ -152,6 +152,7 @@ public:
     std::uint32_t expected_votes() const { return us().expected_votes; }
     std::uint32_t expected_floor() const { return floor_; }
     bool waiting_for_all() const { return waits_for_all() && wait_status_; }
+    bool device_lags() const { return device_waits_; }   // it has not voted on this ring
     bool waiting_for_device() const { return in_sync_ && device_waits_; }
     std::uint32_t expected_tracked() const { return tracked_; }
     NodeId lowest() const { return low_; }

@@ -263,7 +263,8 @@ TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
     wire::LeaseTable table{1, false, {}, {}, {}};
     for (const NodeId id : first(5)) table.entries.push_back({id, kUntil - seconds(id - 1)});
     node.core.on_leases(table, node.notes);
-    node.core.on_lease_request(7, ++node.request, now - seconds(9), now, node.notes);
+    Instant device_current;
+    node.core.on_lease_request(7, ++node.request, now - seconds(9), device_current, now, node.notes);
     client::LeaseReply said;
     ASSERT_EQ(node.answer(7).size(), sizeof said);
     std::memcpy(&said, node.answer(7).data(), sizeof said);
@@ -280,7 +281,8 @@ TEST(Leases, QuorumByTheDeviceAgesOnlyWhenALostNodeCanHaveItsVoteNoLonger) {
     c.ring({1, 2});
     ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
     const auto age_ms = [&] {
-        node.core.on_lease_request(7, ++node.request, kUntil - seconds(40), kUntil, node.notes);
+        Instant device_current;
+        node.core.on_lease_request(7, ++node.request, kUntil - seconds(40), device_current, kUntil, node.notes);
         client::LeaseReply said;
         std::memcpy(&said, node.answer(7).data(), sizeof said);
         return said.age_ms;
