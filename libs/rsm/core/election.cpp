@@ -147,7 +147,9 @@ void Replica::elect() {
             beats_ - since_ < kBeatsPerTimeout || majority(log_.config(), [](const Peer&) { return true; });
         if (!followed || (settled && !has_node(log_.config(), self_.node))) return lose_leader();
         // One change at a time, and none before an entry of this term is committed: then any two majorities meet.
-        if (const std::optional<Config> next = settled ? next_config() : std::nullopt)
+        // Nor one that a later choice of nodes has outdated: a follower may know that one, and new_partner() relies on it.
+        const bool outdated = log_.nodes_index() > applied_;
+        if (const std::optional<Config> next = settled && !outdated ? next_config() : std::nullopt)
             append(log_.last() + 1, {.term = promise_.term, .kind = Kind::config, .data = encoded(*next)});
         return;
     }

@@ -1,5 +1,6 @@
 // The entries that a replica has in memory: those behind base(), up to last().
 #pragma once
+#include <algorithm>
 #include <deque>
 #include <map>
 
@@ -30,12 +31,16 @@ public:
     Index config_index() const { return configs_.rbegin()->first; }
     const Config& config_at(Index index) const { return std::prev(configs_.upper_bound(index))->second; }
 
+    // No entry of the kind `nodes` is behind it.
+    Index nodes_index() const { return nodes_index_; }
+
     // In the place of whatever is at `index` and behind it.
     void put(Index index, Entry entry) {
         MOTET_ASSERT(index > base_ && index <= last() + 1);
         for (; last() >= index; entries_.pop_back()) bytes_ -= entries_.back().cost();
         configs_.erase(configs_.lower_bound(index), configs_.end());
         if (entry.kind == Kind::config) configs_[index] = decoded<Config>(entry.data).value_or(Config{});
+        nodes_index_ = entry.kind == Kind::nodes ? index : std::min(nodes_index_, index - 1);
         bytes_ += entry.cost();
         entries_.push_back(std::move(entry));
     }
@@ -48,7 +53,7 @@ public:
     }
 
 private:
-    Index base_ = 0;
+    Index base_ = 0, nodes_index_ = 0;
     Term base_term_ = 0;
     std::deque<Entry> entries_;
     std::size_t bytes_ = 0;

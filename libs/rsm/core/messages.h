@@ -21,7 +21,7 @@ using Identity = std::uint64_t;
 
 inline constexpr Index kIndexMax = UINT64_MAX / 2;  // of what is read, so that counting on from it cannot wrap
 inline constexpr std::size_t kVotersMax = 15;
-inline constexpr std::size_t kDataMax = std::size_t{512} << 10;  // of an entry, and of a piece that is received
+inline constexpr std::size_t kDataMax = std::size_t{512} << 10;  // of an entry, and of a piece of a snapshot
 inline constexpr std::size_t kBatchMax = std::size_t{256}
                                          << 10;  // a message takes further entries until it has so many bytes
 

@@ -76,7 +76,10 @@ bool Replica::is_foreign(Member from, const Message& message) {
     }
     if (listed && wants_us && report->role == Role::leader && report->generation > log_.config().generation)
         fail("node " + std::to_string(from.node) +
-             " leads a later state, which was begun without this replica; to take that one, move this directory aside");
+             " leads a later state, which was begun without this replica. Keep this directory: it may have acknowledged "
+             "commands "
+             "that the other state lacks. To take that state, move the directory aside; to keep this one, stop that "
+             "replica");
     peers_[from] = {.report = {}, .foreign = true};
     return true;
 }

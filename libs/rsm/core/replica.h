@@ -253,7 +253,8 @@ private:
     Index snapshot_ = 0;         // of the stored one
     std::uint64_t written_ = 0;  // to the log since then
     std::uint64_t donated_ = 0;  // beat of the last piece sent
-    Index needs_snapshot_ = 0;   // at least this one
+    std::uint64_t written_at_first_piece_ = 0;
+    Index needs_snapshot_ = 0;  // at least this one
     std::optional<Transfer> transfer_;
 };
 

@@ -13,6 +13,7 @@ constexpr std::uint64_t kDonorBeats =
 constexpr std::uint64_t kStretch = 4;  // of the log's bounds, for the sake of a newcomer
 // Whatever else the donor's node sends waits behind a piece.
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+constexpr std::size_t kBurstMax = std::size_t{8} << 20;  // for one request, while the log grows fast
 
 }  // namespace
 
@@ -84,12 +85,22 @@ void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch
     if (const Report& asker = peers_.at(from).report; !asker.nodes && asker.version < settings_.version) return;
     if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
     if (snapshot_ < fetch.at_least && !save()) return;
-    Piece piece{message.from, snapshot_, fetch.index == snapshot_ ? fetch.offset : 0, host_.snapshot_size(), {}};
-    if (piece.offset >= piece.size) return;
-    piece.data.resize(std::min<std::uint64_t>(kPieceBytes, piece.size - piece.offset));
-    if (!host_.read_snapshot(piece.offset, piece.data)) return fail("the snapshot cannot be read");
+    const std::uint64_t size = host_.snapshot_size(), first = fetch.index == snapshot_ ? fetch.offset : 0;
+    if (first >= size) return;
     donated_ = beats_;
-    send(std::move(piece));
+    // The leader keeps only so much of the log, so the snapshot has to be through before half of that is written.
+    if (first == 0) written_at_first_piece_ = written_;
+    const double used = static_cast<double>(written_ - std::min(written_, written_at_first_piece_)) * 2 /
+                        static_cast<double>(kStretch * settings_.log_bytes);
+    const auto due = static_cast<std::uint64_t>(std::min(used, 1.0) * static_cast<double>(size));
+    // Release 0.3 asks again at each piece.
+    const std::uint64_t most = peers_.at(from).report.nodes ? kBurstMax : kDataMax;
+    const std::uint64_t end = std::min(size, std::clamp(due, first + kPieceBytes, first + most));
+    for (std::uint64_t offset = first; offset < end; offset += kDataMax) {
+        Piece piece{message.from, snapshot_, offset, size, Bytes(std::min<std::uint64_t>(kDataMax, end - offset))};
+        if (!host_.read_snapshot(offset, piece.data)) return fail("the snapshot cannot be read");
+        send(std::move(piece));
+    }
 }
 
 void Replica::on(Member from, const Message& message, const Piece& piece) {

@@ -120,5 +120,19 @@ TEST(RsmCost, ASnapshotGoesInShortPiecesAndLeavesTheRingHalfOfTheTime) {
     EXPECT_GT(idle, 2 * busy);
 }
 
+TEST(RsmCost, ASnapshotKeepsAheadOfTheLog) {
+    World w(3, true);
+    w.settings.log_bytes = 20'000;
+    w.padding = 16 << 20;
+    w.start_all();
+    w.write(1, 500);
+    w.start(4);
+    w.run(seconds(5), [&w] {
+        for (int i = 0; i < 4; ++i) w[1].write_command();
+    });
+    EXPECT_EQ(w[4].restores, 1U);
+    EXPECT_GT(w[4].state.size() + 200, w[1].state.size());
+}
+
 }  // namespace
 }  // namespace motet::rsm::test

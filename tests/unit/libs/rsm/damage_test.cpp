@@ -153,7 +153,7 @@ TEST_F(RsmDirectories, AfterTheLossOfMostOneGoesOnWhenItIsTold) {
     EXPECT_GT(w[1].status.token, before.token);
     EXPECT_GT(w[1].status.config.generation, before.config.generation);
     for (const NodeId node : {2U, 3U}) {
-        EXPECT_TRUE(says(w[node].replica->failure(), "move this directory aside")) << "it has taken a copy meanwhile";
+        EXPECT_TRUE(says(w[node].replica->failure(), "move the directory aside")) << "it has taken a copy meanwhile";
         w.kill(node), w.wipe(node), w.start(node);
     }
     w.run(seconds(5));
@@ -185,6 +185,24 @@ TEST_F(RsmDirectories, ReplicasOfTheOldStateStopWhenTheyHearTheRecoveredOne) {
     w.run(seconds(5));
     EXPECT_EQ(w[1].replica->failure(), "");
     for (const NodeId node : {2U, 3U}) EXPECT_TRUE(says(w[node].replica->failure(), "leads a later state"));
+}
+
+// Otherwise the follower, which has applied both, would take the pair for whole while the leader went on alone.
+TEST(RsmPair, TheLeaderDoesNotActOnAChoiceOfNodesThatALaterOneHasOutdated) {
+    World w(2, true);
+    w.start_all();
+    ASSERT_TRUE(w[1].replica->submit(Kind::nodes, encoded(std::vector<NodeId>{1})));
+    w.on_send = [&w](const Message& message) { w[1].hung = w[1].hung || std::holds_alternative<Append>(message.body); };
+    w.run(milliseconds(200));
+    w.on_send = {};
+    w[2].hung = true;
+    w[1].hung = false;
+    ASSERT_TRUE(w[1].replica->submit(Kind::nodes, encoded(std::vector<NodeId>{1, 2})));
+    const auto inbox = std::exchange(w[1].inbox, {});
+    w.run(milliseconds(100));
+    w[1].inbox = inbox;
+    w.run(seconds(1));
+    EXPECT_EQ(w[1].status.config.voters.size(), 2U);
 }
 
 TEST_F(RsmDirectories, AGroupThatWorksIsNotRecovered) {
