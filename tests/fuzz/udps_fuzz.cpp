@@ -52,6 +52,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     Bytes datagram(rest.begin(), rest.end());
     if (const unsigned kind = data[0] % 5; kind != 0) {
         datagram.resize(rest.size() + sealed::kOverhead);
+        // The receiver takes nothing of a session that has ended.
+        if (pair.sealer.session() != pair.other.session()) pair.sealer.renew(pair.other.session());
         const auto sealed_as = static_cast<sealed::Class>(kind);
         if (!pair.sealer.seal(sealed_as == sealed::Class::probe ? 0 : kFrames, sealed_as, 0, std::span(&rest, 1), datagram))
             __builtin_trap();

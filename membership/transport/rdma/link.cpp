@@ -58,6 +58,7 @@ Status Link::open(Instant now) {
     if (!opened) return opened.error();
     opened_ = *opened;
     open_ = true;
+    if (!plaintext() && lifetime_.end() == kNever) lifetime_.begin(session(), now);
     ++generation_;
     broken_ = port_down_ = false;
     reopen_ = kReopenFirst;
@@ -109,6 +110,9 @@ void Link::fail(const std::string& why, bool removed, Instant now) {
 
 void Link::on_time(Instant now) {
     if (broken_) fail(broken_why_, false, now);
+    end_session_in_time(now);
+    for (Peer& peer : peers_)
+        if (peer.opener) peer.opener->on_time(now);
     if (!open_) {
         if (now < reopen_due_) return watch(now);
         const Duration pause = reopen_;
@@ -242,6 +246,7 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
         peer.mtu = 0;
         peer.misses = 0;
         peer.hears_group = false;
+        peer.older = true;
     }
     peer.incarnation = answer->incarnation;
     if (!plaintext()) learn(peer, *answer);
@@ -282,6 +287,7 @@ std::optional<Greeting> Link::read(ByteView greeting, const Context& context, un
 void Link::learn(Peer& peer, const Greeting& answer) {
     const bool news = peer.opener->learn(session_of(peer.id, answer.incarnation, answer.salt));
     if ((std::exchange(peer.stale, false) || news) && answer.position) peer.opener->refuse_up_to(config_.number, *answer.position);
+    if (answer.incarnation > peer.highest_incarnation) peer.highest_counter = 0;
     peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
     peer.salts = answer.position.has_value();
     // All get the same datagrams, so one peer without salts decides for all.
@@ -292,8 +298,22 @@ void Link::learn(Peer& peer, const Greeting& answer) {
     sealer_->send_unsalted(unsalted);
 }
 
+void Link::on_wall_clock(Instant now, Duration wall) {
+    if (plaintext()) return;
+    if (lifetime_.on_wall_clock(now, wall)) MOTET_LOG(info, "link %u: the clock has been set, which ends this node's session", config_.number);
+    end_session_in_time(now);
+}
+
+void Link::end_session_in_time(Instant now) {
+    if (now < lifetime_.end()) return;
+    // An older release would be deaf until it has asked, which can take longer than a token may stay away.
+    if (std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.alive && p.older; })) return;
+    sealer_->renew(lifetime_.next(session(), now));
+}
+
 // A machine that is restored with its memory goes on with counters that it has used already, and only a peer can tell.
 void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
+    peer.older = receipt.salt == 0;
     const bool ahead = receipt.incarnation == incarnation_ && receipt.frames > sealer_->counter(config_.number);
     if (!ahead && receipt.incarnation <= std::max(incarnation_, outrun_by_)) return;
     MOTET_LOG(warning, "link %u: node %u has had datagrams of this node that it has not sent yet: was this machine restored from a snapshot? It goes on under new keys",
@@ -302,6 +322,7 @@ void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
     // Other peers may have had some more, and a key without salt stays the same: begin far behind all of it.
     sealer_->skip(config_.number, receipt.frames + (std::uint64_t{1} << kEpochBits));
     sealer_->renew(session_of(config_.self, incarnation_, fresh_salt(static_cast<std::uint64_t>(now.ns) * 31 + peer.opener->highest(config_.number))));
+    lifetime_.begin(session(), now);
     for (Peer& other : peers_) {
         other.stale = true;
         other.query.on_changed(now);

@@ -71,6 +71,8 @@ public:
     // The first opening: an error is final. Later ones happen by themselves.
     Status open(Instant now);
     void on_time(Instant now);
+    // At every wake-up: the machine may have been restored meanwhile. `wall`: since 1970.
+    void on_wall_clock(Instant now, Duration wall);
     // False: it cannot leave over this link now. Sent at flush().
     bool multicast(ByteView frame);
     bool unicast(NodeId to, ByteView frame);
@@ -94,6 +96,8 @@ public:
     std::size_t frame_max() const;
     bool uses_group() const { return group_.handle != kNoHandle && !fanning_out_; }
     const LinkCounters& counters() const { return counters_; }
+    // Not in plaintext.
+    const Session& session() const { return sealer_->session(); }
     std::vector<LinkState> states() const;
     std::string describe() const;
 
@@ -107,9 +111,11 @@ private:
         Target target{};                        // the last one known: replaced when a newer one is proved
         std::uint64_t incarnation = 0;          // 0: none proved yet
         std::uint64_t highest_incarnation = 0;
+        std::uint64_t highest_counter = 0;      // of that process, in any of its sessions
         std::optional<Opener> opener{};         // none in plaintext
         std::array<ReplayWindow, 3> windows{};  // in plaintext, by class
         bool salts = false;                     // its answer has shown that it knows salts and receipts
+        bool older = true;                      // until its probes say otherwise: it, or a node that it hears, is of an older release
         bool stale = false;                     // its next answer says which datagrams are old, also of a known session
         Instant heard{}, heard_group{}, probed{}, changed{};
         bool alive = false, heard_ever = false, group_ever = false;
@@ -148,9 +154,10 @@ private:
     unsigned sending() const { return plaintext() ? 0 : keys_->sending(); }
     Nonce salt() const { return plaintext() ? Nonce{} : sealer_->session().salt; }
     void learn(Peer& peer, const Greeting& answer);
+    void end_session_in_time(Instant now);
     void on_receipt(Peer& peer, const Receipt& receipt, Instant now);
     bool accepts(std::uint8_t key_id) const;
-    std::optional<ByteView> open(Peer& peer, const Envelope& envelope, ByteView datagram);
+    std::optional<ByteView> open(Peer& peer, const Envelope& envelope, ByteView datagram, Instant now);
     std::size_t overhead() const { return plaintext() ? kEnvelopeSize : kOverhead; }
     Peer* find(NodeId id);
     const Peer* find(NodeId id) const { return const_cast<Link*>(this)->find(id); }
@@ -161,6 +168,7 @@ private:
     const std::uint64_t incarnation_, cluster_;
     std::unique_ptr<Fabric> fabric_;
     std::optional<Sealer> sealer_;              // of what we send; its one stream has the link's number
+    Lifetime lifetime_;
     std::uint64_t counter_ = 0;                 // in plaintext
     std::uint64_t outrun_by_ = 0;               // the highest later process of this node that a peer has told of
     std::vector<Peer> peers_;

@@ -170,11 +170,11 @@ void Link::on_datagram(ByteView datagram, std::uint32_t source, Instant now, con
     if (envelope->to != 0 && envelope->to != config_.self) return void(drop(Drop::other_destination));
     if (envelope->plaintext != plaintext()) return void(drop(Drop::plaintext));
     if (!accepts(envelope->key_id)) return void(drop(Drop::unknown_key));
-    if (peer->incarnation == 0 || !(plaintext() ? envelope->incarnation == peer->incarnation : peer->opener->bears(envelope->incarnation))) {
+    if (peer->incarnation == 0 || (plaintext() && envelope->incarnation != peer->incarnation)) {
         drop(Drop::unknown_life);
         return peer->query.on_changed(now);
     }
-    const std::optional<ByteView> payload = open(*peer, *envelope, datagram);
+    const std::optional<ByteView> payload = open(*peer, *envelope, datagram, now);
     if (!payload) return;
     peer->heard = now;
     peer->heard_ever = true;
@@ -192,7 +192,7 @@ bool Link::accepts(std::uint8_t key_id) const {
 }
 
 // Nothing: it is dropped, and counted.
-std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteView datagram) {
+std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteView datagram, Instant now) {
     if (plaintext()) {
         ReplayWindow& window = peer.windows[static_cast<std::size_t>(envelope.kind) - 1];
         if (window.seen(envelope.counter)) return drop(Drop::replayed), std::nullopt;
@@ -202,7 +202,14 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
     plain_.assign(datagram.begin(), datagram.end());
     Opener::Refused why{};
     const auto payload = peer.opener->open(config_.number, envelope, plain_, why);
-    if (!payload) drop(why == Opener::Refused::replayed ? Drop::replayed : Drop::forged);
+    if (why == Opener::Refused::unknown_session) {
+        drop(Drop::unknown_life);
+        peer.query.on_changed(now);
+    } else if (!payload) {
+        drop(why == Opener::Refused::replayed ? Drop::replayed : Drop::forged);
+    } else if (peer.incarnation == peer.highest_incarnation) {
+        peer.highest_counter = std::max(peer.highest_counter, envelope.counter);
+    }
     return payload;
 }
 
@@ -241,13 +248,12 @@ void Link::send_probes(Instant now) {
     w.u32(big(static_cast<std::uint32_t>(heard.size())));
     for (const NodeId id : heard) w.u32(big(id));
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);
+    // Older releases leave the mark out.
+    const std::uint64_t mark = plaintext() ? 0 : salt_mark(session());
     const std::size_t common = probe_.size();
     for (const Peer& peer : peers_) {
         probe_.resize(common);
-        if (peer.salts) {
-            const bool latest = peer.incarnation == peer.highest_incarnation;
-            w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = latest ? peer.opener->highest(config_.number) : 0}));
-        }
+        if (peer.salts) w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = peer.highest_counter, .salt = mark}));
         if (peer.target.handle != kNoHandle) send(Class::probe, peer.id, std::span(&peer.target, 1), probe_);
     }
     flush();

@@ -1,7 +1,6 @@
 #include "membership/transport/rdma/rdma.h"
 
 #include <sys/epoll.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -47,6 +46,7 @@ public:
         const Instant now = loop::monotonic_now();
         bool more = false;
         std::uint64_t before = received();
+        look_at_clock(now);
         for (Watched& w : links_) more |= w.link->receive(now, handler);
         look_at_descriptors();
         if (more) return Received::more;
@@ -75,6 +75,7 @@ public:
     }
 
     void on_time(Instant now) override {
+        look_at_clock(loop::monotonic_now());
         for (Watched& w : links_) w.link->on_time(now);
         states_.clear();
         for (const Watched& w : links_)
@@ -143,6 +144,10 @@ private:
             if (state.connected && !best->hears(state.peer)) return nullptr;
         return best;
     }
+    void look_at_clock(Instant now) {
+        const Duration wall = rdma::wall_clock();
+        for (Watched& w : links_) w.link->on_wall_clock(now, wall);
+    }
     std::uint64_t received() const {
         std::uint64_t n = 0;
         for (const Watched& w : links_) n += w.link->counters().received;
@@ -190,10 +195,7 @@ Result<std::uint64_t> prepare_rdma(const RdmaConfig& config) {
         if (!secret) return secret.error();
         if (const auto seal = rdma::Seal::make(*secret, {}); !seal) return seal.error();
     }
-    timespec clock{};
-    clock_gettime(CLOCK_REALTIME, &clock);
-    return next_incarnation(config.state_dir, config.self,
-                            static_cast<std::uint64_t>(clock.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(clock.tv_nsec));
+    return next_incarnation(config.state_dir, config.self, static_cast<std::uint64_t>(rdma::wall_clock().ns));
 }
 
 Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView key, std::uint64_t incarnation) {

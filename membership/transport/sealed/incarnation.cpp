@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <ctime>
 
 #include "membership/transport/sealed/incarnation.h"
 
@@ -28,6 +29,12 @@ bool keep_name(const std::string& path) {
 }
 
 }  // namespace
+
+Duration wall_clock() {
+    timespec clock{};
+    clock_gettime(CLOCK_REALTIME, &clock);
+    return seconds(clock.tv_sec) + Duration{clock.tv_nsec};
+}
 
 Result<std::uint64_t> next_incarnation(const std::string& path, std::uint64_t clock_ns) {
     const Closing file{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)};

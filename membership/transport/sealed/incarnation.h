@@ -4,8 +4,12 @@
 #include <string>
 
 #include "libs/base/result.h"
+#include "libs/base/time.h"
 
 namespace motet::transport::sealed {
+
+// Since 1970.
+Duration wall_clock();
 
 // More than every earlier session used, stored in the file at `path` (decimal) before it returns, whatever the clock says.
 // Keys and counters of encryption are never used twice because of it.

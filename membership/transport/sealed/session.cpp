@@ -22,7 +22,12 @@ std::optional<Epoch> derive(const Secret& secret, const Session& session, std::s
     }
     Result<Seal> made = Seal::make(secret, sender);
     if (!made) return std::nullopt;
-    return Epoch{epoch, std::move(*made)};
+    return Epoch{epoch, session.salt, std::move(*made)};
+}
+
+// What the incarnation of a successor counts from. Over RDMA that is the number of the process, which greetings name.
+std::uint64_t first_successor(const Session& session) {
+    return (session.unsalted != 0 ? session.unsalted : session.incarnation) + 1;
 }
 
 }  // namespace
@@ -32,6 +37,35 @@ Nonce fresh_salt(std::uint64_t news) {
     fill_randomly(salt);
     for (std::size_t i = 0; i < sizeof news; ++i) salt[i] ^= static_cast<std::uint8_t>(news >> 8 * i);
     return salt;
+}
+
+Session successor(const Session& session, std::uint32_t step) {
+    Session next = session;
+    next.incarnation = first_successor(session) + step;
+    store_at(std::span(next.salt), 0, kSwap ? byte_swapped(step) : step);
+    store_at(std::span(next.salt), sizeof step, big(hash_of(as_text(session.salt))));
+    return next;
+}
+
+void Lifetime::begin(const Session& session, Instant now) {
+    end_ = now + kShortest + (kLongest - kShortest) * session.salt[3] / UINT8_MAX;
+}
+
+bool Lifetime::on_wall_clock(Instant now, Duration wall) {
+    const Duration ahead = wall - (now - Instant{});
+    const Duration before = std::exchange(ahead_, ahead).value_or(ahead);
+    if (std::max(ahead - before, before - ahead) < kJump) return false;
+    end_ = now;
+    return true;
+}
+
+Session Lifetime::next(const Session& session, Instant now) {
+    const Nonce chance = fresh_salt(static_cast<std::uint64_t>(now.ns + ahead_.value_or(Duration{}).ns));
+    std::uint32_t step = Reader(chance, kSwap).u32();
+    if (first_successor(session) + step == session.incarnation) ++step;  // receivers would not see the change
+    const Session next = successor(session, step);
+    begin(next, now);
+    return next;
 }
 
 Sealer::Sealer(const Keyring& keys, const Session& session, std::uint64_t sent, std::uint64_t epoch_bytes)
@@ -79,10 +113,20 @@ void Sealer::skip(std::size_t stream, std::uint64_t counter) {
 }
 
 bool Opener::learn(const Session& session) {
-    if (session == session_) return false;
+    if (session == session_ || session == ended_) return false;
     session_ = session;
+    ended_ = {};
+    ended_until_.reset();
     streams_ = {};
     return true;
+}
+
+void Opener::on_time(Instant now) {
+    if (!ended_until_) return;
+    if (now >= *ended_until_)
+        ended_until_.reset();
+    else
+        ended_until_ = std::min(*ended_until_, now + kOverlap);
 }
 
 void Opener::refuse_up_to(std::size_t stream, std::uint64_t counter) {
@@ -97,6 +141,27 @@ void Opener::forget(unsigned slot) {
 
 std::optional<ByteView> Opener::open(std::size_t stream, const Envelope& envelope, std::span<std::uint8_t> datagram,
                                      Refused& why) {
+    const std::uint64_t number = envelope.incarnation;
+    why = Refused::unknown_session;
+    if (session_.incarnation == 0 || number == 0) return std::nullopt;
+    if (number == session_.incarnation || number == session_.unsalted)
+        return open_under(session_, stream, envelope, datagram, why);
+    if (ended_until_ && number == ended_.incarnation) return open_under(ended_, stream, envelope, datagram, why);
+    const std::uint64_t step = number - first_successor(session_);
+    if (step > UINT32_MAX) return std::nullopt;
+    const Session next = successor(session_, static_cast<std::uint32_t>(step));
+    const auto payload = open_under(next, stream, envelope, datagram, why);
+    if (!payload) {
+        why = Refused::unknown_session;  // it may be any other one: only a handshake tells
+        return std::nullopt;
+    }
+    ended_ = std::exchange(session_, next);
+    ended_until_ = kNever;
+    return payload;
+}
+
+std::optional<ByteView> Opener::open_under(const Session& session, std::size_t stream, const Envelope& envelope,
+                                           std::span<std::uint8_t> datagram, Refused& why) {
     Stream& s = streams_[stream];
     ReplayWindow& window =
         s.windows[windows_ == Windows::one ? 0 : static_cast<std::size_t>(envelope.kind) % s.windows.size()];
@@ -105,7 +170,7 @@ std::optional<ByteView> Opener::open(std::size_t stream, const Envelope& envelop
         return std::nullopt;
     }
     why = Refused::unknown_key;
-    const bool unsalted = session_.unsalted != 0 && envelope.incarnation == session_.unsalted;
+    const bool unsalted = envelope.incarnation == session.unsalted;
     const std::uint64_t epoch = unsalted ? Epoch::kUnsalted : envelope.counter >> kEpochBits;
     // Two keys may have one id: then each is tried, the second on a copy, because the first attempt has spoilt the bytes.
     unsigned candidates = 0;
@@ -120,8 +185,8 @@ std::optional<ByteView> Opener::open(std::size_t stream, const Envelope& envelop
         why = Refused::forged;
         std::optional<Epoch>& known = s.keys[slot][epoch % 2];
         std::optional<Epoch> fresh;
-        if (!known || known->number != epoch) {
-            fresh = derive(*secret, session_, stream, epoch);
+        if (!known || known->number != epoch || known->salt != session.salt) {
+            fresh = derive(*secret, session, stream, epoch);
             if (!fresh) continue;
         }
         Seal& seal = (fresh ? fresh : known)->seal;

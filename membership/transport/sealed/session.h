@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "libs/base/time.h"
 #include "membership/transport/sealed/greeting.h"
 #include "membership/transport/sealed/keyring.h"
 
@@ -28,9 +29,36 @@ struct Session {
 // A restored machine may have the state of its generator restored too: `news` is something that it did not know before.
 Nonce fresh_salt(std::uint64_t news);
 
+// The session that follows one that has ended. `step` is chance, and can be read from the new incarnation: so a receiver
+// follows without a handshake and loses nothing. Each salt depends on all steps before it, so two runs from one snapshot
+// that have once taken different steps never share a key again.
+Session successor(const Session& session, std::uint32_t step);
+
+// When a session ends. Machines that are restored together agree on counters that they have used already, and no peer can
+// tell: only time limits how long they repeat them.
+class Lifetime {
+public:
+    // Between the two by chance: releases that need a handshake for each session shall not have all of them at once.
+    static constexpr Duration kShortest = seconds(30), kLongest = seconds(50);
+    static constexpr Duration kJump = seconds(1);
+
+    void begin(const Session& session, Instant now);
+    // True: the wall clock has been set, as it is after a restore, and that has ended the session.
+    bool on_wall_clock(Instant now, Duration wall);
+    // kNever before begin().
+    Instant end() const { return end_; }
+    // The successor, whose time begins now.
+    Session next(const Session& session, Instant now);
+
+private:
+    Instant end_ = kNever;
+    std::optional<Duration> ahead_;  // the wall clock, of the other one
+};
+
 struct Epoch {
     static constexpr std::uint64_t kUnsalted = UINT64_MAX;
     std::uint64_t number;
+    Nonce salt;  // of its session
     Seal seal;
 };
 
@@ -71,20 +99,22 @@ private:
 // decryption for each key of the cluster, and leaves no trace: there is no budget that it could use up.
 class Opener {
 public:
-    enum class Refused : std::uint8_t { none, replayed, unknown_key, forged };
+    enum class Refused : std::uint8_t { none, unknown_session, replayed, unknown_key, forged };
     enum class Windows : std::uint8_t { one, by_class };  // of a stream; by_class: one class may overtake another by far
+    static constexpr Duration kOverlap = milliseconds(500);
 
     explicit Opener(const Keyring& keys, Windows windows = Windows::one) : keys_(&keys), windows_(windows) {}
-    // True: it is another session than before, and everything of that one is forgotten.
+    // True: it is another session than before, and everything of that one is forgotten. The one that has just ended is not
+    // taken again: an answer that was held back would open the windows for what has come since.
     bool learn(const Session& session);
+    // Datagrams overtake each other, so a session that has ended is still opened for kOverlap from the next call.
+    void on_time(Instant now);
     // What was sent up to this counter is too old, whether it has come or not.
     void refuse_up_to(std::size_t stream, std::uint64_t counter);
     const Session& session() const { return session_; }
-    bool bears(std::uint64_t incarnation) const {
-        return incarnation != 0 && (incarnation == session_.incarnation || incarnation == session_.unsalted);
-    }
     std::uint64_t highest(std::size_t stream) const { return streams_[stream].highest; }
     // In place. Nothing changes before the datagram has proved authentic. `why` is set if nothing comes back.
+    // One of the successor makes that the present session. Counters go on in it, and so do the windows.
     std::optional<ByteView> open(std::size_t stream, const Envelope& envelope, std::span<std::uint8_t> datagram,
                                  Refused& why);
     void forget(unsigned slot);
@@ -95,9 +125,13 @@ private:
         std::uint64_t floor = 0, highest = 0;
         std::array<std::array<std::optional<Epoch>, 2>, Keyring::kSlots> keys;  // of even and of odd epochs
     };
+    std::optional<ByteView> open_under(const Session& session, std::size_t stream, const Envelope& envelope,
+                                       std::span<std::uint8_t> datagram, Refused& why);
+
     const Keyring* keys_;
     Windows windows_;
-    Session session_;
+    Session session_, ended_;
+    std::optional<Instant> ended_until_;  // nothing: it is opened no more
     std::array<Stream, kStreams> streams_;
 };
 
@@ -106,7 +140,8 @@ struct Receipt {
     static constexpr std::size_t kSize = 32;
     std::uint64_t incarnation = 0;        // the highest that it has known
     std::uint64_t frames = 0, pings = 0;  // the highest counters under that one
-    std::uint64_t salt = 0;               // salt_mark() of that session, where the counters are of one session only
+    // salt_mark() of that session. Over RDMA, where counters are those of a process, only whether it is 0 counts.
+    std::uint64_t salt = 0;
 };
 std::uint64_t salt_mark(const Session& session);
 std::array<std::uint8_t, Receipt::kSize> encode(const Receipt& receipt);

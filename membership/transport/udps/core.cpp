@@ -182,16 +182,17 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
     Peer& peer = *peers_[*found];
     if (!peer.links[arrived.link]) return drop(Drop::unknown_sender);
     if (envelope->plaintext) return refuse(peer, arrived.link);
-    if (!peer.opener.bears(envelope->incarnation)) {
-        drop(Drop::unknown_session);
-        return ask_soon(peer);
-    }
     const bool ping = envelope->kind == sealed::Class::probe;
     Opener::Refused why{};
     const std::size_t size = arrived.bytes.size();
     const auto payload = peer.opener.open(ping ? arrived.link : kFrames, *envelope, arrived.bytes, why);
+    if (why == Opener::Refused::unknown_session) {
+        drop(Drop::unknown_session);
+        return ask_soon(peer);
+    }
     if (!payload) return why == Opener::Refused::replayed ? drop(Drop::replayed) : refuse(peer, arrived.link);
     ++opened_;
+    peer.highest_incarnation = std::max(peer.highest_incarnation, envelope->incarnation);
     if (ping) return on_ping(*found, arrived.link, *payload, size);
     LinkState::Kind& data = peer.links[arrived.link]->counts.kinds[0];
     ++data.rx_packets;

@@ -75,6 +75,8 @@ public:
     void flush(Instant now);
     Received receive(Instant now, const Handler& handler);
     void on_time(Instant now);
+    // At every wake-up: the machine may have been restored meanwhile. `wall`: since 1970.
+    void on_wall_clock(Instant now, Duration wall);
     Instant deadline() const { return due_; }
 
     // Frames up to this length travel whole.
@@ -115,7 +117,6 @@ private:
     // Recorded questions of other sessions make links begin anew and joins be repeated: so often in so long a time.
     static constexpr unsigned kWelcomesMax = 4;
     static constexpr Duration kWelcomesPer = milliseconds(50);
-    static constexpr Duration kYoung = seconds(5);  // of a session: see core_renewal.cpp
 
     struct OneLink {
         Path path;
@@ -137,7 +138,6 @@ private:
         Instant ask_due = kNever, asked{};
         unsigned welcomes = 0;
         Instant welcomes_since{};
-        Instant learnt{}, heard{};  // its session; its last ping
         std::uint64_t highest_incarnation = 0;
         bool stale = false;             // its next answer says which frames are old, also of a session that is known
         std::uint8_t turn = 0;          // of mode rr
@@ -180,7 +180,8 @@ private:
     void send_joins(std::uint32_t peer);
     static sealed::Receipt receipt_for(const Peer& peer, std::uint8_t link);
     void on_receipt(const Peer& peer, std::uint8_t link, ByteView bytes);
-    void look_for_witness();
+    void end_session_in_time();
+    void doubt_windows();
     void renew(std::uint64_t above);
     std::optional<std::uint32_t> find(NodeId id) const;
     void drop(Drop why) { ++dropped_[static_cast<std::size_t>(why)]; }
@@ -192,12 +193,12 @@ private:
     sealed::Keyring& keys_;
     Instant old_key_until_ = kNever;
     Sealer sealer_;
+    sealed::Lifetime lifetime_;
     Network& network_;
     const std::uint64_t cluster_;
     std::vector<std::unique_ptr<Peer>> peers_;  // ascending, as the ring goes round
     std::size_t behind_next_ = 0;               // the one after the next in the ring
     Instant now_{}, due_{}, looked_{};
-    Instant began_{}, unanswered_since_{};    // this session; peers are heard and no link is up
     std::size_t datagram_ = PathMtu::kUsual;  // what every path in use carries
     std::vector<std::uint8_t> arena_;
     std::size_t used_ = 0;

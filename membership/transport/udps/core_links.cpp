@@ -59,7 +59,7 @@ void Core::reconfigure(CoreConfig config, Instant now) {
 
 void Core::start(Instant now) {
     now_ = due_ = now;
-    if (began_ == Instant{}) began_ = now;
+    if (lifetime_.end() == kNever) lifetime_.begin(sealer_.session(), now);
     for (const auto& peer : peers_)
         if (peer->opener.session().incarnation == 0) ask_soon(*peer);
     on_time(now);
@@ -99,15 +99,16 @@ void Core::on_time(Instant now) {
             for (const auto& link : peer->links)
                 if (link) link->path.excuse(late);
     if (now >= old_key_until_) drop_key();
-    due_ = old_key_until_;
+    end_session_in_time();
+    due_ = std::min(old_key_until_, lifetime_.end());
     for (std::uint32_t i = 0; i < peers_.size(); ++i) look_after(i);
-    look_for_witness();
     measure();
     flush();
 }
 
 void Core::look_after(std::uint32_t index) {
     Peer& peer = *peers_[index];
+    peer.opener.on_time(now_);
     if (peer.asking && now_ >= peer.ask_due) ask(index);
     wake_by(peer.ask_due);
     for (std::uint8_t n = 0; n < kLinksMax; ++n) {
@@ -153,7 +154,6 @@ void Core::on_ping(std::uint32_t index, std::uint8_t link, ByteView payload, std
         return;
     }
     ++l.counts.pings_received;
-    peers_[index]->heard = now_;
     if (ping->size == 0) on_receipt(*peers_[index], link, payload.subspan(kPingSize));
     l.path.heard(now_);
     const auto answer = encode(Ping{.answer = true, .link = link, .size = ping->size, .number = ping->number});
@@ -293,7 +293,6 @@ void Core::on_answer(std::uint32_t index, const sealed::Greeting& answer) {
     const bool news = peer.opener.learn({.node = peer.id, .incarnation = answer.incarnation, .salt = answer.salt});
     if ((std::exchange(peer.stale, false) || news) && answer.position) peer.opener.refuse_up_to(kFrames, *answer.position);
     if (!news) return;
-    peer.learnt = now_;
     peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
     peer.reassembly.clear();
     if (!peer.knows_us) return;

@@ -1,5 +1,5 @@
 // A machine that is restored with its memory goes on with counters that it has used already. It cannot see that by itself,
-// so it begins a new session when a peer has had more from it than it has sent, or when no peer is left who could say so.
+// so it begins a new session when a peer has had more from it than it has sent, and in any case when its time is over.
 #include <algorithm>
 
 #include "libs/base/log.h"
@@ -26,42 +26,46 @@ void Core::on_receipt(const Peer& peer, std::uint8_t link, ByteView bytes) {
     renew(receipt->incarnation);
 }
 
-// A witness answers our pings, and its session is not new: had our counters gone back, it would drop them as replayed.
-// Peers that send no receipts, or have all been restarted meanwhile, show a restore in no other way.
-void Core::look_for_witness() {
-    bool heard = false, up = false, witness = false;
-    Duration patience{};
-    for (const auto& peer : peers_)
-        for (std::uint8_t n = 0; n < kLinksMax; ++n) {
-            if (!peer->links[n]) continue;
-            patience = std::max(patience, config_.links[n].path.timeout);
-            heard |= peer->heard != Instant{} && now_ - peer->heard <= config_.links[n].path.timeout;
-            if (!peer->links[n]->path.up()) continue;
-            up = true;
-            witness |= peer->learnt - began_ <= kYoung || now_ - peer->learnt >= kYoung;
-        }
-    if (up || !heard) unanswered_since_ = now_;
-    if (witness || now_ - began_ < kYoung || (!up && now_ - unanswered_since_ <= patience)) return;
-    MOTET_LOG(info, "udps: %s; this node goes on under new keys",
-              up ? "all peers that answer have new sessions" : "peers are heard, but none answers");
-    renew(sealer_.session().incarnation);
+void Core::on_wall_clock(Instant now, Duration wall) {
+    now_ = now;
+    if (lifetime_.on_wall_clock(now, wall)) {
+        MOTET_LOG(info, "udps: the clock has been set; this node goes on under new keys");
+        doubt_windows();  // receipts for the session that ends here will not be looked at
+    }
+    end_session_in_time();
 }
 
-void Core::renew(std::uint64_t above) {
-    auto news = static_cast<std::uint64_t>(now_.ns);
+void Core::end_session_in_time() {
+    if (now_ < lifetime_.end()) return;
+    sealer_.renew(lifetime_.next(sealer_.session(), now_));
+    // Older releases lose what makes them ask for the new session: better a ping than the token.
+    for (const auto& peer : peers_)
+        for (const auto& link : peer->links)
+            if (link) link->path.ask_now(now_);
+    wake_by(now_);
+}
+
+// After a restore they are as old as our counters were.
+void Core::doubt_windows() {
     for (const auto& peer : peers_) {
-        for (std::size_t stream = 0; stream < sealed::kStreams; ++stream) news = news * 31 + peer->opener.highest(stream);
-        // Our windows may be as old as our counters were.
         peer->stale = true;
         peer->answered = {};
         peer->nonce_at = {};
         ask_soon(*peer);
     }
+}
+
+// Not the successor, under which the peers' windows would stay ahead of our counters.
+void Core::renew(std::uint64_t above) {
+    auto news = static_cast<std::uint64_t>(now_.ns);
+    for (const auto& peer : peers_)
+        for (std::size_t stream = 0; stream < sealed::kStreams; ++stream) news = news * 31 + peer->opener.highest(stream);
+    doubt_windows();
     const sealed::Nonce salt = sealed::fresh_salt(news);
     // Two restores of one snapshot are told apart at the first look, too.
     const std::uint64_t step = 1 + (std::uint64_t{salt[0]} << 8 | salt[1]);
     sealer_.renew({.node = config_.self, .incarnation = above + step, .salt = salt});
-    began_ = unanswered_since_ = now_;
+    lifetime_.begin(sealer_.session(), now_);
 }
 
 }  // namespace motet::transport::udps

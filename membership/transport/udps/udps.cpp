@@ -1,7 +1,6 @@
 #include "membership/transport/udps/udps.h"
 
 #include <sys/timerfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -109,6 +108,7 @@ public:
             (void)!::read(timer_, &expirations, sizeof expirations);
             armed_ = kNever;
         }
+        core_->on_wall_clock(now, sealed::wall_clock());
         const Received got = core_->receive(now, handler);
         arm();
         return got;
@@ -296,9 +296,7 @@ Result<std::unique_ptr<Transport>> open_udps(const UdpsConfig& config, const Key
     Result<sealed::Secret> secret = sealed::Secret::make(udps::kProtocol, key.bytes(), config.cluster_name);
     if (!secret) return secret.error();
     if (const Status works = try_crypto(*secret); !works) return works.error();
-    timespec clock{};
-    clock_gettime(CLOCK_REALTIME, &clock);
-    const auto ns = static_cast<std::uint64_t>(clock.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(clock.tv_nsec);
+    const auto ns = static_cast<std::uint64_t>(sealed::wall_clock().ns);
     const Result<std::uint64_t> incarnation =
         sealed::next_incarnation(config.state_dir + "/udps_incarnation_" + std::to_string(config.self), ns);
     if (!incarnation) return incarnation.error();

@@ -60,6 +60,15 @@ protected:
     Link& link(NodeId id) { return *nodes_[id].link; }
     FakeFabric& fabric(NodeId id) { return *nodes_[id].fabric; }
     void say(NodeId from, std::string_view text) { link(from).multicast(as_bytes(text)), link(from).flush(), settle(); }
+    // Authentic, in the name of node 1 and as far as its counter is.
+    void speak_for_1(NodeId to, Class kind, ByteView payload, bool unsalted, std::uint64_t ahead = 0) {
+        Sealer sealer(keys_, link(1).session(), decode(kProtocol, fabric(1).sent.back())->counter + ahead);
+        sealer.send_unsalted(unsalted);
+        Bytes datagram(kOverhead + payload.size());
+        ASSERT_TRUE(sealer.seal(0, kind, to, std::span(&payload, 1), datagram));
+        fabric(to).deliver(datagram, fabric(1).queue_pair);
+        settle();
+    }
 
     Keyring keys_;
     FakeSwitch switch_;
@@ -158,16 +167,7 @@ TEST_F(RdmaLink, WhileAnOlderNodeIsThereKeysHaveNoSalt) {
 TEST_F(RdmaLink, ARestoredNodeIsBackWithinSecondsUnderNewKeys) {
     start(2);
     pass(seconds(2));
-    Seal seal = std::move(*Seal::make(*keys_.at(0), {1, 1000, 0}));
-    for (const Class kind : {Class::multicast, Class::probe}) {
-        Bytes datagram(kOverhead);
-        const std::span<std::uint8_t> all(datagram);
-        const std::uint64_t counter = 1'000'000 + static_cast<unsigned>(kind);
-        encode(kProtocol, {.kind = kind, .key_id = keys_.at(0)->id(), .from = 1, .incarnation = 1000, .counter = counter}, all.first<kEnvelopeSize>());
-        ASSERT_TRUE(seal.close(all.first<kEnvelopeSize>(), counter, std::span<std::uint8_t>(), all.last<kTagSize>()));
-        fabric(2).deliver(datagram, fabric(1).queue_pair);
-    }
-    settle();
+    for (const Class kind : {Class::multicast, Class::probe}) speak_for_1(2, kind, {}, false, 1'000'000);
     nodes_[2].heard.clear();
     say(1, "lost");
     const std::uint64_t before = decode(kProtocol, fabric(1).sent.back())->incarnation;
@@ -175,6 +175,60 @@ TEST_F(RdmaLink, ARestoredNodeIsBackWithinSecondsUnderNewKeys) {
     say(1, "heard");
     EXPECT_EQ(nodes_[2].heard, Frames{"heard"});
     EXPECT_NE(decode(kProtocol, fabric(1).sent.back())->incarnation, before);
+}
+
+// Node 2 learns the old session anew, and must not forget by that how far the counter was.
+TEST_F(RdmaLink, AlsoWhenItsSessionsHadGoneOnSince) {
+    start(2);
+    pass(milliseconds(2500));       // between two probes
+    const Session restored = link(1).session();
+    Sealer first_run(keys_, restored, 1'000'000);
+    for (const std::uint32_t step : {1u, 2u}) {
+        first_run.renew(successor(first_run.session(), step));
+        Bytes datagram(kOverhead);
+        ASSERT_TRUE(first_run.seal(0, Class::multicast, 0, {}, datagram));
+        fabric(2).deliver(datagram, fabric(1).queue_pair);
+    }
+    say(1, "makes it ask before its next probe");
+    pass(seconds(4));
+    EXPECT_NE(link(1).session(), restored);
+    say(1, "heard");
+    EXPECT_EQ(nodes_[2].heard.back(), "heard");
+}
+
+TEST_F(RdmaLink, SessionsEndByAgeAndByTheClockWithoutALossOrAQuery) {
+    start(3);
+    pass(seconds(3));
+    const LinkCounters before = link(2).counters();
+    std::size_t said = 0;
+    for (int round = 0; round < 3; ++round) {
+        const Session old = link(1).session();
+        for (Duration done{}; done < Lifetime::kLongest; done = done + milliseconds(250), ++said) pass(milliseconds(250)), say(1, "x");
+        EXPECT_NE(link(1).session().salt, old.salt);
+    }
+    link(1).on_wall_clock(now_, seconds(1000));
+    const Session old = link(1).session();
+    link(1).on_wall_clock(now_, seconds(2000));
+    EXPECT_NE(link(1).session().salt, old.salt);
+    say(1, "x");
+    EXPECT_EQ(nodes_[2].heard.size(), said + 1);
+    EXPECT_EQ(link(2).counters().dropped, before.dropped);
+    EXPECT_EQ(link(2).counters().queries, before.queries);
+    EXPECT_EQ(link(1).session(), session_of(1, 1000, link(1).session().salt)) << "an answer can tell of it";
+}
+
+TEST_F(RdmaLink, NoSessionEndsBesideANodeThatWouldHaveToAsk) {
+    start(2);
+    link(2).on_wall_clock(now_, seconds(1000));
+    pass(seconds(2));
+    Bytes probe{0, 0, 4, 0, 0, 0, 0, 0};
+    Writer(probe).bytes(encode(Receipt{.incarnation = 1000}));
+    speak_for_1(2, Class::probe, probe, false);
+    const Session old = link(2).session();
+    link(2).on_wall_clock(now_, seconds(2000));
+    EXPECT_EQ(link(2).session(), old);
+    pass(seconds(2));
+    EXPECT_NE(link(2).session(), old) << "its probes have the mark again";
 }
 
 TEST_F(RdmaLink, NothingOnTheFabricShowsAFrame) {

@@ -36,9 +36,9 @@ protected:
     void start_all() {
         for (NodeId id = 1; id <= count; ++id) nodes[id] = make(id, run(1));
     }
-    void pass(Duration time, bool load = false) {
+    void pass(Duration time, bool load = false, Duration step = milliseconds(5)) {
         for (const Instant end = now + time; now < end;) {
-            now = now + milliseconds(5);
+            now = now + step;
             for (auto& [id, node] : nodes) {
                 if (load) node.core->multicast(Bytes(100, static_cast<std::uint8_t>(wires.chance() | 128)));
                 const auto count_frame = [&frames = node.frames](ByteView) { ++frames; };
@@ -70,21 +70,15 @@ protected:
             for (const std::size_t stream : streams)
                 if (peer != id) speak_for(id, peer, stream, 5'000'000);
     }
-    // Small pings as an older release sends them: without a receipt.
-    void strip_receipts_to(NodeId id) {
-        for (Datagram& d : wires.inboxes[id]) {
-            const auto envelope = sealed::decode(kProtocol, d.bytes);
-            if (!envelope || d.bytes.size() != sealed::kOverhead + kPingSize + sealed::Receipt::kSize) continue;
-            Opener opener(keys);
-            opener.learn(nodes[d.from].core->session());
-            Opener::Refused why{};
-            const auto payload = opener.open(0, *envelope, d.bytes, why);
-            ASSERT_TRUE(payload);
-            const ByteView ping = payload->first(kPingSize);
-            Bytes shorter(sealed::kOverhead + kPingSize);
-            Sealer(keys, opener.session(), envelope->counter - 1).seal(0, envelope->kind, id, std::span(&ping, 1), shorter);
-            d.bytes = shorter;
+    // Of all nodes: datagrams that were refused, and links that went down.
+    std::uint64_t mishaps() {
+        std::uint64_t all = 0;
+        for (auto& [id, node] : nodes) {
+            for (unsigned why = 0; why < static_cast<unsigned>(Drop::count_); ++why)
+                all += node.core->dropped(static_cast<Drop>(why));
+            node.core->each_link([&](const Core::LinkView& link) { all += link.path.downs(); });
         }
+        return all;
     }
     Session session(NodeId id) { return nodes[id].core->session(); }
 
@@ -101,12 +95,12 @@ TEST_F(Renewal, NodesThatStartOneByOneAndOutagesChangeNoSession) {
         pass(seconds(2), true);
     }
     for (const Duration outage : {milliseconds(500), seconds(2), seconds(10)}) {
-        pass(seconds(6), true);
+        pass(seconds(2), true);
         wires.loss_permille = 1000;
         pass(outage, true);
         wires.loss_permille = 0;
     }
-    pass(seconds(6));
+    pass(seconds(2));
     for (NodeId id = 1; id <= count; ++id) EXPECT_EQ(session(id).incarnation, run(1)) << id;
 }
 
@@ -127,25 +121,6 @@ TEST_F(Renewal, ARestoredNodeIsBackWithinAPingUnderNewKeys) {
     EXPECT_EQ(session(1).incarnation, run(1));
 }
 
-TEST_F(Renewal, AlsoAmongPeersThatSendNoReceipts) {
-    start_all();
-    pass(seconds(6));
-    put_back(3, {kFrames, 0});
-    const Instant restored = now;
-    while (session(3).incarnation == run(1) && now - restored < seconds(10)) {
-        // Node 3 takes its turn last, so it must find the pings stripped.
-        Node third = std::move(nodes.extract(3).mapped());
-        pass(milliseconds(5));
-        nodes[3] = std::move(third);
-        strip_receipts_to(3);
-        nodes[3].core->receive(now, [](ByteView) {});
-    }
-    EXPECT_GT(now - restored, seconds(1)) << "no receipt has told it";
-    EXPECT_LT(now - restored, seconds(5));
-    pass(milliseconds(100));
-    EXPECT_TRUE(carries(3, 1));
-}
-
 TEST_F(Renewal, AlsoWhenItHadBeenRestartedSince) {
     start_all();
     pass(seconds(1), true);
@@ -157,21 +132,117 @@ TEST_F(Renewal, AlsoWhenItHadBeenRestartedSince) {
     EXPECT_TRUE(carries(3, 1) && carries(1, 3));
 }
 
-TEST_F(Renewal, AlsoWhenAllItsPeersHaveBeenRestartedAndThenThereIsPeace) {
-    for (count = 2; count <= 3; ++count) {
-        start_all();
-        pass(seconds(6), true);
-        for (NodeId id = 2; id <= count; ++id) nodes[id] = make(id, run(2));
-        pass(milliseconds(200), true);
-        const Session renewed = session(1);
-        EXPECT_GT(renewed.incarnation, run(1));
-        pass(seconds(20));
-        EXPECT_EQ(session(1), renewed);
-        EXPECT_EQ(session(2).incarnation, run(2));
-        EXPECT_TRUE(carries(1, 2) && carries(2, 1));
-        nodes.clear();
-        wires.inboxes.clear();
+// The salts of this fixture give all first sessions the same age: all end at one instant.
+TEST_F(Renewal, ThirtyTwoSessionsEndByAgeAndNothingIsLost) {
+    count = 32;
+    start_all();
+    pass(milliseconds(100));
+    pass(sealed::Lifetime::kShortest - milliseconds(600), false, milliseconds(50));
+    const std::uint64_t before = mishaps();
+    EXPECT_EQ(session(1).incarnation, run(1));
+    wires.reorder = true;
+    pass(seconds(1), true, milliseconds(20));
+    pass(milliseconds(10));
+    for (auto& [id, node] : nodes) {
+        EXPECT_GT(session(id).incarnation, run(1)) << id;
+        EXPECT_EQ(node.frames, 50U * (count - 1)) << id;
     }
+    EXPECT_EQ(mishaps(), before);
+}
+
+TEST_F(Renewal, NoSessionLastsAMinuteHeardOrNot) {
+    start_all();
+    for (const unsigned loss : {0U, 1000U, 1000U, 1000U, 0U}) {
+        const Session before = session(1);
+        wires.loss_permille = loss;
+        pass(sealed::Lifetime::kLongest, false, milliseconds(50));
+        EXPECT_NE(session(1).salt, before.salt);
+    }
+    EXPECT_TRUE(carries(1, 2) && carries(2, 1)) << "who has missed a session asks";
+}
+
+TEST_F(Renewal, ASessionEndsWhenTheWallClockJumpsAndNothingIsLost) {
+    start_all();
+    pass(seconds(1));
+    const std::uint64_t before = mishaps();
+    Duration ahead = seconds(1'000'000);
+    const auto ends_by = [&](Duration jump) {
+        const Session old = session(1);
+        ahead = ahead + jump;
+        for (auto& [id, node] : nodes) node.core->on_wall_clock(now, now - Instant{} + ahead);
+        const bool ended = session(1) != old;
+        EXPECT_TRUE(carries(1, 2) && carries(2, 1));
+        pass(seconds(1), true);
+        pass(milliseconds(10));
+        return ended;
+    };
+    EXPECT_FALSE(ends_by({}));
+    EXPECT_FALSE(ends_by(milliseconds(100)));
+    EXPECT_TRUE(ends_by(seconds(2)));
+    EXPECT_TRUE(ends_by(seconds(-2)));
+    EXPECT_FALSE(ends_by({}));
+    EXPECT_EQ(mishaps(), before);
+}
+
+TEST_F(Renewal, ARestoredNodeWhoseClockIsSetIsHeardAgain) {
+    start_all();
+    nodes[3].core->on_wall_clock(now, seconds(1000));
+    pass(seconds(1), true);
+    put_back(3, {kFrames});
+    nodes[3].core->on_wall_clock(now, seconds(2000));
+    pass(milliseconds(850));
+    EXPECT_TRUE(carries(3, 1) && carries(3, 2) && carries(1, 3));
+}
+
+// One sender and one receiver.
+class Succession : public Renewal {
+protected:
+    Bytes sealed_under(const Session& session) {
+        sealer.renew(session);
+        Bytes datagram(sealed::kOverhead);
+        EXPECT_TRUE(sealer.seal(kFrames, sealed::Class::multicast, 0, {}, datagram));
+        return datagram;
+    }
+    Opener::Refused open(Bytes datagram) {
+        Opener::Refused why{};
+        opener.open(kFrames, sealed::decode(kProtocol, datagram).value_or(sealed::Envelope{}), datagram, why);
+        return why;
+    }
+    Session first{.node = 1, .incarnation = 1000, .salt = {1, 2, 3}}, second = successor(first, 7);
+    Sealer sealer{keys, first};
+    Opener opener{keys};
+};
+
+TEST_F(Succession, TwoRunsFromOneSnapshotPartForGood) {
+    sealed::Lifetime one, other;
+    EXPECT_NE(one.next(first, now).salt, other.next(first, now).salt);
+    const Session left = successor(successor(successor(first, 1), 2), 5);
+    const Session right = successor(successor(successor(first, 2), 1), 5);
+    EXPECT_EQ(left.incarnation, right.incarnation);
+    EXPECT_NE(left.salt, right.salt);
+}
+
+TEST_F(Succession, TheEndedSessionIsOpenedForAMomentAndNothingTwice) {
+    opener.learn(first);
+    const Bytes early = sealed_under(first), overtaken = sealed_under(first), next = sealed_under(second);
+    EXPECT_EQ(open(early), Opener::Refused::none);
+    EXPECT_EQ(open(next), Opener::Refused::none);
+    opener.on_time(now);
+    EXPECT_EQ(open(overtaken), Opener::Refused::none);
+    EXPECT_EQ(open(early), Opener::Refused::replayed);
+    opener.on_time(now + Opener::kOverlap);
+    EXPECT_EQ(open(sealed_under(first)), Opener::Refused::unknown_session);
+    EXPECT_FALSE(opener.learn(first));
+    EXPECT_EQ(open(next), Opener::Refused::replayed);
+}
+
+TEST_F(Succession, AForgedSuccessorChangesNothing) {
+    opener.learn(first);
+    Bytes forged = sealed_under(second);
+    forged.back() ^= 1;
+    EXPECT_EQ(open(forged), Opener::Refused::unknown_session);
+    EXPECT_EQ(opener.session(), first);
+    EXPECT_EQ(open(sealed_under(first)), Opener::Refused::none);
 }
 
 TEST_F(Renewal, OldFramesDoNotPassAfterTheReceiversRestart) {
