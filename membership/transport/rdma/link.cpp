@@ -24,7 +24,7 @@ std::uint32_t send_depth(std::size_t peers) {
 
 const char* name(Drop why) {
     constexpr const char* kNames[] = {"truncated", "not_ours", "unknown_sender", "other_destination", "plaintext", "unknown_key", "unknown_life",
-                                      "replayed", "forged", "malformed_probe", "bad_query"};
+                                      "replayed", "forged", "malformed_probe", "bad_query", "unsalted"};
     return kNames[static_cast<std::size_t>(why)];
 }
 
@@ -249,7 +249,9 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
         peer.older = true;
     }
     peer.incarnation = answer->incarnation;
+    peer.answered = now;
     if (!plaintext()) learn(peer, *answer);
+    decide_salt(now);
     peer.refusal_said = peer.ask_with_other = false;
     act(peer, peer.query.on_answer(), now);
     probe_due_ = now;   // it shall hear us, too
@@ -290,12 +292,20 @@ void Link::learn(Peer& peer, const Greeting& answer) {
     if (answer.incarnation > peer.highest_incarnation) peer.highest_counter = 0;
     peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
     peer.salts = answer.position.has_value();
-    // All get the same datagrams, so one peer without salts decides for all.
-    const bool unsalted = std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.incarnation != 0 && !p.salts; });
-    if (unsalted != sealer_->sends_unsalted())
-        MOTET_LOG(notice, "link %u: %s", config_.number,
-                  unsalted ? "a node of an older release is heard: keys have no salt and no epochs until it is upgraded" : "keys have a salt and epochs again");
+}
+
+// All get the same datagrams, so one peer without salts decides for all.
+void Link::decide_salt(Instant now) {
+    if (plaintext()) return;
+    const auto older = std::find_if(peers_.begin(), peers_.end(), [&](const Peer& p) {
+        return p.incarnation != 0 && !p.salts && now - std::max(p.heard, p.answered) < kOlderGone;
+    });
+    const bool unsalted = older != peers_.end();
+    if (unsalted == sealer_->sends_unsalted()) return;
+    if (unsalted) MOTET_LOG(notice, "link %u: node %u runs an older release: keys have no salt and no epochs until it is upgraded", config_.number, older->id);
+    else MOTET_LOG(notice, "link %u: keys have a salt and epochs again", config_.number);
     sealer_->send_unsalted(unsalted);
+    send_probes(now);       // before the next frame, which a peer that does not hear that node would refuse
 }
 
 void Link::on_wall_clock(Instant now, Duration wall) {
@@ -313,7 +323,6 @@ void Link::end_session_in_time(Instant now) {
 
 // A machine that is restored with its memory goes on with counters that it has used already, and only a peer can tell.
 void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
-    peer.older = receipt.salt == 0;
     const bool ahead = receipt.incarnation == incarnation_ && receipt.frames > sealer_->counter(config_.number);
     if (!ahead && receipt.incarnation <= std::max(incarnation_, outrun_by_)) return;
     MOTET_LOG(warning, "link %u: node %u has had datagrams of this node that it has not sent yet: was this machine restored from a snapshot? It goes on under new keys",
@@ -417,6 +426,7 @@ void Link::watch(Instant now) {
         MOTET_LOG(info, "link %u: node %u is %s (%s)", config_.number, peer.id, alive ? "up" : "down", peer.cause.c_str());
     }
     decide_mode();
+    decide_salt(now);
 }
 
 bool Link::hears(NodeId peer) const {

@@ -40,7 +40,7 @@ struct LinkConfig {
 
 // Why datagrams were not delivered, and queries not answered.
 enum class Drop : std::uint8_t {
-    truncated, not_ours, unknown_sender, other_destination, plaintext, unknown_key, unknown_life, replayed, forged, malformed_probe, bad_query, count_
+    truncated, not_ours, unknown_sender, other_destination, plaintext, unknown_key, unknown_life, replayed, forged, malformed_probe, bad_query, unsalted, count_
 };
 const char* name(Drop why);
 
@@ -61,6 +61,7 @@ public:
     static constexpr Duration kJoinLimit = seconds(5), kRejoinFirst = seconds(2), kRejoinMax = seconds(30);
     static constexpr Duration kReopenFirst = milliseconds(500), kReopenMax = seconds(5);
     static constexpr unsigned kMissedMax = 3;                   // probe periods
+    static constexpr Duration kOlderGone = seconds(60);         // of silence: a node without salts counts no more
 
     // `keys` null: plaintext. They, and nothing else, are shared with other links; drop_key() is called when one goes.
     Link(LinkConfig config, const Keyring* keys, std::uint64_t incarnation, std::unique_ptr<Fabric> fabric);
@@ -117,7 +118,7 @@ private:
         bool salts = false;                     // its answer has shown that it knows salts and receipts
         bool older = true;                      // until its probes say otherwise: it, or a node that it hears, is of an older release
         bool stale = false;                     // its next answer says which datagrams are old, also of a known session
-        Instant heard{}, heard_group{}, probed{}, changed{};
+        Instant heard{}, heard_group{}, probed{}, changed{}, answered{};
         bool alive = false, heard_ever = false, group_ever = false;
         bool hears_group = false;               // its last probe listed us
         unsigned misses = 0;                    // its probes in a row that did not
@@ -154,6 +155,7 @@ private:
     unsigned sending() const { return plaintext() ? 0 : keys_->sending(); }
     Nonce salt() const { return plaintext() ? Nonce{} : sealer_->session().salt; }
     void learn(Peer& peer, const Greeting& answer);
+    void decide_salt(Instant now);
     void end_session_in_time(Instant now);
     void on_receipt(Peer& peer, const Receipt& receipt, Instant now);
     bool accepts(std::uint8_t key_id) const;

@@ -199,6 +199,8 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
         window.mark(envelope.counter);
         return datagram.subspan(kEnvelopeSize);
     }
+    // That key lasts as long as the process, whatever was repeated under it.
+    if (envelope.incarnation == peer.incarnation && !peer.older && !sealer_->sends_unsalted()) return drop(Drop::unsalted), std::nullopt;
     plain_.assign(datagram.begin(), datagram.end());
     Opener::Refused why{};
     const auto payload = peer.opener->open(config_.number, envelope, plain_, why);
@@ -221,7 +223,11 @@ void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Inst
     if (!in.ok() || count > kNodesMax || (in.remaining() != count * sizeof(NodeId) && !has_receipt) || mtu < kMtuMin) return void(drop(Drop::malformed_probe));
     bool listed = false;
     for (std::uint32_t i = 0; i < count; ++i) listed |= in.u32() == config_.self;
-    if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) on_receipt(peer, *receipt, now);
+    if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) {
+        // Only under a salt: the key without one must not keep itself in force.
+        if (envelope.incarnation != peer.incarnation) peer.older = receipt->salt == 0;
+        on_receipt(peer, *receipt, now);
+    }
     if (peer.mtu != mtu && mtu != opened_.mtu)
         MOTET_LOG(notice, "link %u: node %u takes datagrams of %u bytes, this node %u: the smaller counts", config_.number, peer.id, mtu, opened_.mtu);
     peer.mtu = mtu;
@@ -248,14 +254,17 @@ void Link::send_probes(Instant now) {
     w.u32(big(static_cast<std::uint32_t>(heard.size())));
     for (const NodeId id : heard) w.u32(big(id));
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);
-    // Older releases leave the mark out.
-    const std::uint64_t mark = plaintext() ? 0 : salt_mark(session());
+    // Older releases leave the mark out, and so does who hears one without salts: peers then take its datagrams without.
+    const bool unsalted = !plaintext() && sealer_->sends_unsalted();
+    const std::uint64_t mark = plaintext() || unsalted ? 0 : salt_mark(session());
     const std::size_t common = probe_.size();
     for (const Peer& peer : peers_) {
         probe_.resize(common);
         if (peer.salts) w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = peer.highest_counter, .salt = mark}));
+        if (unsalted) sealer_->send_unsalted(!peer.salts);
         if (peer.target.handle != kNoHandle) send(Class::probe, peer.id, std::span(&peer.target, 1), probe_);
     }
+    if (unsalted) sealer_->send_unsalted(true);
     flush();
 }
 

@@ -87,7 +87,8 @@ public:
         Rejected r;
         for (const Watched& w : links_) {
             const rdma::LinkCounters& c = w.link->counters();
-            r.unauthenticated += c.of(rdma::Drop::forged) + c.of(rdma::Drop::plaintext) + c.of(rdma::Drop::unknown_key) + c.of(rdma::Drop::bad_query);
+            r.unauthenticated += c.of(rdma::Drop::forged) + c.of(rdma::Drop::plaintext) + c.of(rdma::Drop::unknown_key) + c.of(rdma::Drop::bad_query) +
+                                 c.of(rdma::Drop::unsalted);
             r.malformed += c.of(rdma::Drop::truncated) + c.of(rdma::Drop::not_ours) + c.of(rdma::Drop::malformed_probe);
             r.duplicate += c.of(rdma::Drop::replayed);
             r.unknown_sender += c.of(rdma::Drop::unknown_sender);

@@ -163,6 +163,43 @@ TEST_F(RdmaLink, WhileAnOlderNodeIsThereKeysHaveNoSalt) {
     EXPECT_FALSE(opens_without_salt());
 }
 
+TEST_F(RdmaLink, AmongNewNodesNothingIsTakenWithoutSalt) {
+    start(2);
+    pass(seconds(2));
+    speak_for_1(2, Class::multicast, as_bytes("no"), true);
+    speak_for_1(2, Class::multicast, as_bytes("yes"), false);
+    EXPECT_EQ(nodes_[2].heard, Frames{"yes"});
+    EXPECT_EQ(link(2).counters().of(Drop::unsalted), 1u);
+}
+
+TEST_F(RdmaLink, AnOlderNodeThatOnlyOneHearsComesAndGoesWithoutALoss) {
+    for (NodeId id = 1; id <= 2; ++id) ASSERT_TRUE(make(config(id, 3), &keys_).link->open(now_));
+    pass(seconds(2));
+    std::size_t said = 0;
+    const auto sends_unsalted = [&] {
+        say(1, "hello");
+        EXPECT_EQ(nodes_[2].heard.size(), ++said);
+        return decode(kProtocol, fabric(1).sent.back())->incarnation == 1000;
+    };
+    switch_.cut.insert({address(2), address(3)});
+    FakeFabric older(switch_);
+    ASSERT_TRUE(older.open({.address = address(3), .receive_depth = 8, .send_depth = 8}));
+    for (int i = 0; i < 28 && !sends_unsalted(); ++i) {
+        pass(milliseconds(250));
+        for (Event asked; older.next(asked);) {
+            const Nonce nonce = decode(kProtocol, asked.data, {.to = 3}, keys_.at(0))->nonce;
+            older.accept(asked.asker, *encode(kProtocol, {.answer = true, .cluster = hash_of("c"), .from = 3, .incarnation = 5, .nonce = nonce},
+                                              {.to = 1, .queue_pair = older.queue_pair}, keys_.at(0)));
+        }
+        settle();
+    }
+    EXPECT_TRUE(sends_unsalted());
+    pass(Link::kOlderGone);
+    EXPECT_FALSE(sends_unsalted());
+    speak_for_1(2, Class::multicast, as_bytes("no"), true);
+    EXPECT_EQ(nodes_[2].heard.size(), said);
+}
+
 // Node 2 has had what node 1 has yet to send, as after a restore.
 TEST_F(RdmaLink, ARestoredNodeIsBackWithinSecondsUnderNewKeys) {
     start(2);
