@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Transport udps: a ring of three under load, failover between links, new keys, rubbish and replayed packets, restarts and deaths.
 
-udps.py [forming failover keys rubbish deaths moving]: which. MOTET_LONG=1: 100 keys instead of 10.
+udps.py [forming failover keys rubbish deaths moving ageing]: which. MOTET_LONG=1: 100 keys instead of 10, and ageing.
 """
 from __future__ import annotations
 
@@ -207,11 +207,36 @@ def moving(checks: Checks) -> None:
         checks.that("moving: all speak udps only", told == ["udps"] * 3, told)
 
 
+# Every session ends under load. Node 3 is the release in MOTET_OTHER_BUILD, if there is one.
+def ageing(checks: Checks) -> None:
+    older = bool(os.environ.get("MOTET_OTHER_BUILD"))
+    with Cluster("mmo" if older else "mmm", transport="udps", token=1000) as cluster:
+        checks.that("ageing: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        checks.watch()
+        running = load(cluster, "all", 90)
+        time.sleep(2)
+        rings, refused = [cluster.node(n).ring() for n in ALL], [rejected(cluster, n) for n in ALL]
+        time.sleep(50)
+        done = [m.finish(stop=True) for m in running]
+        check_order(checks, "ageing", done)
+        check_complete(checks, "ageing", done)
+        checks.steady("ageing: the ring is the same", [cluster.node(n).ring() for n in ALL] == rings, cluster.log_tails(20))
+        checks.steady("ageing: no link went down",
+                      not any(e["down_count"] for n in ALL for e in cluster.node(n).links().values()), cluster.log_tails(20))
+        now = [rejected(cluster, n) for n in ALL]
+        if older:
+            checks.that("ageing: the older node had to ask", now[2] != refused[2], now)
+        else:
+            checks.steady("ageing: nothing is refused", now == refused, now)
+
+
 def main() -> None:
     need_namespaces()
     checks = Checks()
     parts = {"forming": forming, "failover": failover, "keys": keys, "rubbish": rubbish, "deaths": deaths, "moving": moving}
-    for name in sys.argv[1:] or parts:
+    usual = [*parts, "ageing"] if LONG else list(parts)
+    parts["ageing"] = ageing
+    for name in sys.argv[1:] or usual:
         if name == "moving" and not has_knet():
             print("skip - moving: built without libknet")
         else:
