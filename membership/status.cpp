@@ -25,7 +25,7 @@ void links(JsonWriter& out, const transport::Transport& transport, Instant now) 
         out.field("node", l.peer);
         out.field("link", l.link);
         out.key("address").value(l.address, kNodeTextMax).field("enabled", l.enabled).field("connected", l.connected);
-        out.field("one_way", l.one_way).key("cause").value(l.cause, 2 * kNodeTextMax);
+        out.field("one_way", l.one_way).field("unauthenticated", l.unauthenticated).key("cause").value(l.cause, 2 * kNodeTextMax);
         out.field("changed_ms_ago", l.changed.ns == 0 ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>((now - l.changed).ms(), 0)));
         out.field("mtu", l.mtu);
         out.field("latency_ave", l.latency_us);

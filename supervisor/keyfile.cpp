@@ -23,19 +23,6 @@ namespace {
 
 constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;
 
-Status check(const char* path, const struct stat& file) {
-    if (!S_ISREG(file.st_mode)) return error("%s: the cluster's key must be a regular file; make one with corosync-keygen", path);
-    if (file.st_size < static_cast<off_t>(config::kKeyBytesMin) || file.st_size > static_cast<off_t>(config::kKeyBytesMax))
-        return error("%s: %lld bytes, but a key has %zu to %zu; make one with corosync-keygen and copy it to all nodes", path,
-                     static_cast<long long>(file.st_size), config::kKeyBytesMin, config::kKeyBytesMax);
-    if ((file.st_mode & 027) != 0)
-        return error("%s: mode %03o lets others read or change the cluster's key; chmod 400 %s, and make a new key if somebody may have read it", path,
-                     static_cast<unsigned>(file.st_mode & 0777), path);
-    if (file.st_uid != 0 && file.st_uid != geteuid())
-        return error("%s: owned by user %u, who could change the cluster's key; chown root %s", path, file.st_uid, path);
-    return Done{};
-}
-
 Result<UniqueFd> sealed(UniqueFd memory, const char* what) {
     if (fcntl(memory.get(), F_ADD_SEALS, kSeals) != 0) return error("%s: sealing the copy of the key: %s", what, std::strerror(errno));
     char path[64];
@@ -58,15 +45,10 @@ Result<UniqueFd> open_key(const config::Snapshot& snapshot, std::string_view inl
         return sealed(std::move(memory), "totem.key");
     }
     const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
-    if (!file) {
-        const int why = errno;
-        return error("%s: the cluster's key cannot be read: %s; %s", path.c_str(), std::strerror(why),
-                     why == ENOENT ? "make it with corosync-keygen on one node and copy it to all nodes, or name it in totem.keyfile"
-                                   : "correct its owner and permissions");
-    }
+    if (!file) return Error{config::key_file_missing(path, errno)};
     struct stat info{};
     if (fstat(file.get(), &info) != 0) return error("%s: %s", path.c_str(), std::strerror(errno));
-    if (const Status good = check(path.c_str(), info); !good) return good.error();
+    if (std::string fault = config::key_file_fault(path, info); !fault.empty()) return Error{std::move(fault)};
     off_t from = 0;
     if (sendfile(memory.get(), file.get(), &from, static_cast<std::size_t>(info.st_size)) != info.st_size)
         return error("%s: the cluster's key cannot be read in full: %s", path.c_str(), std::strerror(errno));

@@ -1,8 +1,8 @@
 // Keys that a client has changed through cmap. The worker that serves cmap has checked them; its word is not taken for it.
 #include "libs/base/log.h"
 #include "libs/config/changes.h"
+#include "libs/config/key_access.h"
 #include "libs/config/live.h"
-#include "supervisor/permissions.h"
 #include "supervisor/supervisor.h"
 
 namespace motet::supervisor {
@@ -13,7 +13,7 @@ void Supervisor::on_live_keys(ByteView body) {
     // Several clients' changes come together: the others' count.
     if (changes)
         std::erase_if(*changes, [](const auto& change) {
-            if (may_come_from_client(change.first)) return false;
+            if (config::may_take_effect_from_client(change.first)) return false;
             MOTET_LOG(error, "a client's change of %s is refused: it comes from the configuration file only", change.first.substr(0, config::kKeyMax).c_str());
             return true;
         });

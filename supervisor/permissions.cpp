@@ -1,10 +1,8 @@
 #include "supervisor/permissions.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
-#include "libs/config/schema.h"
 #include "supervisor/parts.h"
 
 namespace motet::supervisor {
@@ -57,14 +55,6 @@ constexpr Row kRows[] = {
     {Type::revoke, Who::nobody},
 };
 
-// Free text that names nothing outside of the configuration.
-constexpr std::array<std::string_view, 4> kHarmlessTexts = {
-    "resources.system.memory_used.max",
-    "resources.system.load_15min.max",
-    "quorum.device.net.algorithm",
-    "quorum.device.net.tie_breaker",
-};
-
 }  // namespace
 
 Permission permission(const ChildPlan& child, bool membership, control::Type type) {
@@ -82,13 +72,6 @@ Permission permission(const ChildPlan& child, bool membership, control::Type typ
         return false;
     };
     return granted() ? Permission::granted : Permission::refused;
-}
-
-bool may_come_from_client(std::string_view key) {
-    const config::Key* known = config::find_key(key);
-    if (known == nullptr || known->name == "to_logfile" || known->name == "to_file") return false;
-    return known->type != config::Type::text ||
-           std::find(kHarmlessTexts.begin(), kHarmlessTexts.end(), key) != kHarmlessTexts.end();
 }
 
 }  // namespace motet::supervisor

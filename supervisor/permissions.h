@@ -2,7 +2,6 @@
 // message; what is not in the table costs it its life.
 #pragma once
 #include <cstdint>
-#include <string_view>
 
 #include "libs/control/control.h"
 #include "supervisor/plan.h"
@@ -17,9 +16,5 @@ enum class Permission : std::uint8_t {
 
 // `membership`: the child is this one, which no row of the plan says.
 Permission permission(const ChildPlan& child, bool membership, control::Type type);
-
-// Whether a key that takes effect at once may come from a client, root included. Files, devices, addresses and commands
-// come from the configuration file only, as this process opens them with its own rights, and so does whether they are used.
-bool may_come_from_client(std::string_view key);
 
 }  // namespace motet::supervisor

@@ -6,7 +6,7 @@ workers_cpg_libcore_la_SOURCES = workers/cpg/core.cpp workers/cpg/core_groups.cp
 noinst_LTLIBRARIES += workers/quorum/libcore.la
 workers_quorum_libcore_la_SOURCES = workers/quorum/core.cpp workers/quorum/core_clients.cpp workers/quorum/core_device.cpp \
 	workers/quorum/core_leases.cpp workers/quorum/core_report.cpp workers/quorum/core_save.cpp workers/quorum/core_votes.cpp workers/quorum/core_votes_sync.cpp \
-	workers/quorum/core_compare.cpp workers/quorum/core_terms.cpp workers/quorum/core_terms.h workers/quorum/core.h workers/quorum/core_settings.h workers/quorum/core_votes.h
+	workers/quorum/core_compare.cpp workers/quorum/core_terms.cpp workers/quorum/core_terms.h workers/quorum/core.h workers/quorum/core_votes.h
 
 # What every worker is made of besides its own service.
 WORKER_LIBS = libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \
@@ -26,8 +26,8 @@ workers_confdb_libcore_la_SOURCES = workers/confdb/core/cmap.cpp workers/confdb/
 	workers/confdb/core/config_version.cpp workers/confdb/core/config_version.h workers/confdb/core/fanout.h workers/confdb/core/gate.h \
 	workers/confdb/core/names.cpp workers/confdb/core/names.h workers/confdb/core/objects.cpp workers/confdb/core/objects.h \
 	workers/confdb/core/ordered.h \
-	workers/confdb/core/objects_tracks.cpp workers/confdb/core/output.h workers/confdb/core/read_only.cpp \
-	workers/confdb/core/read_only.h workers/confdb/core/store.cpp workers/confdb/core/store.h workers/confdb/core/store_save.cpp \
+	workers/confdb/core/objects_tracks.cpp workers/confdb/core/output.h \
+	workers/confdb/core/store.cpp workers/confdb/core/store.h workers/confdb/core/store_save.cpp \
 	workers/confdb/core/store_tree.cpp workers/confdb/core/value.cpp workers/confdb/core/value.h
 
 # The worker without its main().
@@ -43,8 +43,8 @@ motet_confdb_LDADD = workers/confdb/libconfdb_worker.la workers/confdb/libcfg_co
 
 # The worker without its main().
 noinst_LTLIBRARIES += workers/quorum/libquorum_worker.la
-workers_quorum_libquorum_worker_la_SOURCES = workers/quorum/engine.cpp workers/quorum/engine.h workers/quorum/settings.cpp \
-	workers/quorum/settings.h workers/quorum/terms.cpp workers/quorum/terms.h
+workers_quorum_libquorum_worker_la_SOURCES = workers/quorum/engine.cpp workers/quorum/engine.h \
+	workers/quorum/terms.cpp workers/quorum/terms.h
 
 pkglibexec_PROGRAMS += motet-quorum
 motet_quorum_SOURCES = workers/quorum/main.cpp

@@ -8,7 +8,6 @@
 
 #include "libs/base/sha256.h"
 #include "libs/base/text.h"
-#include "libs/config/totem_settings.h"
 
 namespace motet::config {
 

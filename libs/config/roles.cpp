@@ -3,85 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
-#include "libs/config/schema.h"
-
 namespace motet::config {
 namespace {
 
 constexpr std::string_view kUsers = "uidgid.config.uid.", kGroups = "uidgid.config.gid.";
-
-// Nothing here restarts the machine, bears on its watchdog, runs a command, weakens the protection of a link or takes lines
-// out of the log. A * stands for any text.
-constexpr std::string_view kForAdmins[] = {
-    "cfg.shutdown_timeout",
-    "logging.debug",
-    "logging.fileline",
-    "logging.function_name",
-    "logging.logger_subsys.*.debug",
-    "logging.logger_subsys.*.subsys",
-    "quorum.cancel_wait_for_all",
-    "quorum.device.heuristics.interval",
-    "quorum.device.heuristics.sync_timeout",
-    "quorum.device.heuristics.timeout",
-    "quorum.device.master_wins",
-    "quorum.device.model",
-    "quorum.device.net.algorithm",
-    "quorum.device.net.connect_timeout",
-    "quorum.device.net.keep_active_partition_tie_breaker",
-    "quorum.device.net.tie_breaker",
-    "quorum.device.sync_timeout",
-    "quorum.device.timeout",
-    "quorum.device.votes",
-    "quorum.expected_votes",
-    "quorum.two_node",
-    "quorum.votes",
-    "runtime.blackbox.dump_flight_data",
-    "runtime.blackbox.dump_state",
-    "runtime.force_gather",
-    "stats.clear.*",
-    "totem.cancel_token_hold_on_retransmit",
-    "totem.config_version",
-    "totem.consensus",
-    "totem.downcheck",
-    "totem.fail_recv_const",
-    "totem.heartbeat_failures_allowed",
-    "totem.hold",
-    "totem.join",
-    "totem.knet_mtu",
-    "totem.knet_pmtud_interval",
-    "totem.max_messages",
-    "totem.max_network_delay",
-    "totem.merge",
-    "totem.miss_count_const",
-    "totem.send_join",
-    "totem.seqno_unchanged_const",
-    "totem.token",
-    "totem.token_coefficient",
-    "totem.token_retransmit",
-    "totem.token_retransmits_before_loss_const",
-    "totem.token_warning",
-    "totem.window_size",
-    "uidgid.gid.*",
-    "uidgid.uid.*",
-};
-
-// The node's own, beside the sections of the configuration.
-constexpr std::string_view kOwnSections[] = {"cfg", "config", "internal_configuration", "motet", "runtime", "stats"};
-
-bool matches(std::string_view pattern, std::string_view text) {
-    const std::size_t star = pattern.find('*');
-    if (star == std::string_view::npos) return pattern == text;
-    return text.size() + 1 >= pattern.size() && text.starts_with(pattern.substr(0, star)) &&
-           text.ends_with(pattern.substr(star + 1));
-}
-
-bool is_the_nodes(std::string_view key) {
-    if (key.starts_with("resources.process.")) return false;  // libsam shows its applications there
-    const std::size_t dot = key.find('.');
-    if (dot == std::string_view::npos) return find_key("", key) != nullptr;
-    const std::string_view section = key.substr(0, dot);
-    return is_section(section) || std::ranges::count(kOwnSections, section) != 0;
-}
 
 std::string as_list(const Rights::Words& words) {
     std::string list;
@@ -184,12 +109,6 @@ const Rights* Roles::find(Of which, std::uint32_t id) const {
 const Rights* Roles::find(std::uint32_t uid, std::uint32_t gid) const {
     const Rights* own = find(Of::user, uid);
     return own != nullptr ? own : find(Of::group, gid);
-}
-
-Role role_to_write(std::string_view key) {
-    if (!is_the_nodes(key)) return Role::member;
-    const bool listed = std::ranges::any_of(kForAdmins, [key](std::string_view pattern) { return matches(pattern, key); });
-    return listed ? Role::admin : Role::root;
 }
 
 }  // namespace motet::config

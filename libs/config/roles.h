@@ -1,4 +1,4 @@
-// What the items of uidgid give to users and groups, and which role may write which key of cmap. Pure.
+// What the items of uidgid give to users and groups. Pure.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -55,9 +55,5 @@ public:
 private:
     std::map<std::pair<Of, std::uint32_t>, Rights> items_;
 };
-
-// `member` for a key of an application. Of the node's own keys a list names those that `admin` may write; all others, and
-// so every new one, need `root`.
-Role role_to_write(std::string_view key);
 
 }  // namespace motet::config

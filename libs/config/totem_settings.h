@@ -10,6 +10,7 @@
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/base/voting_rule.h"
+#include "libs/config/key_file.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::config {
@@ -140,8 +141,6 @@ std::string address_key(std::size_t node, std::size_t link);
 // "motet.nodeid.<node>": there when the node's id is not in the file but follows from its address.
 std::string derived_id_key(std::size_t node);
 inline constexpr std::string_view kLocalPosition = "nodelist.local_node_pos";
-inline constexpr std::string_view kKeyfile = "motet.keyfile";   // path of the cluster's key, when crypto is on and totem.key is not given
-inline constexpr std::size_t kKeyBytesMin = 128, kKeyBytesMax = 4096;   // as libknet has it
 
 // 239.192.x.y or ff15::x, as Corosync derives it from the cluster's name.
 std::string group_address(std::string_view cluster_name, unsigned link, bool ipv6);

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "libs/config/quorum_settings.h"
+
 namespace motet::config {
 namespace {
 
@@ -25,16 +27,12 @@ VotingRule voting_rule(const Snapshot& snapshot, const TotemSettings& totem) {
     for (const NodeSettings& node : totem.nodes) rule.nodes.push_back({node.id, totem.votequorum ? node.votes : 1});
     std::ranges::sort(rule.nodes);
 
-    const auto on = [&](const char* key) { return totem.votequorum && snapshot.flag(key, false); };
-    const bool two_node = on("quorum.two_node") && !on("quorum.auto_tie_breaker");
-    rule.shrinks = on("quorum.last_man_standing");
-    if (on("quorum.auto_tie_breaker") && rule.node_votes() % 2 == 0)
+    const quorum::Settings settings = quorum::settings_from(snapshot, totem);
+    rule.shrinks = totem.votequorum && settings.last_man_standing;
+    if (totem.votequorum && settings.auto_tie_breaker && rule.node_votes() % 2 == 0)
         rule.tie_breaker = tie_breaker_of(snapshot.get_or("quorum.auto_tie_breaker_node", "lowest"), rule);
-    const bool device = totem.votequorum && !snapshot.get_or("quorum.device.model", "").empty();
-    if (device && !two_node && !rule.shrinks && !on("quorum.allow_downscale") && rule.tie_breaker == 0)
-        rule.device_votes = static_cast<std::uint32_t>(snapshot.number_or("quorum.device.votes", totem.nodes.size() - 1));
-    const std::uint64_t all = rule.node_votes() + rule.device_votes;
-    rule.needed = static_cast<std::uint32_t>(provider == "all" ? all : two_node ? 1 : all / 2 + 1);
+    if (totem.votequorum && settings.device.configured) rule.device_votes = settings.device.votes;
+    rule.needed = static_cast<std::uint32_t>(settings.needed(rule.node_votes() + rule.device_votes));
     return rule;
 }
 

@@ -175,7 +175,10 @@ void OpenMetrics::sample(const std::string& name, const std::string& help, bool 
 }
 
 void OpenMetrics::add(std::string_view key, ValueType type, std::string_view value) {
-    health_.add(key, value);
+    if (key == "stats.worker.admin.health" || key == "stats.worker.motet-admin.health") {
+        health_ = fresh_ ? value : "3";
+        return;
+    }
     Labels labels;
     const std::string name = name_of(key, labels);
     std::string pattern;
@@ -203,16 +206,16 @@ void OpenMetrics::gauge(const std::string& name, const std::string& help, Labels
 
 void OpenMetrics::process(std::string_view process_name, std::int64_t age_ms) {
     constexpr std::int64_t kFreshMs = 3000;   // a process publishes at least once a second
-    health_.process(age_ms >= 0 && age_ms <= kFreshMs);
+    fresh_ = age_ms >= 0 && age_ms <= kFreshMs;
     gauge("motet_process_up", "1 while the process has published its values within 3 s.", {{"process", std::string(process_name)}},
-          age_ms >= 0 && age_ms <= kFreshMs ? "1" : "0");
+          fresh_ ? "1" : "0");
 }
 
 std::string OpenMetrics::text() const {
     std::string out;
     OpenMetrics all = *this;
-    if (health_.known())
-        all.gauge("motet_health", "As the exit status of motetctl health: 0 good, 1 warning, 2 critical.", {}, std::to_string(static_cast<int>(health_.health())));
+    if (!health_.empty())
+        all.gauge("motet_health", "As the exit status of motetctl health: 0 good, 1 warning, 2 critical, 3 unknown.", {}, health_);
     for (const auto& [name, family] : all.families_) {
         out += "# TYPE " + name + (family.counter ? " counter" : " gauge") + "\n";
         if (const std::string_view unit = unit_of(name); !unit.empty()) out += "# UNIT " + name + " " + std::string(unit) + "\n";

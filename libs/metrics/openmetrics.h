@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "libs/metrics/health.h"
 #include "libs/metrics/values.h"
 
 namespace motet::metrics {
@@ -33,7 +32,8 @@ private:
     };
     void sample(const std::string& name, const std::string& help, bool counter, const std::vector<std::pair<std::string, std::string>>& labels, std::string_view value);
     std::map<std::string, Family> families_;
-    HealthOfValues health_;
+    bool fresh_ = false;   // the last process
+    std::string health_;
 };
 
 // The value of a NamedValue as decimal text; text as it is.

@@ -51,6 +51,7 @@ struct LinkState {
     std::uint32_t latency_us = 0, latency_min_us = 0, latency_max_us = 0, latency_samples = 0;
     std::uint32_t loss_permille = 0;      // pings of the last minute without an answer
     Instant changed;                      // of `connected`
+    bool unauthenticated = false;         // that is the cause
     std::string cause;                    // of the last change, or of the present state while it is down
     std::uint32_t up_count = 0, down_count = 0;
     std::uint64_t send_errors = 0;        // all kinds

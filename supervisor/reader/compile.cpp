@@ -8,7 +8,7 @@
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
 #include "libs/config/checks.h"
-#include "libs/config/roles.h"
+#include "libs/config/key_access.h"
 #include "libs/config/schema.h"
 #include "supervisor/reader/defaults.h"
 #include "supervisor/reader/text.h"

@@ -9,7 +9,7 @@
 #include "tests/fuzz/driver.h"
 #include "tests/unit/supervisor/reader/in_force.h"
 #include "workers/confdb/fill.h"
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 
 namespace {
 

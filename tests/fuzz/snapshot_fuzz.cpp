@@ -10,7 +10,7 @@
 #include "tests/fuzz/driver.h"
 #include "tests/fuzz/engine_rig.h"
 #include "workers/confdb/fill.h"
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 
 namespace {
 

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 #include "workers/quorum/terms.h"
 
 namespace motet::sim {

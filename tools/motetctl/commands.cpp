@@ -6,12 +6,13 @@
 #include <array>
 #include <cstdio>
 
+#include "libs/health/health.h"
 #include "tools/motetctl/agent.h"
 #include "tools/motetctl/change.h"
 #include "tools/motetctl/confdb.h"
 #include "tools/motetctl/config.h"
 #include "tools/motetctl/create.h"
-#include "tools/motetctl/health.h"
+#include "tools/motetctl/fields.h"
 #include "tools/motetctl/lock/command.h"
 #include "tools/motetctl/timing.h"
 #include "tools/motetctl/top.h"
@@ -19,6 +20,9 @@
 
 namespace motet::ctl {
 namespace {
+
+using health::Diagnosis;
+using health::Health;
 
 constexpr int kOk = 0, kNoAnswer = 1, kUsage = 2;
 
@@ -56,7 +60,7 @@ int run_health(const Invocation& invocation) {
     const Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms);
     const bool barred = !answer && access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT;
     const Diagnosis found =
-        answer ? diagnose(*answer) : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
+        answer ? health::diagnose(*answer) : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
     std::puts(invocation.json ? dumped({{"schema", kSchema}, {"health", found.as_json()}}).c_str() : found.line().c_str());
     return static_cast<int>(found.health);
 }

@@ -1,56 +1,28 @@
-// Fields of the sections that motet's processes publish. Those may be broken: every field is optional, no control character
-// reaches the terminal.
+// Fields and figures as motetctl prints them.
 #pragma once
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
-#include <nlohmann/json.hpp>
 #include <string>
 
-#include "libs/base/text.h"
+#include "libs/health/fields.h"
 #include "tools/motetctl/text.h"
 
 namespace motet::ctl {
 
-using Json = nlohmann::ordered_json;
-
-// Null if there is nothing, or nothing readable.
-inline Json section(const Answer& answer, const char* name) {
-    const auto it = answer.find(name);
-    if (it == answer.end() || it->second.body.empty()) return nullptr;
-    Json parsed = Json::parse(it->second.body, nullptr, false);
-    if (!parsed.is_object()) return nullptr;
-    parsed["age_ms"] = it->second.age_ms;
-    parsed["responding"] = it->second.age_ms >= 0 && it->second.age_ms <= kHangNoticeMs;
-    return parsed;
-}
+using health::counted;
+using health::duration;
+using health::flag_of;
+using health::Json;
+using health::list_of;
+using health::number_of;
+using health::section;
+using health::text_of;
 
 // In ASCII, as JSON itself would let the control characters above it through.
 inline std::string dumped(const Json& json, int indent = 2) {
     return json.dump(indent, ' ', true, Json::error_handler_t::replace);
-}
-
-inline std::string text_of(const Json& object, const char* key, const char* fallback = "") {
-    if (!object.is_object() || !object.contains(key)) return fallback;
-    const Json& value = object[key];
-    if (value.is_string()) return printable(value.get<std::string>());
-    return value.is_null() ? fallback : printable(value.dump());
-}
-
-inline std::int64_t number_of(const Json& object, const char* key, std::int64_t fallback = 0) {
-    if (!object.is_object() || !object.contains(key) || !object[key].is_number_integer()) return fallback;
-    return object[key].get<std::int64_t>();
-}
-
-inline bool flag_of(const Json& object, const char* key, bool fallback) {
-    if (!object.is_object() || !object.contains(key) || !object[key].is_boolean()) return fallback;
-    return object[key].get<bool>();
-}
-
-inline Json list_of(const Json& object, const char* key) {
-    if (!object.is_object() || !object.contains(key) || !object[key].is_array()) return Json::array();
-    return object[key];
 }
 
 // As Corosync's tools print it: representative, dot, sequence in hexadecimal.
@@ -60,18 +32,6 @@ inline std::string ring_of(const Json& membership) {
     std::snprintf(text, sizeof text, "%lld.%llx", static_cast<long long>(number_of(membership["ring"], "rep")),
                   static_cast<unsigned long long>(number_of(membership["ring"], "seq")));
     return text;
-}
-
-inline std::string duration(std::int64_t ms) {
-    const std::int64_t s = ms / 1000;
-    if (s < 120) return std::to_string(s) + " s";
-    if (s < 7200) return std::to_string(s / 60) + " min";
-    if (s < 172'800) return std::to_string(s / 3600) + " h";
-    return std::to_string(s / 86'400) + " d";
-}
-
-inline std::string counted(std::int64_t count, const char* what) {
-    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
 
 inline std::string padded(std::string text, std::size_t width) {

@@ -5,8 +5,9 @@ tools_libmotetctl_la_SOURCES = tools/motetctl/text.cpp tools/motetctl/text.h \
 	tools/motetctl/why.cpp tools/motetctl/why.h tools/motetctl/old_events.cpp tools/motetctl/old_events.h \
 	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/timing.cpp tools/motetctl/timing.h \
 	tools/motetctl/values.cpp tools/motetctl/values.h tools/motetctl/top.cpp tools/motetctl/top.h
-tools_libmotetctl_la_SOURCES += tools/motetctl/file_edit.cpp tools/motetctl/file_edit.h tools/motetctl/health.cpp tools/motetctl/health.h \
+tools_libmotetctl_la_SOURCES += tools/motetctl/file_edit.cpp tools/motetctl/file_edit.h \
 	tools/motetctl/quorum_rule.cpp tools/motetctl/quorum_rule.h
+tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config.cpp tools/motetctl/config.h tools/motetctl/create.cpp tools/motetctl/create.h \
 	tools/motetctl/why_run.cpp tools/motetctl/screen.cpp

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libs/config/totem_settings.h"
+#include "libs/config/quorum_settings.h"
 
 namespace motet::ctl {
 
@@ -20,22 +20,17 @@ std::string QuorumRule::count(const NodeIds& nodes, bool with_device) const {
 
 QuorumRule rule_of(const config::Snapshot& config) {
     const config::TotemSettings totem = config::derive(config);
-    const std::string_view provider = config.get_or("quorum.provider", "");
+    const quorum::Settings settings = quorum::settings_from(config, totem);
     QuorumRule rule;
-    for (const config::NodeSettings& node : totem.nodes) {
-        rule.votes[node.id] = totem.votequorum ? node.votes : 1;
-        rule.expected += rule.votes[node.id];
-    }
-    if (provider.empty()) return rule;
-    const bool two_node =
-        totem.votequorum && config.flag("quorum.two_node", false) && !config.flag("quorum.auto_tie_breaker", false);
-    if (totem.votequorum) {
-        if (config.get("quorum.device.model") && !two_node)
-            rule.device = config.number_or("quorum.device.votes", totem.nodes.size() - 1);
-        rule.expected = std::max(rule.expected + rule.device, config.number_or("quorum.expected_votes", 0));
-        rule.waits_for_all = config.flag("quorum.wait_for_all", two_node || config.flag("quorum.last_man_standing", false));
-    }
-    rule.needed = provider == "all" ? rule.expected : two_node ? 1 : rule.expected / 2 + 1;
+    for (const config::NodeSettings& node : totem.nodes) rule.votes[node.id] = totem.votequorum ? node.votes : 1;
+    rule.device = totem.rule.device_votes;
+    for (const auto& [node, votes] : rule.votes) rule.expected += votes;
+    // A ring expects the most votes that it has seen, but a node starts with the number in its file.
+    const std::uint64_t at_start = totem.votequorum ? settings.expected_votes : rule.expected;
+    rule.expected = std::max(rule.expected + rule.device, at_start);
+    rule.needed = settings.needed(rule.expected);
+    rule.needed_at_start = settings.needed(at_start);
+    rule.waits_for_all = totem.votequorum && settings.wait_for_all;
     return rule;
 }
 
@@ -50,9 +45,10 @@ std::string danger_of(const QuorumStep& step) {
     // ring.
     const bool device = step.after.device == 0, held_back = step.before.waits_for_all && !step.ring.empty();
     if ((step.before != step.after || step.new_key) && !step.missed.empty() && step.before.needed != 0 && !held_back &&
-        step.before.votes_of(step.missed, device) >= step.before.needed)
+        step.before.votes_of(step.missed, device) >= step.before.needed_at_start)
         return "the nodes that were not reached could be quorate by their old file beside the others: " +
-               step.before.count(step.missed, device);
+               std::to_string(step.before.votes_of(step.missed, device)) + " votes, " +
+               std::to_string(step.before.needed_at_start) + " needed";
     return {};
 }
 

@@ -15,7 +15,7 @@ using NodeIds = std::set<NodeId>;
 
 struct QuorumRule {
     std::map<NodeId, std::uint64_t> votes;
-    std::uint64_t device = 0, expected = 0, needed = 0;
+    std::uint64_t device = 0, expected = 0, needed = 0, needed_at_start = 0;
     bool waits_for_all = false;
     friend bool operator==(const QuorumRule&, const QuorumRule&) = default;
 

@@ -1,21 +1,18 @@
 // One request to the supervisor's control socket, with a limit on the waiting.
 #pragma once
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "libs/base/result.h"
+#include "libs/health/answer.h"
 
 namespace motet::ctl {
 
 inline constexpr int kConnectLimitMs = 2500;         // of the whole exchange, unless --timeout says otherwise
 inline constexpr std::size_t kAnswerMax = 8u << 20;  // bytes
 
-struct Section {
-    std::string body;
-    std::int64_t age_ms = -1;   // since the writer wrote it; -1: nothing there
-};
-using Answer = std::map<std::string, Section>;
+using health::Answer;
+using health::Section;
 
 // An error is one line for the administrator.
 Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms);

@@ -5,8 +5,8 @@
 #include <ctime>
 #include <vector>
 
+#include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
-#include "tools/motetctl/health.h"
 
 namespace motet::ctl {
 namespace {
@@ -60,7 +60,7 @@ Printed print_status(const Answer& answer, bool json) {
     Json membership = section(answer, "membership");
     // The quorum service decides; what it has said stands where scripts look for it.
     if (!membership.is_null() && quorum.is_object() && quorum.contains("quorate")) membership["quorate"] = quorum["quorate"];
-    const Diagnosis health = diagnose(answer);
+    const health::Diagnosis health = health::diagnose(answer);
     if (json) return as_json({{"health", health.as_json()}, {"supervisor", supervisor}, {"membership", membership}, {"cpg", cpg}});
 
     std::string out;

@@ -8,7 +8,7 @@
 namespace motet::ctl {
 
 inline constexpr int kSchema = 1;
-inline constexpr std::int64_t kHangNoticeMs = 3000;   // a page older than this is worth a line
+using health::kHangNoticeMs;
 
 struct Printed {
     std::string text;

@@ -4,7 +4,7 @@
 
 #include "libs/wire/client_objects.h"
 #include "workers/confdb/core/output.h"
-#include "workers/confdb/core/read_only.h"
+#include "libs/config/key_access.h"
 
 namespace motet::confdb {
 namespace {
@@ -18,7 +18,7 @@ Target no_key() { return {.needs = Role::admin}; }
 
 // What is read-only keeps its value to itself: totem.key is among it.
 Target key_target(std::string key, std::string value = {}) {
-    if (is_read_only(key)) return {.key = std::move(key), .needs = Role::none};
+    if (config::is_read_only(key)) return {.key = std::move(key), .needs = Role::none};
     const Role needs = config::role_to_write(key);
     return {.key = std::move(key), .value = std::move(value), .needs = needs};
 }

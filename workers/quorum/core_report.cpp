@@ -142,7 +142,7 @@ std::string Core::status_json() const {
     const Words overruled = other_file != nullptr ? explain(*other_file, present(members_), settings_.provider) : Words{};
     if (settings_.provider != Provider::votequorum) {
         const std::size_t here = members_.size(), listed = settings_.listed;
-        const std::size_t needed = settings_.provider == Provider::all ? listed : listed / 2 + 1;
+        const std::size_t needed = settings_.needed(listed);
         std::string why = "no provider is configured, so every node may always go on", change = "nothing";
         if (settings_.provider != Provider::none) {
             why = std::to_string(here) + " of " + std::to_string(listed) + " listed nodes present, " + std::to_string(needed) +

@@ -112,7 +112,7 @@ Votes::Calculated Votes::calculate(bool decrease, std::uint32_t max_expected) co
     if ((us().flags & wire_vq::kQdeviceCastVote) != 0) ++nodes;
     if (max_expected != 0) highest = max_expected;
     highest = std::min(highest, UINT32_MAX / 2);
-    std::uint32_t quorum = std::max((highest + 2) / 2, (total + 2) / 2);
+    auto quorum = static_cast<std::uint32_t>(Settings::majority_of(std::max(highest, total)));
     if (!decrease) quorum = std::max(quorum_, quorum);
     if (settings_.two_node && nodes <= 2) quorum = 1;
     return {quorum, total};

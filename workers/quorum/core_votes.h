@@ -15,7 +15,7 @@
 #include "libs/base/time.h"
 #include "libs/base/voting_rule.h"
 #include "libs/wire/votequorum.h"
-#include "workers/quorum/core_settings.h"
+#include "libs/base/quorum_settings.h"
 
 namespace motet::quorum {
 

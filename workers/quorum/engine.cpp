@@ -6,7 +6,7 @@
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
 #include "libs/worker/start.h"
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 #include "workers/quorum/terms.h"
 
 namespace motet::quorum {

@@ -6,7 +6,7 @@
 #include "libs/base/crc32c.h"
 #include "libs/config/changes.h"
 #include "libs/config/totem_settings.h"
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 
 namespace motet::quorum {
 namespace {

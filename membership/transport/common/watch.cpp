@@ -117,6 +117,7 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     last_ = sample;
     const Cause cause = cause_now(sample, now);
     state_.one_way = cause == Cause::one_way;
+    state_.unauthenticated = cause == Cause::unauthenticated;
     const std::string where = "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")";
     if (changed) state_.changed = now;
     if (changed || cause != cause_) state_.cause = describe(cause, now);

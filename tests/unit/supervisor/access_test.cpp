@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "libs/config/key_access.h"
+
 namespace motet::supervisor {
 namespace {
 

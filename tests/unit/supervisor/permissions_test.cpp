@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "libs/config/key_access.h"
+
 namespace motet::supervisor {
 namespace {
 
@@ -82,14 +84,14 @@ TEST(Permissions, FilesDevicesAddressesAndCommandsDoNotComeFromClients) {
          {"logging.logfile", "logging.to_logfile", "logging.to_file", "logging.logger_subsys.CPG.logfile",
           "logging.logger_subsys.CPG.to_logfile", "resources.watchdog_device", "quorum.device.net.host",
           "quorum.device.heuristics.exec_ping", "totem.keyfile", "metrics.listen", "system.state_dir", "no.such.key", ""})
-        EXPECT_FALSE(may_come_from_client(key)) << key;
+        EXPECT_FALSE(config::may_take_effect_from_client(key)) << key;
 }
 
 TEST(Permissions, TimersWordsAndLimitsDo) {
     for (const char* key : {"totem.token", "logging.debug", "logging.to_syslog", "logging.logger_subsys.CPG.debug",
                             "resources.watchdog_timeout", "resources.system.memory_used.max", "quorum.expected_votes",
                             "quorum.device.net.algorithm"})
-        EXPECT_TRUE(may_come_from_client(key)) << key;
+        EXPECT_TRUE(config::may_take_effect_from_client(key)) << key;
 }
 
 }  // namespace

@@ -61,6 +61,12 @@ QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
     return rule_of(file);
 }
 
+TEST(QuorumRule, NodesThatAreMissedStartFromTheExpectedVotesOfTheirFile) {
+    const QuorumRule low = rule(5, "quorum.expected_votes", "3");
+    EXPECT_EQ(low.needed, 3U);
+    EXPECT_NE(danger_of({.before = low, .after = low, .ring = {1, 2, 3}, .stopped = {}, .missed = {4, 5}, .new_key = true}), "");
+}
+
 TEST(QuorumRule, RefusesWhatCostsQuorumOrAllowsTwo) {
     const QuorumRule pair = rule(2, "quorum.two_node", "1"), device = rule(2, "quorum.device.model", "net");
     EXPECT_EQ(danger_of({rule(3), rule(4), {1, 2, 3}, {}, {}}), "");

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "workers/confdb/core/read_only.h"
+#include "libs/config/key_access.h"
 
 namespace motet::confdb {
 
@@ -115,7 +115,7 @@ Code Cmap::on_set(Connection& conn, ByteView payload) {
     } else if (const std::size_t size = size_of(value.type); size != 0 && value.bytes.size() != size)
         return Code::invalid_param;
     if (!good_name(key)) return Code::name_too_long;
-    if (is_read_only(key)) return Code::access;
+    if (config::is_read_only(key)) return Code::access;
     if (gate_ != nullptr && !gate_->permits(key, &value)) return Code::invalid_param;
     switch (store_.set(key, std::move(value), By::client)) {
         case Stored::ok: case Stored::unchanged: return Code::ok;
@@ -152,7 +152,7 @@ Code Cmap::on_erase(Connection& conn, ByteView payload) {
     std::string key(payload.begin(), payload.end());
     if (key.size() > client::kKeyMax) return Code::name_too_long;
     if (conn.statistics) return write_statistics(key, false);
-    if (is_read_only(key)) return Code::access;
+    if (config::is_read_only(key)) return Code::access;
     if (gate_ != nullptr && store_.find(key) != nullptr && !gate_->permits(key, nullptr)) return Code::invalid_param;
     return store_.erase(key) == Stored::ok ? Code::ok : Code::not_exist;
 }
@@ -166,7 +166,7 @@ Code Cmap::on_add(Connection& conn, ByteView payload) {
     std::string key(payload.begin(), payload.end());
     if (key.size() > client::kKeyMax) return Code::name_too_long;
     if (conn.statistics) return write_statistics(key, false);
-    if (is_read_only(key)) return Code::access;
+    if (config::is_read_only(key)) return Code::access;
     // Untyped values count for 1.x only.
     if (const Key* known = store_.find(key); known != nullptr) {
         if (!is_integer(known->value.type)) return Code::invalid_param;

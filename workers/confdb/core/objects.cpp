@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "workers/confdb/core/read_only.h"
+#include "libs/config/key_access.h"
 
 namespace motet::confdb {
 
@@ -108,7 +108,7 @@ void Objects::handle(ConnId id, Connection& conn, Request type, std::uint64_t re
 
 bool Objects::may_write(const Object* object, std::string_view key) const {
     if (object == nullptr || !object->prefix()) return object != nullptr;
-    return !is_read_only(*object->prefix() + std::string(key));
+    return !config::is_read_only(*object->prefix() + std::string(key));
 }
 
 // As the key would be afterwards; what the store refuses anyway is its business.
@@ -130,7 +130,7 @@ bool Objects::permitted(const Object& object, std::string_view key, Request type
 
 // Depth is bounded by the store.
 bool Objects::may_destroy(const Object& object) const {
-    return std::ranges::none_of(object.keys(), [](const auto& key) { return !key->flat.empty() && is_read_only(key->flat); }) &&
+    return std::ranges::none_of(object.keys(), [](const auto& key) { return !key->flat.empty() && config::is_read_only(key->flat); }) &&
            std::ranges::all_of(object.children(), [this](const auto& child) { return may_destroy(*child); });
 }
 

@@ -1,6 +1,6 @@
 // The object database: one tree, seen as objects and as a flat map.
 #include "tests/unit/workers/confdb/recorder.h"
-#include "workers/confdb/core/read_only.h"
+#include "libs/config/key_access.h"
 
 namespace motet::confdb {
 namespace {
@@ -175,10 +175,10 @@ TEST(ReadOnly, KeysOfTheNodeAreAndKeysOfClientsAreNot) {
     for (const char* key : {"nodelist.node.0.nodeid", "totem.transport", "runtime.config.totem.token", "uidgid.config.uid.0", "quorum.wait_for_all",
                             "runtime.services.cpg.0.tx", "internal_configuration.service.0.name", "system.state_dir", "totem.version", "logging.logfile", "logging.to_logfile",
                             "logging.logger_subsys.QB.logfile", "resources.watchdog_device", "quorum.device.net.host", "quorum.device.heuristics.exec_ping"})
-        EXPECT_TRUE(is_read_only(key)) << key;
+        EXPECT_TRUE(config::is_read_only(key)) << key;
     for (const char* key : {"totem.token", "uidgid.gid.5", "runtime.members.1.status", "quorum.expected_votes", "logging.debug", "logging.to_syslog", "quorum.device.votes", "anything.else",
                             "runtime.blackbox.dump_state", "totem.interface.0.ttl"})
-        EXPECT_FALSE(is_read_only(key)) << key;
+        EXPECT_FALSE(config::is_read_only(key)) << key;
 }
 
 }  // namespace

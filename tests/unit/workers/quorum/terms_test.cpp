@@ -4,7 +4,7 @@
 #include <random>
 
 #include "tests/unit/workers/quorum/core_fixture.h"
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 
 namespace motet::quorum::test {
 namespace {

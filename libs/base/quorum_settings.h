@@ -1,4 +1,4 @@
-// What the quorum core is configured with: values already checked and put together (settings.cpp), no text.
+// What the quorum core is configured with: values already checked and put together (libs/config/quorum_settings.cpp), no text.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -45,6 +45,12 @@ struct Settings {
     // With an odd sum nobody can have half of the votes, and a device breaks ties itself. It follows from the configuration in
     // force alone, so that a node that started before a reload and one that started after it agree.
     bool breaks_ties() const { return auto_tie_breaker && !device.configured && (wait_for_all || expected_votes % 2 == 0); }
+    static constexpr std::uint64_t majority_of(std::uint64_t votes) { return votes / 2 + 1; }
+    // The votes that are a quorum where so many are expected; under `majority` and `all`, the nodes.
+    std::uint64_t needed(std::uint64_t expected) const {
+        if (provider == Provider::votequorum) return two_node ? 1 : majority_of(expected);
+        return provider == Provider::none ? 0 : provider == Provider::all ? listed : majority_of(listed);
+    }
     void save(Writer& out) const;
     bool restore(Reader& in);   // false: impossible content
 };

@@ -1,14 +1,14 @@
-// Whether all is well on a node, from the answer to "status".
+// Whether all is well on a node, from what its processes have published. motet-admin and motetctl both ask here.
 #pragma once
 #include <string>
 #include <vector>
 
-#include "libs/metrics/health.h"
-#include "tools/motetctl/fields.h"
+#include "libs/health/fields.h"
 
-namespace motet::ctl {
+namespace motet::health {
 
-using metrics::Health;
+// The exit statuses of a monitoring plug-in.
+enum class Health : std::uint8_t { good = 0, warning = 1, critical = 2, unknown = 3 };
 
 struct Diagnosis {
     Health health = Health::good;
@@ -22,4 +22,4 @@ struct Diagnosis {
 // Critical: the node does not serve, or has no quorum. Warning: it serves, with less reserve than it should have.
 Diagnosis diagnose(const Answer& answer);
 
-}  // namespace motet::ctl
+}  // namespace motet::health

@@ -4,13 +4,15 @@
 #include <vector>
 
 #include "libs/base/ids.h"
-#include "libs/config/snapshot.h"
-#include "workers/quorum/core_settings.h"
+#include "libs/base/quorum_settings.h"
+#include "libs/config/totem_settings.h"
 
 namespace motet::quorum {
 
 // `remarks`: what was switched off or put in its place, one line each, for the log. The configuration was checked before: what
 // is impossible is refused there.
 Settings settings_from(const config::Snapshot& config, NodeId self, std::vector<std::string>& remarks);
+// For who has derived `totem` from it already, and is no node.
+Settings settings_from(const config::Snapshot& config, const config::TotemSettings& totem);
 
 }  // namespace motet::quorum

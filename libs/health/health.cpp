@@ -1,8 +1,9 @@
-#include "tools/motetctl/health.h"
+#include "libs/health/health.h"
 
+#include <algorithm>
 #include <array>
 
-namespace motet::ctl {
+namespace motet::health {
 namespace {
 
 // A link that has been up for this long has had the time to carry a join.
@@ -22,7 +23,7 @@ std::string about_absent(const Json& membership, const Json& member) {
         if (number_of(link, "node") != number_of(member, "id")) continue;
         if (up && number_of(link, "changed_ms_ago") > kJoinMs)
             return differs(" answers but does not join the ring: unless its links are bad, its nodelist may differ");
-        if (!up && text_of(link, "cause").find("authenticate") != std::string::npos)
+        if (!up && flag_of(link, "unauthenticated", false))
             return differs(" has another key than this node, or other encryption");
         silent = silent || !up;
     }
@@ -75,8 +76,9 @@ Diagnosis diagnose(const Answer& answer) {
     const bool critical = !all.empty();
 
     if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
-    for (const Json& trouble : list_of(quorum, "troubles"))
-        if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
+    for (const Json& process : {quorum, section(answer, "admin"), section(answer, "motet-admin")})
+        for (const Json& trouble : list_of(process, "troubles"))
+            if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
     if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
     if (!membership.is_null()) add_of_ring(membership, all);
@@ -101,4 +103,4 @@ std::string Diagnosis::line() const {
     return std::string(kNames.at(static_cast<std::size_t>(health))) + ": " + printable(text);
 }
 
-}  // namespace motet::ctl
+}  // namespace motet::health

@@ -1,4 +1,4 @@
-#include "workers/quorum/settings.h"
+#include "libs/config/quorum_settings.h"
 
 #include <algorithm>
 
@@ -58,9 +58,7 @@ void read_device(const config::Snapshot& in, bool equal_votes, Settings& out, st
     device.master_wins = in.flag("quorum.device.master_wins", false);
 }
 
-}  // namespace
-
-Settings settings_from(const config::Snapshot& in, NodeId self, std::vector<std::string>& remarks) {
+Settings read_settings(const config::Snapshot& in, const config::TotemSettings& totem, NodeId self, std::vector<std::string>& remarks) {
     Settings out;
     out.self = self;
     const std::string_view provider = in.get_or("quorum.provider", "");
@@ -68,7 +66,6 @@ Settings settings_from(const config::Snapshot& in, NodeId self, std::vector<std:
     if (provider == "majority") out.provider = Provider::majority;
     if (provider == "all") out.provider = Provider::all;
 
-    const config::TotemSettings totem = config::derive(in);
     out.listed = static_cast<std::uint32_t>(totem.nodes.size());
     out.expected_votes = totem.expected_votes;
     bool equal_votes = true;
@@ -96,6 +93,17 @@ Settings settings_from(const config::Snapshot& in, NodeId self, std::vector<std:
     }
     read_device(in, equal_votes, out, remarks);
     return out;
+}
+
+}  // namespace
+
+Settings settings_from(const config::Snapshot& in, NodeId self, std::vector<std::string>& remarks) {
+    return read_settings(in, config::derive(in), self, remarks);
+}
+
+Settings settings_from(const config::Snapshot& in, const config::TotemSettings& totem) {
+    std::vector<std::string> remarks;
+    return read_settings(in, totem, 0, remarks);
 }
 
 }  // namespace motet::quorum

@@ -1,0 +1,2 @@
+noinst_LTLIBRARIES += libs/health/libhealth.la
+libs_health_libhealth_la_SOURCES = libs/health/answer.h libs/health/fields.h libs/health/health.cpp libs/health/health.h
