@@ -168,7 +168,7 @@ Process::Ended Process::start(control::Message& message) {
     const Duration longest = detector::GrantedLease::longest(settings_.token + settings_.consensus);
     for (const NodeId node : config.totem.nodes)
         if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
-    config.rounds_from = message.header.a << 32;     // rounds of an earlier process are in the workers' rings
+    config.rounds_from = message.as<control::Start>().incarnation << 32;     // rounds of an earlier process are in the workers' rings
     if (const auto services = config::foreign_services(*snapshot))
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
@@ -483,13 +483,14 @@ bool Process::read_control() {
 }
 
 void Process::take_link(control::Message& message) {
-    const auto number = static_cast<std::uint32_t>(message.header.a);
-    if (message.fds.empty()) return lose_link(number, message.header.b);
+    const auto given = message.as<control::Link>();
+    const auto number = static_cast<std::uint32_t>(given.worker);
+    if (message.fds.empty()) return lose_link(number, given.incarnation);
     const std::string name(as_text(message.body));
     if (message.fds.size() != 3) {
         for (const int fd : message.fds) ::close(fd);
         MOTET_LOG(error, "the link of %s came without its descriptors", name.c_str());
-        return refuse_link(number, message.header.b);
+        return refuse_link(number, given.incarnation);
     }
     Result<ring::Segment> delivery = ring::Segment::map(message.fds[1], true, kPopulated);
     Result<ring::Segment> submit = ring::Segment::map(message.fds[2], false);
@@ -501,13 +502,13 @@ void Process::take_link(control::Message& message) {
         ::close(message.fds[0]);
         MOTET_LOG(error, "the link of %s cannot be mapped: %s", name.c_str(),
                   (!delivery ? delivery.error() : submit.error()).text.c_str());
-        return refuse_link(number, message.header.b);
+        return refuse_link(number, given.incarnation);
     }
     if (const auto it = links_.find(number); it != links_.end()) {
         node_->detach(it->second.get());
         poller_->remove(it->second->socket());
     }
-    auto link = std::make_unique<Link>(number, name, ServiceSet{message.header.c}, message.header.b, message.fds[0], std::move(*delivery),
+    auto link = std::make_unique<Link>(number, name, ServiceSet{given.services}, given.incarnation, message.fds[0], std::move(*delivery),
                                        std::move(*submit));
     (void)!poller_->add(link->socket(), kTagLink + number);
     node_->attach(link->services(), link.get());
@@ -519,7 +520,7 @@ void Process::take_link(control::Message& message) {
 
 // Its worker would wait for this process for ever: the supervisor has to start another one, with a link of its own.
 void Process::refuse_link(std::uint32_t number, std::uint64_t incarnation) {
-    tell({.type = static_cast<std::uint32_t>(control::Type::link_broken), .a = number, .b = incarnation});
+    tell(control::header_of(control::LinkBroken{number, incarnation}));
 }
 
 // The worker is dead. Until its successor comes, other nodes must not wait for what nobody will say.
@@ -567,7 +568,7 @@ void Process::watch_synchronisation() {
 
 // Log lines may be lost, these must not be: nobody would replace a broken worker, or call the node ready.
 void Process::tell(const control::Header& header) {
-    std::erase_if(owed_, [&](const control::Header& h) { return h.type == header.type && h.a == header.a; });
+    std::erase_if(owed_, [&](const control::Header& h) { return h.type == header.type && h.words[0] == header.words[0]; });   // about the same worker or reload
     owed_.push_back(header);
     tell_owed();
 }
@@ -586,7 +587,7 @@ bool Process::report_broken_links() {
             continue;
         }
         MOTET_LOG(error, "the worker of %s is cut off: %s", link.name(), link.broken());
-        tell({.type = static_cast<std::uint32_t>(control::Type::link_broken), .a = link.number(), .b = link.incarnation()});
+        tell(control::header_of(control::LinkBroken{link.number(), link.incarnation()}));
         node_->detach(&link);
         poller_->remove(link.socket());
         it = links_.erase(it);

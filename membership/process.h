@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "libs/control/control.h"
+#include "libs/control/messages.h"
 #include "libs/loop/loop.h"
 #include "libs/loop/spin.h"
 #include "libs/metrics/status_page.h"

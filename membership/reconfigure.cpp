@@ -19,7 +19,7 @@ bool Process::forward_operations() {
         const std::deque<Link::Operation>& waiting = link->operations();
         while (!waiting.empty()) {
             const Link::Operation& o = waiting.front();
-            const control::Header header{.type = static_cast<std::uint32_t>(control::Type::operation), .a = o.what, .b = o.number, .c = number};
+            const control::Header header = control::header_of(control::Operation{o.what, o.number, number});
             if (!control::send(control::kChildFd, header, as_bytes(o.text))) break;
             link->operation_done();
             any = true;
@@ -29,7 +29,7 @@ bool Process::forward_operations() {
 }
 
 void Process::take_config(control::Message& message) {
-    log::take_packed(message.header.b);
+    log::take_packed(message.as<control::Config>().logging);
     if (message.fds.size() != 1 || !node_) {
         for (const int fd : message.fds) ::close(fd);
         return;
@@ -44,7 +44,7 @@ void Process::take_config(control::Message& message) {
     status_due_ = now_;
     if (!done) MOTET_LOG(error, "the new configuration is not in force here: %s", done.error().text.c_str());
     ask_for_buffers();
-    answer_config(message.header.a, done);
+    answer_config(message.as<control::Config>().number, done);
 }
 
 // A socket that is opened now has the small buffers of a process without privileges; the supervisor can enlarge them.
@@ -94,7 +94,7 @@ void Process::change_keys() {
 }
 
 void Process::answer_config(std::uint64_t number, const Status& done) {
-    control::Header header{.type = static_cast<std::uint32_t>(control::Type::config_taken), .a = number, .b = done ? 1u : 0u};
+    const control::Header header = control::header_of(control::ConfigTaken{number, static_cast<bool>(done)});
     if (done) return tell(header);
     constexpr std::size_t kWhyMax = 448;
     // The reason may be lost with a full socket, the result must not be.

@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "libs/control/messages.h"
+
 namespace motet::control {
 namespace {
 
@@ -106,7 +108,8 @@ bool send(int socket, const Header& header, ByteView body, std::span<const int> 
 }
 
 void send_line(Type type, int level, std::string_view text, const EventFields& fields) {
-    const Header header = header_of(type, static_cast<std::uint64_t>(level), static_cast<std::uint64_t>(fields.kind()), fields.lines().size());
+    Header header = header_of(Log{static_cast<std::uint64_t>(level), static_cast<std::uint64_t>(fields.kind()), fields.lines().size()});
+    header.type = static_cast<std::uint32_t>(type);
     send(kChildFd, header, as_bytes(std::string(text.substr(0, kLineMax)) + fields.lines()));
 }
 

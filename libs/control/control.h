@@ -1,8 +1,10 @@
 // The supervisor's private line to each child: one SOCK_SEQPACKET pair, descriptor 3 of the child. But for `buffers`,
-// descriptors flow only from the supervisor. A message is a 64-byte header, optionally followed by bytes (config, connection entries, text).
+// descriptors flow only from the supervisor. A message is a 64-byte header, whose fields messages.h names, optionally followed by a body.
 #pragma once
 #include <cstdint>
+#include <cstring>
 #include <span>
+#include <type_traits>
 #include <vector>
 
 #include "libs/base/bytes.h"
@@ -19,60 +21,77 @@ inline constexpr std::size_t kFdsMax = 240;       // descriptors of one message
 
 enum class Type : std::uint32_t {
     hello = 1,        // child -> : sandbox entered, ready for START; body: what could not be enforced (sandbox::Report), a line each
-    start = 2,        // -> child : a incarnation, b local nodeid, c set of service ids; fds below
-    conns = 3,        // -> worker: n ConnEntry in the body; fds per entry: socket, worker segment rw, client segment ro
+    start = 2,        // -> child : fds below
+    conns = 3,        // -> worker: n ConnEntry in the body; fds per entry: socket, worker segment rw, client segment ro. To admin the socket alone
     go = 4,           // -> child : hand-over complete
     ready = 5,        // child -> : serving (worker: recovery done; membership: first ring formed)
-    drop = 6,         // worker -> : a = connection; the supervisor closes its copies
+    drop = 6,         // worker -> : a connection has ended; the supervisor closes its copies
     stop = 10,        // -> child : finish and exit 0
     dump = 11,        // -> child : write your state to the log (USR1)
-    link = 12,        // -> membership: a = number of the worker, b = its incarnation, c = set of its service ids, body: its name; fds: link socket, delivery
-                      //                segment rw, submit segment ro;
+    link = 12,        // -> membership: body: the worker's name; fds: link socket, delivery segment rw, submit segment ro;
                       //                without fds: that worker has died, its link is over
-    link_broken = 13, // membership -> : a = number, b = incarnation; that worker broke the ring's rules: replace it
+    link_broken = 13, // membership -> : that worker broke the ring's rules: replace it
     key = 14,         // -> membership: the cluster's key, before `start`, or a new one before `config`; fds: key ro
-    // A new configuration while the node runs, and what else the cfg service asks of the daemon (cfg::Operation).
-    operation = 30,   // membership -> : a = what, b = its number, c = number of the worker that asks; body: text
-    prepared = 31,    // -> worker of cfg: a = number, b = 1 the file is good, c = 1 another key or encryption, 2 another address of a
-                      //                  node, or both, d = what tells one new key from another, 0: none; body: what is wrong, a line each; fds if good: what would be in force
-    applied = 32,     // -> worker of cfg: a = number, b = 1 done; body: why not
-    config = 33,      // -> child : a = number, b = log::packed(), c = 1 because of `change`; fds: the configuration now in force
-    config_taken = 34,  // membership -> : a = number, b = 1 done; body: why not
+    // A new configuration while the node runs, and what else the cfg service asks of the daemon.
+    operation = 30,   // membership -> : body: text
+    prepared = 31,    // -> worker of cfg: body: what is wrong, a line each; fds if good: what would be in force
+    applied = 32,     // -> worker of cfg: body: why not
+    config = 33,      // -> child : fds: the configuration now in force
+    config_taken = 34,  // membership -> : body: why not
     buffers = 35,     // membership -> : fds: its UDP sockets, which are to get kSocketBuffer
-    change = 37,      // confdb -> : keys that a client has changed while the node runs (libs/config/live.h)
+    change = 37,      // confdb -> : body: keys that a client has changed while the node runs (libs/config/live.h), for motet-config
     reload = 36,      // -> worker of cfg: ask the ring to reload (SIGHUP)
     event = 60,       // membership -> : as `log`, but for motetctl events alone: a change of the ring and why
-    log = 16,         // child -> : a = level, b = EventKind, c = bytes of the fields; body: up to kLineMax bytes of text, then the fields
-    shutdown = 20,    // confdb -> : stop the node in order; a = exit code of the daemon, body: why
-    access = 21,      // confdb -> : a = 0 user, 1 group; b = its number; c = 1 may connect from now on, 0 no longer
+    log = 16,         // child -> : body: up to kLineMax bytes of text, then the fields of an event
+    shutdown = 20,    // confdb -> : stop the node in order; body: why
+    access = 21,      // confdb -> : a client gives a grant, or takes it back
+    grants = 25,      // -> confdb: all grants, at its start and after a change; body: u32 ids
     // Of the worker that counts votes.
-    expected_votes = 40,       // -> : a = the highest expected votes seen, to be kept; and, before `go`, <- the ones kept
+    expected_votes = 40,       // -> : the highest expected votes seen, to be kept; and, before `go`, <- the ones kept
     cancel_wait_for_all = 41,  // confdb -> : an administrator does not want to wait for all nodes; passed on to that worker
-    pages = 22,       // -> confdb, metrics: the pages of all children (libs/metrics/values.h), read-only, in the order of the plan, then
+    pages = 22,       // -> confdb, metrics, admin: the pages of all children (libs/metrics/values.h), read-only, in the order of the plan, then
                       //            the supervisor's own; body: their names, a line each
-    fatal = 17,       // child -> : body: why it cannot go on; the exit follows. a = exit code the daemon should use; b = 1 from a
-                      //            worker: what it keeps for a successor is of no use
-    flight_data = 24, // confdb -> : a client has set runtime.blackbox.dump_state (a = 1) or dump_flight_data (a = 2)
-    audit = 70,       // worker -> : a = connection, b = Action (audit.h), c = 1 allowed, d = refusals that it stands for; body: the
-                      //             request's name, an end of line, what it is about
+    fatal = 17,       // child -> : body: why it cannot go on; the exit follows
+    flight_data = 24, // confdb, admin -> : a client wants the state in the log, or the flight recorder in a file
+    audit = 70,       // worker, admin -> : body: the request's name, an end of line, what it is about
     revoke = 71,      // -> worker: body: u64 connections whose users have lost a right; cut them off
-    quarantine = 23,  // -> worker: a connection, b position: its request that ends there has ended two workers; cut the client off
+    quarantine = 23,  // -> worker: its request that ends at that position has ended two workers; cut the client off
+    start_admin = 80,        // -> admin: body: its name, an end of line, the path of the configuration; fds below
+    open_file = 81,          // admin -> :
+    opened_file = 82,        // -> admin: fds: the file
+    system_log = 83,         // admin -> : body: a datagram for the system log or the journal
+    outcome = 84,            // -> admin:
+    flight_data_saved = 85,  // -> admin: body: the path, or why there is none
 };
-// Descriptors of `start`, in this order:
+// Descriptors of `start` and `start_admin`, in this order:
 //   worker:     config snapshot ro, status page rw, link socket, submit segment rw, delivery segment ro, state rw, overflow rw
 //   metrics:    config snapshot ro, status page rw, listening socket         (`pages` follow, then `go`)
+//   admin:      config snapshot ro, status page rw, spool ro, progress rw, standard error   (the same)
 //   membership: config snapshot ro, status page rw                       (links follow as `link` messages, then `go`)
 
 struct Header {
     std::uint32_t type = 0;
     std::uint32_t n = 0;
-    std::uint64_t a = 0, b = 0, c = 0, d = 0;
-    std::uint8_t reserved[24] = {};
+    std::uint64_t words[7] = {};
 };
 static_assert(sizeof(Header) == 64);
 
-inline Header header_of(Type type, std::uint64_t a = 0, std::uint64_t b = 0, std::uint64_t c = 0, std::uint64_t d = 0) {
-    return {.type = static_cast<std::uint32_t>(type), .a = a, .b = b, .c = c, .d = d};
+// Of a message without fields.
+inline Header header_of(Type type) { return {.type = static_cast<std::uint32_t>(type)}; }
+
+template <class Fields>
+Header header_of(const Fields& fields) {
+    static_assert(std::has_unique_object_representations_v<Fields> && sizeof(Fields) <= sizeof(Header::words));
+    Header header = header_of(Fields::kType);
+    std::memcpy(header.words, &fields, sizeof fields);
+    return header;
+}
+
+template <class Fields>
+Fields fields_of(const Header& header) {
+    Fields fields;
+    std::memcpy(static_cast<void*>(&fields), header.words, sizeof fields);
+    return fields;
 }
 
 struct ConnEntry {
@@ -90,6 +109,8 @@ struct Message {
     Bytes body;
     std::vector<int> fds;         // owned by the receiver of the message
     Type type() const { return static_cast<Type>(header.type); }
+    template <class Fields>
+    Fields as() const { return fields_of<Fields>(header); }
 };
 
 enum class Received { message, nothing, closed, malformed };

@@ -14,7 +14,7 @@
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/config/snapshot.h"
-#include "libs/control/control.h"
+#include "libs/control/messages.h"
 #include "libs/feed/feed.h"
 #include "libs/metrics/values.h"
 #include "libs/wire/leases.h"

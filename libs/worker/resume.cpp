@@ -126,7 +126,7 @@ void Worker::answer_request(const Journal::Entry& request) {
 
 bool Worker::cut_off_if_quarantined(ConnId conn, std::uint64_t position) {
     const bool found = std::any_of(quarantine_.begin(), quarantine_.end(),
-                                   [&](const Quarantine& q) { return q.conn == conn && position >= q.position; });
+                                   [&](const control::Quarantine& q) { return q.connection == conn && position >= q.position; });
     if (!found) return false;
     if (clients_.open(conn))
         MOTET_EVENT(error, EventFields(EventKind::client), "%s: connection %llu is cut off: its request that ends at position %llu has ended two workers", name_.c_str(),

@@ -35,11 +35,9 @@ bool take_options(int argc, char** argv, sandbox::Options& sandbox) {
 }
 
 bool hello(const std::vector<std::string>& missing) {
-    control::Header header;
-    header.type = static_cast<std::uint32_t>(control::Type::hello);
     std::string lines;
     for (const std::string& one : missing) lines += one + "\n";
-    return control::send(control::kChildFd, header, as_bytes(lines));
+    return control::send(control::kChildFd, control::header_of(control::Type::hello), as_bytes(lines));
 }
 
 // Nothing but START may come first. The supervisor's end of the socket is its life: when it closes, so do we.

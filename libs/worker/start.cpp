@@ -81,9 +81,7 @@ void log_to_supervisor() {
 
 void fatal(const std::string& why, bool state_lost) {
     metrics::record_text(why);
-    control::Header header;
-    header.type = static_cast<std::uint32_t>(control::Type::fatal);
-    header.b = state_lost ? 1 : 0;
+    const control::Header header = control::header_of(control::Fatal{.state_lost = state_lost});
     control::send(control::kChildFd, header, as_bytes(std::string_view(why).substr(0, control::kLineMax)));
     std::_Exit(kExitBroken);
 }
@@ -92,9 +90,10 @@ Result<Started> take_start(control::Message& message) {
     if (message.fds.size() != kStartFds && message.fds.size() != kStartFdsWithState)
         return error("START came with %zu descriptors, not %zu", message.fds.size(), kStartFdsWithState);
     Started started;
-    started.settings.incarnation = message.header.a;
-    started.settings.self = static_cast<NodeId>(message.header.b);
-    started.settings.services = message.header.c;
+    const auto start = message.as<control::Start>();
+    started.settings.incarnation = start.incarnation;
+    started.settings.self = static_cast<NodeId>(start.node);
+    started.settings.services = start.services;
     const Status mapped = map_all(message.fds, started);
     started.link = message.fds[2];
     for (std::size_t i = 0; i < message.fds.size(); ++i)

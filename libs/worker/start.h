@@ -6,7 +6,7 @@
 #include <string>
 
 #include "libs/base/result.h"
-#include "libs/control/control.h"
+#include "libs/control/messages.h"
 #include "libs/ipc/overflow.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/status_page.h"

@@ -111,11 +111,7 @@ private:
     ipc::Cause cause_;                        // the input being handled
     std::unordered_set<ConnId> known_;        // to the engine
     std::vector<control::ConnEntry> handed_;  // by the supervisor, before everything is as the predecessor left it
-    struct Quarantine {
-        ConnId conn = 0;
-        std::uint64_t position = 0;
-    };
-    std::vector<Quarantine> quarantine_;
+    std::vector<control::Quarantine> quarantine_;
     std::vector<control::Message> told_early_;
     Bytes frame_bytes_, engine_bytes_;
     bool serving_ = false, repeating_ = false;

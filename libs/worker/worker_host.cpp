@@ -113,7 +113,7 @@ void Worker::serve_guarded(ipc::Request request) {
 bool Worker::record(const Guard::Entry& entry) {
     const std::string text = entry.request + "\n" + entry.subject.substr(0, control::kLineMax);
     const auto action = static_cast<std::uint64_t>(entry.action);
-    return control::send(control::kChildFd, control::header_of(control::Type::audit, entry.conn, action, entry.allowed ? 1 : 0, entry.count), as_bytes(text));
+    return control::send(control::kChildFd, control::header_of(control::Audit{entry.conn, action, entry.allowed, entry.count}), as_bytes(text));
 }
 
 void Worker::revoke(ByteView connections) {
@@ -164,7 +164,7 @@ void Worker::on_control() {
         }
         switch (message_.type()) {
             case control::Type::conns: adopt_clients(message_); break;
-            case control::Type::quarantine: quarantine_.push_back({message_.header.a, message_.header.b}); break;
+            case control::Type::quarantine: quarantine_.push_back(message_.as<control::Quarantine>()); break;
             case control::Type::go: {
                 if (!serving_) resume();
                 for (control::Message& early : std::exchange(told_early_, {})) {
@@ -172,17 +172,14 @@ void Worker::on_control() {
                     for (const int fd : early.fds)
                         if (fd >= 0) ::close(fd);
                 }
-                control::Header ready;
-                ready.type = static_cast<std::uint32_t>(control::Type::ready);
-                ready.a = clients_.clients();
-                control::send(control::kChildFd, ready);
+                control::send(control::kChildFd, control::header_of(control::Type::ready));
                 break;
             }
             case control::Type::revoke: revoke(message_.body); break;
             case control::Type::stop: stopping_ = true; break;
             case control::Type::dump: dump(); break;
             case control::Type::config:
-                log::take_packed(message_.header.b);
+                log::take_packed(message_.as<control::Config>().logging);
                 if (message_.fds.size() == 1)
                     if (const auto configuration = read_config(message_.fds[0])) guard_.configure(*configuration);
                 [[fallthrough]];
@@ -238,10 +235,7 @@ void Worker::adopt_clients(control::Message& message) {
 
 void Worker::send_drops() {
     while (!drops_.empty()) {
-        control::Header drop;
-        drop.type = static_cast<std::uint32_t>(control::Type::drop);
-        drop.a = drops_.back();
-        if (!control::send(control::kChildFd, drop)) return;  // full: again with the next look
+        if (!control::send(control::kChildFd, control::header_of(control::Drop{drops_.back()}))) return;  // full: again with the next look
         drops_.pop_back();
     }
 }

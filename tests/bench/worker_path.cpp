@@ -227,8 +227,8 @@ int main(int argc, char** argv) {
         control::Header header;
         header.type = static_cast<std::uint32_t>(type);
         header.n = n;
-        header.a = header.b = 1;
-        header.c = service_set(2);
+        header.words[0] = header.words[1] = 1;
+        header.words[2] = service_set(2);
         if (!control::send(control[0], header, body, fds)) die("control");
     };
     heard(control::Type::hello);

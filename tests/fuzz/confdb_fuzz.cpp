@@ -222,9 +222,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto say = [&](control::Type type, std::uint64_t number, bool good, int fd, std::uint64_t c = 0) {
         control::Message message;
         message.header.type = static_cast<std::uint32_t>(type);
-        message.header.a = number;
-        message.header.b = good ? 1 : 0;
-        message.header.c = c;
+        message.header.words[0] = number;
+        message.header.words[1] = good ? 1 : 0;
+        message.header.words[2] = c;
         if (fd >= 0) message.fds.push_back(fd);
         rig.told(message);
     };

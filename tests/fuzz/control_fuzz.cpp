@@ -40,7 +40,7 @@ void messages(Draw& draw) {
     while (draw.more() && sent++ < 16) {
         const std::uint32_t fds = draw.one_in(4) ? draw.below(8) : 0;
         Bytes bytes = record(control::Header{
-                          .type = draw.u8(), .n = draw.u8(), .a = draw.number(), .b = draw.number(), .c = 0, .d = 0}) +
+                          .type = draw.u8(), .n = draw.u8(), .words = {draw.number(), draw.number()}}) +
                       draw.bytes(255);
         if (draw.one_in(8)) bytes.resize(draw.below(80));
         if (draw.one_in(32)) bytes.resize(control::kBodyMax + 63 + draw.below(3));

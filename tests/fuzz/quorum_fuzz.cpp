@@ -116,7 +116,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                 message.fds.push_back(file_of(settings.config.encode()));
             }
             if (message.type() == control::Type::expected_votes)
-                message.header.a = static_cast<std::uint32_t>(draw.number());
+                message.header.words[0] = static_cast<std::uint32_t>(draw.number());
             rig.told(message);
             for (const int fd : message.fds) close(fd);
         } else if (choice == 10) {

@@ -91,15 +91,13 @@ void CmapPart::on_activate(feed::Step) {
     if (!version_.on_activate() || outdated_stays()) return;
     const std::string why = "the configuration of this node is version " + std::to_string(version_.mine()) + ", another node has " +
                             std::to_string(version_.highest()) + ". Copy the newer file here, then start motet again.";
-    control::Header header;
-    header.type = static_cast<std::uint32_t>(control::Type::shutdown);
-    shared_.host.tell(header, as_bytes(why));
+    shared_.host.tell(control::header_of(control::Shutdown{}), as_bytes(why));
 }
 
 void CmapPart::on_key(const KeyChange& change) {
     if (change.flat == kVersionKey) version_changed_ = true;
     if (change.flat == kCancelKey) cancel_changed_ = true;
-    if (change.after != nullptr && (change.flat == kDumpState || change.flat == kDumpFlightData)) dumps_wanted_.push_back(change.flat == kDumpState ? 1 : 2);
+    if (change.after != nullptr && (change.flat == kDumpState || change.flat == kDumpFlightData)) dumps_wanted_.push_back(change.flat == kDumpState ? control::FlightData::kDumpState : control::FlightData::kSave);
     if (change.flat.starts_with("uidgid.") && !change.flat.starts_with("uidgid.config.")) access_changed_.emplace_back(change.flat);
 }
 
@@ -118,18 +116,11 @@ void CmapPart::settle() {
         cancel_changed_ = false;
         const Key* now = shared_.store.find(kCancelKey);
         if (now != nullptr && now->value.type == Type::u8 && now->value.integer() >= 1) {
-            control::Header header;
-            header.type = static_cast<std::uint32_t>(control::Type::cancel_wait_for_all);
-            shared_.host.tell(header, {});
+            shared_.host.tell(control::header_of(control::Type::cancel_wait_for_all), {});
             shared_.store.set(std::string(kCancelKey), Value::u8(0));   // done, as Corosync shows it
         }
     }
-    for (const std::uint64_t what : std::exchange(dumps_wanted_, {})) {
-        control::Header header;
-        header.type = static_cast<std::uint32_t>(control::Type::flight_data);
-        header.a = what;
-        shared_.host.tell(header, {});
-    }
+    for (const std::uint64_t what : std::exchange(dumps_wanted_, {})) shared_.host.tell(control::header_of(control::FlightData{what}), {});
     for (const std::string& key : access_changed_) {
         std::string_view rest = std::string_view(key).substr(7);
         const bool user = rest.starts_with("uid."), group = rest.starts_with("gid.");
@@ -139,12 +130,8 @@ void CmapPart::settle() {
         const auto [end, problem] = std::from_chars(rest.data(), rest.data() + rest.size(), id);
         if (problem != std::errc{} || end != rest.data() + rest.size()) continue;
         const Key* now = shared_.store.find(key);
-        control::Header header;
-        header.type = static_cast<std::uint32_t>(control::Type::access);
-        header.a = group ? 1 : 0;
-        header.b = id;
-        header.c = now != nullptr && now->value.type == Type::u8 && now->value.integer() == 1 ? 1 : 0;
-        shared_.host.tell(header, {});
+        const bool granted = now != nullptr && now->value.type == Type::u8 && now->value.integer() == 1;
+        shared_.host.tell(control::header_of(control::Access{group, id, granted}), {});
     }
     access_changed_.clear();
 }

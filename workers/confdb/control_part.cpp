@@ -150,12 +150,12 @@ void ControlPart::on_successor(const config::Snapshot& in_force, bool compare) {
     if (!compare || in_force.entries() != settings_.config.entries()) on_configuration(live_.with_pending(in_force));
 }
 
-void ControlPart::on_prepared(const control::Header& header, std::string_view text, const config::Snapshot* configuration) {
+void ControlPart::on_prepared(const control::Prepared& answer, std::string_view text, const config::Snapshot* configuration) {
     cfg::Prepared prepared;
-    prepared.good = header.b != 0;
-    prepared.rekeyed = (header.c & 1) != 0;
-    prepared.moved = (header.c & 2) != 0;
-    prepared.key_check = static_cast<std::uint32_t>(header.d);
+    prepared.good = answer.good != 0;
+    prepared.rekeyed = (answer.differences & control::Prepared::kRekeyed) != 0;
+    prepared.moved = (answer.differences & control::Prepared::kMoved) != 0;
+    prepared.key_check = static_cast<std::uint32_t>(answer.key_check);
     prepared.text = text;
     if (prepared.good && configuration == nullptr) {
         prepared.good = false;
@@ -165,7 +165,7 @@ void ControlPart::on_prepared(const control::Header& header, std::string_view te
         prepared.same_links = config::same_links(settings_.config, *configuration);
         for (const config::NodeSettings& node : config::derive(*configuration).nodes) prepared.nodes.push_back(node.id);
     }
-    core_->on_prepared(header.a, prepared, *this);
+    core_->on_prepared(answer.number, prepared, *this);
 }
 
 void ControlPart::save_configuration(Writer& out) const {

@@ -40,8 +40,8 @@ public:
 
     // Messages of the supervisor, with the configuration that came along.
     void on_reload() { core_->on_reload_wanted(*this); }
-    void on_prepared(const control::Header& header, std::string_view text, const config::Snapshot* configuration);
-    void on_applied(const control::Header& header, std::string_view text) { core_->on_applied(header.a, header.b != 0, text, *this); }
+    void on_prepared(const control::Prepared& answer, std::string_view text, const config::Snapshot* configuration);
+    void on_applied(const control::Applied& answer, std::string_view text) { core_->on_applied(answer.number, answer.done != 0, text, *this); }
     void on_configuration(config::Snapshot fresh);
     // The same with keys that clients of this node have changed, which are in the store already.
     void on_own_change(config::Snapshot changed);

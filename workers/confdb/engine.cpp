@@ -169,11 +169,11 @@ void Engine::on_told(control::Message& message) {
     auto configuration = config::Snapshot::decode(message.body);
     switch (message.type()) {
         case control::Type::reload: control().on_reload(); break;
-        case control::Type::prepared: control().on_prepared(message.header, as_text(message.body), configuration ? &*configuration : nullptr); break;
-        case control::Type::applied: control().on_applied(message.header, as_text(message.body)); break;
+        case control::Type::prepared: control().on_prepared(message.as<control::Prepared>(), as_text(message.body), configuration ? &*configuration : nullptr); break;
+        case control::Type::applied: control().on_applied(message.as<control::Applied>(), as_text(message.body)); break;
         case control::Type::config:
             if (!configuration) MOTET_LOG(error, "the new configuration cannot be read: %s", configuration.error().text.c_str());
-            else if (message.header.c == 1) control().on_own_change(std::move(*configuration));
+            else if (message.as<control::Config>().by_client == 1) control().on_own_change(std::move(*configuration));
             else control().on_configuration(std::move(*configuration));
             break;
         default: break;

@@ -98,8 +98,6 @@ void LiveKeys::settle() {
 
 void LiveKeys::on_time(Instant now) {
     if (pending_.empty() || now < next_) return;
-    control::Header header;
-    header.type = static_cast<std::uint32_t>(control::Type::change);
     config::LiveChanges some;
     std::size_t bytes = 0;
     while (!pending_.empty() && some.size() < config::kLiveMax) {
@@ -108,7 +106,7 @@ void LiveKeys::on_time(Instant now) {
         if (bytes > kToldMax && !some.empty()) break;
         some.insert(pending_.extract(first));
     }
-    shared_.host.tell(header, config::encode(some));
+    shared_.host.tell(control::header_of(control::Type::change), config::encode(some));
     next_ = now + kPause;
 }
 

@@ -12,7 +12,7 @@
 
 #include "libs/base/json.h"
 #include "libs/base/log.h"
-#include "libs/control/control.h"
+#include "libs/control/messages.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/recorder.h"
 #include "libs/metrics/values.h"
@@ -31,8 +31,8 @@ constexpr int kControlPerWake = 32;
 constexpr std::size_t kLogLineMax = 448;
 constexpr std::uint64_t kOpenFilesMax = 256, kAddressSpaceMax = 1ull << 30;   // pages of up to 64 processes, a text or two
 
-bool say(control::Type type, std::string_view body = {}, std::uint64_t a = 0) {
-    return control::send(control::kChildFd, {.type = static_cast<std::uint32_t>(type), .a = a}, as_bytes(body));
+bool say(control::Type type, std::string_view body = {}) {
+    return control::send(control::kChildFd, control::header_of(type), as_bytes(body));
 }
 
 [[noreturn]] void fatal(const std::string& why) {
@@ -101,7 +101,7 @@ private:
                 say(control::Type::ready);
                 return;
             case control::Type::config:
-                log::take_packed(message_.header.b);
+                log::take_packed(message_.as<control::Config>().logging);
                 return;
             case control::Type::dump:
                 MOTET_LOG(notice, "state: %llu scrapes, %llu refused", static_cast<unsigned long long>(http_ ? http_->scrapes() : 0),
@@ -165,9 +165,9 @@ int main(int argc, char** argv) {
         log::write(log::Level::error, "motet-metrics: sandbox: %s", report.error().text.c_str());
         return sandbox::kExitCode;
     }
-    log::set_sink([](log::Level level, std::string_view text, const EventFields&) {
+    log::set_sink([](log::Level level, std::string_view text, const EventFields& fields) {
         metrics::record_text(text);
-        say(control::Type::log, text.substr(0, kLogLineMax), static_cast<std::uint64_t>(level));
+        control::send_line(control::Type::log, static_cast<int>(level), text, fields);
     });
     std::string missing;
     for (const std::string& one : report->missing) missing += one + "\n";

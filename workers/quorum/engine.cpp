@@ -58,8 +58,8 @@ std::optional<Bytes> QuorumEngine::contents(const control::Message& message) {
 
 void QuorumEngine::on_told(control::Message& message) {
     switch (message.type()) {
-        case control::Type::config: return on_config(message.body, message.header.c != 1);
-        case control::Type::expected_votes: return core_.on_stored(static_cast<std::uint32_t>(message.header.a));
+        case control::Type::config: return on_config(message.body, message.as<control::Config>().by_client != 1);
+        case control::Type::expected_votes: return core_.on_stored(static_cast<std::uint32_t>(message.as<control::ExpectedVotes>().votes));
         case control::Type::cancel_wait_for_all: return core_.on_cancel_wait_for_all(*this);
         default: return;
     }
@@ -160,10 +160,7 @@ void QuorumEngine::close(worker::ConnId conn, Close why) {
 }
 
 void QuorumEngine::store_expected_votes(std::uint32_t votes) {
-    control::Header header;
-    header.type = static_cast<std::uint32_t>(control::Type::expected_votes);
-    header.a = votes;
-    host_.tell(header, {});
+    host_.tell(control::header_of(control::ExpectedVotes{votes}), {});
 }
 
 void QuorumEngine::note(const std::string& line) { MOTET_LOG(notice, "%s", line.c_str()); }

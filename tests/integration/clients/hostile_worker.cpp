@@ -23,7 +23,7 @@ namespace {
 constexpr int kLine = control::kChildFd;
 
 void say(control::Type type, std::uint64_t a = 0, std::uint64_t b = 0, std::string_view text = {}) {
-    control::send(kLine, {.type = static_cast<std::uint32_t>(type), .a = a, .b = b}, as_bytes(text));
+    control::send(kLine, {.type = static_cast<std::uint32_t>(type), .words = {a, b}}, as_bytes(text));
 }
 
 void announce(const char* attempt) { say(control::Type::log, 5, 0, std::string("hostile: ") + attempt); }

@@ -43,13 +43,13 @@ constexpr bool known(Type type) {
 static_assert(known(Type::quarantine) && !known(Type{0}));
 
 TEST_F(Line, AMessageArrivesWithBodyAndDescriptors) {
-    const Header header{.type = static_cast<std::uint32_t>(Type::conns), .n = 1, .a = 7, .b = 8, .c = 9, .d = 10};
+    const Header header{.type = static_cast<std::uint32_t>(Type::conns), .n = 1, .words = {7, 8, 9, 10}};
     const int fds[] = {0, 1, 2};
     ASSERT_TRUE(send(ends[0], header, as_bytes("entry"), fds));
     ASSERT_EQ(receive(ends[1], true, message), Received::message);
     EXPECT_EQ(message.type(), Type::conns);
     EXPECT_EQ(message.header.n, 1u);
-    EXPECT_EQ(message.header.a + message.header.b + message.header.c + message.header.d, 34u);
+    EXPECT_EQ(message.header.words[0] + message.header.words[1] + message.header.words[2] + message.header.words[3], 34u);
     EXPECT_EQ(as_text(message.body), "entry");
     ASSERT_EQ(message.fds.size(), 3u);
     for (const int fd : message.fds) EXPECT_NE(fcntl(fd, F_GETFD) & FD_CLOEXEC, 0);
@@ -73,10 +73,10 @@ TEST_F(Line, ALargerOneIsNotSent) {
 
 TEST_F(Line, StrayDescriptorsVanishAndTheMessageStands) {
     const int fds[] = {0};
-    ASSERT_TRUE(send(ends[0], {.type = static_cast<std::uint32_t>(Type::drop), .a = 5}, {}, fds));
+    ASSERT_TRUE(send(ends[0], {.type = static_cast<std::uint32_t>(Type::drop), .words = {5}}, {}, fds));
     const std::size_t before = open_descriptors();
     ASSERT_EQ(receive(ends[1], false, message), Received::message);
-    EXPECT_EQ(message.header.a, 5u);
+    EXPECT_EQ(message.header.words[0], 5u);
     EXPECT_TRUE(message.fds.empty());
     EXPECT_EQ(open_descriptors(), before);
 }

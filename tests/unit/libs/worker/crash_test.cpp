@@ -252,7 +252,7 @@ public:
         bad.post(SumEngine::kSubmit, as_bytes("behind it"));
         good.post(SumEngine::kSubmit, as_bytes("of another"));
         start_with_state();
-        control::Header header{.type = static_cast<std::uint32_t>(control::Type::quarantine), .a = 1, .b = after_first + 32};
+        const control::Header header = control::header_of(control::Quarantine{1, after_first + 32});
         ASSERT_TRUE(control::send(supervisor, header));
         connect(bad), connect(good);
         tell(control::Type::go);

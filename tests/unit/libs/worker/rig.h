@@ -107,9 +107,9 @@ protected:
         for (const int fd : fds) kept_.push_back(dup(fd));
         control::Header start;
         start.type = static_cast<std::uint32_t>(control::Type::start);
-        start.a = 4;
-        start.b = 1;
-        start.c = service_set(2);
+        start.words[0] = 4;
+        start.words[1] = 1;
+        start.words[2] = service_set(2);
         EXPECT_TRUE(control::send(supervisor, start, {}, fds));
         for (const int fd : fds) close(fd);
         close(m->writable);
@@ -144,9 +144,9 @@ protected:
         }
         control::Header start;
         start.type = static_cast<std::uint32_t>(control::Type::start);
-        start.a = ++incarnation_;
-        start.b = 1;
-        start.c = service_set(2);
+        start.words[0] = ++incarnation_;
+        start.words[1] = 1;
+        start.words[2] = service_set(2);
         ASSERT_TRUE(control::send(supervisor, start, {}, kept_));
     }
 
@@ -174,7 +174,7 @@ protected:
         while (control::receive(supervisor, false, message) == control::Received::message) {
             switch (message.type()) {
                 case control::Type::ready: heard.push_back("ready"); break;
-                case control::Type::drop: heard.push_back("drop " + std::to_string(message.header.a)); break;
+                case control::Type::drop: heard.push_back("drop " + std::to_string(message.header.words[0])); break;
                 case control::Type::log: heard.push_back("log " + std::string(as_text(message.body))); break;
                 case control::Type::fatal: heard.push_back("fatal " + std::string(as_text(message.body))); break;
                 default: heard.push_back("?");

@@ -133,7 +133,7 @@ public:
     void tell(control::Type type, std::uint64_t a = 0, std::uint64_t b = 0, std::uint64_t c = 0,
               const config::Snapshot* file = nullptr) {
         control::Header header;
-        header.type = static_cast<std::uint32_t>(type), header.a = a, header.b = b, header.c = c;
+        header.type = static_cast<std::uint32_t>(type), header.words[0] = a, header.words[1] = b, header.words[2] = c;
         Bytes body;
         if (file != nullptr) {
             const Bytes bytes = file->encode();

@@ -183,7 +183,7 @@ TEST(Worker, AClientCanAskForTheFlightRecorder) {
     ASSERT_EQ(node.host.told.size(), 2u);
     for (std::uint64_t i = 0; i < 2; ++i) {
         EXPECT_EQ(node.host.told[i].first.type, static_cast<std::uint32_t>(control::Type::flight_data));
-        EXPECT_EQ(node.host.told[i].first.a, i + 1);
+        EXPECT_EQ(node.host.told[i].first.words[0], i + 1);
     }
 }
 
