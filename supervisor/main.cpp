@@ -15,17 +15,13 @@
 
 #include "libs/base/log.h"
 #include "libs/base/version.h"
-#include "libs/config/host.h"
 #include "libs/config/services.h"
-#include "libs/config/totem_settings.h"
 #include "supervisor/as_corosync.h"
-#include "supervisor/audit.h"
-#include "supervisor/capabilities.h"
-#include "supervisor/daemon.h"
-#include "supervisor/events.h"
-#include "supervisor/logging.h"
-#include "supervisor/oom.h"
-#include "supervisor/state_dir.h"
+#include "supervisor/machine/capabilities.h"
+#include "supervisor/machine/daemon.h"
+#include "supervisor/log/logging.h"
+#include "supervisor/machine/oom.h"
+#include "supervisor/machine/state_dir.h"
 #include "supervisor/supervisor.h"
 
 namespace motet::supervisor {
@@ -91,7 +87,7 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
         if (!reading.early || loop::monotonic_now() >= end) return reading;
         if (!said) {
             std::string why;
-            for (const std::string& line : errors_of(reading.problems)) why += (why.empty() ? "" : "; ") + line;
+            for (const std::string& line : reading.errors) why += (why.empty() ? "" : "; ") + line;
             MOTET_LOG(warning, "waiting until this configuration can be used, looking again every %u s: %s", kLookAgain_s, why.c_str());
             notify.status("waiting: " + why);
         }
@@ -106,18 +102,14 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
         notify.status(why.text);   // `systemctl status` shows it
         return supervisor::fail(code, why);
     };
+    if (const Status spool = logging::open_spool(); !spool) return fail(kExitStart, spool.error());
     Reading reading = read_when_possible(options, file, libexec, notify);
-    for (const std::string& line : reading.problems) log_problem(line);
+    reading.log_problems();
     std::optional<Configuration>& configuration = reading.configuration;
     if (!configuration) {
-        const std::vector<std::string> errors = errors_of(reading.problems);
-        notify.status(errors.empty() ? reading.problems.front() : errors.front());
+        notify.status(reading.errors.front());
         return reading.early ? kExitStart : kExitConfig;
     }
-    const Result<config::TotemSettings> settings = config::totem_settings(configuration->snapshot, options.node, config::this_host());
-    if (!settings) return fail(kExitConfig, settings.error());
-
-    logging::configure(configuration->snapshot, options.log_level);
     Result<Plan> plan = Plan::make(configuration->snapshot);
     if (!plan) return fail(kExitConfig, plan.error());
 
@@ -128,32 +120,22 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
     if (const Status made = make_directory(options.state_dir, 0755); !made) return fail(kExitStart, made.error());
     if (const Status written = runtime->write_pid(); !written) return fail(kExitStart, written.error());
     if (!options.pid_link.empty()) runtime->link_pid(options.pid_link);
-    events::open(options.state_dir);
-    audit::open(options.state_dir);
-    logging::write_flight_data_at_crash(options.state_dir);
-    events::note({.process = "motet", .pid = getpid(), .kind = "start", .text = std::string("motet ") + version() + " starts as node " + std::to_string(settings->self().id) + ", configuration " + file,
-                  .node = settings->self().id});
     const Result<std::string> program = own_program();
-    Supervisor supervisor({.options = options,
-                           .program = program ? *program : std::string(),
-                           .config_file = file,
-                           .libexec = libexec,
-                           .configuration = std::move(*configuration),
-                           .node_id = settings->self().id,
-                           .node_name = settings->self().name,
-                           .plan = std::move(*plan),
-                           .arguments = arguments},
-                          *runtime, notify, [&daemon] { daemon.ready(); });
-    int code = kExitStart;
-    if (const Status opened = supervisor.open(); opened) {
-        MOTET_LOG(notice, "motet %s starts as node %u%s%s, configuration %s", version(), settings->self().id,
-                  settings->self().name.empty() ? "" : " ", settings->self().name.c_str(), file.c_str());
-        code = supervisor.run();
-        events::note({.process = "motet", .pid = getpid(), .kind = "stop", .text = "stopped, exit code " + std::to_string(code), .exit_code = code});
-        MOTET_LOG(notice, "motet has stopped, exit code %d", code);
-    } else {
-        fail(code, opened.error());
-    }
+    Node node;
+    node.options = options;
+    node.program = program ? *program : std::string();
+    node.config_file = file;
+    node.libexec = libexec;
+    node.id = configuration->report.node_id;
+    node.name = configuration->report.node_name;
+    node.arguments = arguments;
+    node.configuration = std::move(*configuration);
+    logging::configure(node.snapshot(), options.log_level);
+    logging::print_directly(false);
+    Supervisor supervisor(std::move(node), std::move(*plan), *runtime, notify, [&daemon] { daemon.ready(); });
+    const Status opened = supervisor.open();
+    if (!opened) logging::print_the_rest();
+    const int code = opened ? supervisor.run() : fail(kExitStart, opened.error());
     runtime->clean_up();
     return code;
 }
@@ -169,12 +151,11 @@ int take_over(const char* descriptor, char* const* arguments) {
     give_up_capabilities();
     RuntimeDir runtime;
     Notify notify;
-    Supervisor supervisor({.options = {}, .program = {}, .config_file = {}, .libexec = {}, .configuration = {}, .node_id = 0, .node_name = {}, .plan = {}, .arguments = arguments},
-                          runtime, notify, [] {});
-    if (const Status resumed = supervisor.resume(*before); !resumed) return fail(kExitStart, resumed.error());
+    Node node;
+    node.arguments = arguments;
+    Supervisor supervisor(std::move(node), Plan(), runtime, notify, [] {});
+    if (const Status resumed = supervisor.resume(*before); !resumed) return logging::print_the_rest(), fail(kExitStart, resumed.error());
     const int code = supervisor.run();
-    events::note({.process = "motet", .pid = getpid(), .kind = "stop", .text = "stopped, exit code " + std::to_string(code), .exit_code = code});
-    MOTET_LOG(notice, "motet has stopped, exit code %d", code);
     runtime.clean_up();
     return called_as_corosync(arguments[0]) ? corosync_exit_code(code) : code;
 }
@@ -222,9 +203,7 @@ int start(int argc, char** argv) {
 
 int run(int argc, char** argv) {
     logging::open(logging::To::terminal);
-    const int code = start(argc, argv);
-    logging::close();
-    return code;
+    return start(argc, argv);
 }
 
 }  // namespace

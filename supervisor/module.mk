@@ -1,22 +1,31 @@
 # motet, the supervisor. Its state machine and small parts are a library of their own so that the tests can have them.
 noinst_LTLIBRARIES += supervisor/libsupervisor.la
-supervisor_libsupervisor_la_SOURCES = supervisor/access.cpp supervisor/access.h supervisor/audit.cpp supervisor/audit.h supervisor/ledger.cpp supervisor/ledger.h supervisor/capabilities.cpp supervisor/capabilities.h supervisor/child.cpp supervisor/child.h \
-	supervisor/clients.cpp supervisor/configuration.cpp supervisor/configuration.h supervisor/control.cpp supervisor/control.h \
-	supervisor/daemon.cpp supervisor/daemon.h supervisor/events.cpp supervisor/events.h supervisor/kernel_log.cpp supervisor/kernel_log.h supervisor/fdstore.cpp supervisor/fdstore.h supervisor/state_dir.cpp supervisor/state_dir.h supervisor/event_kinds.cpp supervisor/event_kinds.h supervisor/keyfile.cpp supervisor/keyfile.h \
-	supervisor/live.cpp supervisor/flight_data.cpp supervisor/log_files.cpp supervisor/log_files.h supervisor/logging.cpp supervisor/logging.h supervisor/as_corosync.cpp supervisor/as_corosync.h supervisor/metrics_socket.cpp supervisor/metrics_socket.h supervisor/notify.cpp supervisor/notify.h supervisor/options.cpp \
-	supervisor/options.h supervisor/plan.cpp supervisor/plan.h supervisor/quarters.cpp supervisor/quarters.h supervisor/reconfigure.cpp supervisor/replace.cpp supervisor/take_over.cpp supervisor/take_over.h supervisor/remembered.cpp supervisor/remembered.h supervisor/report.cpp \
-	supervisor/runtime_dir.cpp supervisor/runtime_dir.h \
-	supervisor/scheduling.cpp supervisor/scheduling.h supervisor/spawn.cpp supervisor/spawn.h supervisor/state.cpp supervisor/state.h supervisor/subsystems.cpp supervisor/subsystems.h supervisor/supervisor.cpp \
-	supervisor/deaths.cpp supervisor/health.cpp supervisor/launch.cpp supervisor/messages.cpp supervisor/cpu_group.cpp supervisor/cpu_group.h supervisor/oom.cpp supervisor/oom.h supervisor/parts.h supervisor/permissions.cpp supervisor/permissions.h supervisor/stall.h \
-	supervisor/supervisor.h supervisor/urgency.h supervisor/watchdog.cpp supervisor/watchdog.h supervisor/writer.cpp supervisor/writer.h supervisor/namesake.cpp supervisor/feeding.cpp
+supervisor_libsupervisor_la_SOURCES = supervisor/as_corosync.cpp supervisor/as_corosync.h supervisor/children/child.cpp supervisor/children/child.h supervisor/children/children.cpp \
+	supervisor/children/children.h supervisor/children/deaths.cpp supervisor/children/hangs.cpp supervisor/children/kernel_log.cpp \
+	supervisor/children/kernel_log.h supervisor/children/launch.cpp supervisor/children/namesake.cpp supervisor/children/namesake.h \
+	supervisor/children/permissions.cpp supervisor/children/permissions.h supervisor/children/plan.cpp supervisor/children/plan.h \
+	supervisor/children/quarters.cpp supervisor/children/quarters.h supervisor/children/spawn.cpp supervisor/children/spawn.h supervisor/children/stall.h \
+	supervisor/children/state.cpp supervisor/children/state.h supervisor/clients/access.cpp supervisor/clients/access.h supervisor/clients/clients.cpp \
+	supervisor/clients/clients.h supervisor/clients/fdstore.cpp supervisor/clients/fdstore.h supervisor/clients/metrics_socket.cpp \
+	supervisor/clients/metrics_socket.h supervisor/clients/refusals.h supervisor/configuration/configuration.cpp supervisor/configuration/configuration.h \
+	supervisor/configuration/keyfile.cpp supervisor/configuration/keyfile.h supervisor/configuration/reloads.cpp supervisor/configuration/reloads.h \
+	supervisor/log/disk.cpp supervisor/log/disk.h supervisor/log/logging.cpp supervisor/log/logging.h supervisor/machine/capabilities.cpp \
+	supervisor/machine/capabilities.h supervisor/machine/cpu_group.cpp supervisor/machine/cpu_group.h supervisor/machine/daemon.cpp \
+	supervisor/machine/daemon.h supervisor/machine/feeding.cpp supervisor/machine/feeding.h supervisor/machine/notify.cpp supervisor/machine/notify.h \
+	supervisor/machine/oom.cpp supervisor/machine/oom.h supervisor/machine/real_time.cpp supervisor/machine/real_time.h supervisor/machine/runtime_dir.cpp \
+	supervisor/machine/runtime_dir.h supervisor/machine/scheduling.cpp supervisor/machine/scheduling.h supervisor/machine/state_dir.cpp \
+	supervisor/machine/state_dir.h supervisor/machine/urgency.h supervisor/machine/watchdog.cpp supervisor/machine/watchdog.h supervisor/messages.cpp \
+	supervisor/node.h supervisor/options.cpp supervisor/options.h supervisor/status.cpp supervisor/status.h supervisor/supervisor.cpp \
+	supervisor/supervisor.h supervisor/upgrade/replacement.cpp supervisor/upgrade/replacement.h supervisor/upgrade/take_over.cpp \
+	supervisor/upgrade/take_over.h
 supervisor_libsupervisor_la_LIBADD = libs/config/libconfig.la libs/control/libcontrol.la libs/metrics/libmetrics.la \
-	libs/ring/libring.la libs/loop/libloop.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la $(QB_LIBS) -ldl
+	libs/spool/libspool.la libs/ring/libring.la libs/loop/libloop.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la
 
 sbin_PROGRAMS += motet
 motet_SOURCES = supervisor/main.cpp
 motet_LDADD = supervisor/libsupervisor.la
 pkglibexec_PROGRAMS += motet-namesake
-motet_namesake_SOURCES = supervisor/namesake_main.cpp
+motet_namesake_SOURCES = supervisor/children/namesake_main.cpp
 dist_man8_MANS = docs/man/motet.8 docs/man/motetctl.8 docs/man/corosync.8 docs/man/corosync-blackbox.8
 # motet does what that program does when it is called so.
 install-exec-hook:
@@ -44,5 +53,3 @@ etc/systemd/corosync.service: etc/systemd/corosync.service.in GNUmakefile
 	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed -e 's|@sbindir[@]|$(sbindir)|g' $(srcdir)/etc/systemd/corosync.service.in > $@
 EXTRA_DIST += etc/systemd/corosync.service.in
 CLEANFILES += etc/systemd/corosync.service
-
-include supervisor/reader/module.mk

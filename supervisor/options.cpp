@@ -9,7 +9,7 @@
 
 #include "libs/config/default_file.h"
 #include "libs/config/programs.h"
-#include "supervisor/plan.h"
+#include "supervisor/children/plan.h"
 
 namespace motet::supervisor {
 namespace {

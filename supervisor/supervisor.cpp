@@ -1,8 +1,6 @@
 #include "supervisor/supervisor.h"
 
 #include <sys/signalfd.h>
-#include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,60 +9,39 @@
 #include <cstring>
 #include <utility>
 
-#include "libs/base/log.h"
-#include "libs/ring/state_page.h"
-#include "supervisor/audit.h"
-#include "supervisor/keyfile.h"
-#include "supervisor/events.h"
-#include "supervisor/logging.h"
-#include "supervisor/parts.h"
-#include "supervisor/writer.h"
+#include "libs/base/version.h"
+#include "supervisor/log/logging.h"
 
 namespace motet::supervisor {
 namespace {
 
-enum Tag : std::uint64_t { kTagSignals = 1, kTagAdministrators, kTagReloadExit, kTagReloadErrors, kTagProbe, kTagNamesake, kTagListening = 16, kTagChildren = 64 };
-constexpr std::uint64_t kTagAdministratorClients = std::uint64_t{1} << 32;
-constexpr std::uint64_t kTagsPerChild = 4;
-enum ChildTag : std::uint64_t { kControlLine, kExit, kErrors };
-
 constexpr gid_t kNoGroup = ~gid_t{0};
-constexpr Duration kStartMax = seconds(1);              // until then a start has no processor time for more threads
-constexpr Duration kConnsRetry = milliseconds(10);      // a worker's control socket was full
-constexpr Duration kPausedIfLonger = milliseconds(1500); // between two rounds, a tick apart: we were stopped, not the children
+constexpr int kExitKilled = 255;                          // as Corosync
+constexpr Duration kPausedIfLonger = milliseconds(1500);  // between two rounds, a tick apart: we were stopped, not the children
+constexpr Duration kLastLinesMax = seconds(2), kLastLinesLook = milliseconds(2);
 
-std::uint64_t tag_of(std::size_t child, ChildTag what) { return kTagChildren + child * kTagsPerChild + what; }
+spool::Record own_event(const char* kind, std::string text) {
+    return {.is = {.kind = spool::Kind::event, .pid = getpid()}, .process = "motet", .text = std::move(text), .label = kind};
+}
 
 }  // namespace
 
-std::string in_hand(const WorkerState::Look& look) {
-    switch (static_cast<ring::Marker>(look.kind)) {
-        case ring::Marker::none: return "nothing";
-        case ring::Marker::request: return "a request of connection " + std::to_string(look.conn) + ", which ends at position " + std::to_string(look.position);
-        case ring::Marker::delivery: return "a delivery (position " + std::to_string(look.position) + ")";
-        default: return "an input of its own (position " + std::to_string(look.position) + ")";
-    }
-}
-
-std::string list_of(const std::vector<std::string>& clauses) {
-    std::string all;
-    for (const std::string& one : clauses) all += (all.empty() ? "" : ", ") + one;
-    return all;
-}
-
-Supervisor::Supervisor(Start start, RuntimeDir& runtime, Notify& notify, std::function<void()> ready)
-    : start_(std::move(start)), runtime_(runtime), notify_(notify), ready_callback_(std::move(ready)), plan_(std::move(start_.plan)),
-      access_(start_.configuration.snapshot),
-      limits_(ConnectionLimits::of(start_.configuration.snapshot)) {
-    timespec real{};
-    clock_gettime(CLOCK_REALTIME, &real);
-    boot_ = static_cast<std::uint64_t>(real.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(real.tv_nsec);
-}
+Supervisor::Supervisor(Node node, Plan plan, RuntimeDir& runtime, Notify& notify, std::function<void()> ready)
+    : node_(std::move(node)),
+      runtime_(runtime),
+      notify_(notify),
+      ready_callback_(std::move(ready)),
+      children_(node_, std::move(plan), *this),
+      clients_(node_, children_, [this] {
+          status_.look_at_disk();
+          status_.publish();
+      }) {}
 
 Status Supervisor::open_loop() {
     Result<loop::Poller> poller = loop::Poller::create();
     if (!poller) return poller.error();
-    poller_.emplace(std::move(*poller));
+    node_.poller.emplace(std::move(*poller));
+    node_.now = loop::monotonic_now();
     sigset_t mask;
     sigemptyset(&mask);
     for (const int s : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&mask, s);
@@ -72,259 +49,199 @@ Status Supervisor::open_loop() {
     signal(SIGPIPE, SIG_IGN);
     signals_ = UniqueFd(signalfd(-1, &mask, SFD_CLOEXEC | SFD_NONBLOCK));
     if (!signals_) return error("signalfd: %s", std::strerror(errno));
-    return poller_->add(signals_.get(), kTagSignals);
+    return node_.poller->add(signals_.get(), Node::tag(Part::signals));
 }
 
 Status Supervisor::open() {
-    Result<UniqueFd> key = open_key(start_.configuration.snapshot, std::exchange(start_.configuration.key, {}));
-    if (!key) return key.error();
-    key_ = std::move(*key);
-    look_after_key();
+    if (Status key = reloads_.open(); !key) return key;
     if (Status loop = open_loop(); !loop) return loop;
-    for (std::size_t i = 0; i < plan_.size(); ++i) {
-        if (plan_[i].socket == nullptr) continue;
-        Result<UniqueFd> socket = runtime_.listen(plan_[i].socket, kSocketMode);
-        if (!socket) return socket.error();
-        listening_[i] = std::move(*socket);
-        if (Status added = poller_->add(listening_[i].get(), listening_tag(i)); !added) return added;
-    }
-    Result<UniqueFd> socket = runtime_.listen("control.sock", kSocketMode);
-    if (!socket) return socket.error();
-    administrator_socket_ = std::move(*socket);
-    if (Status administrators = open_administrators(); !administrators) return administrators;
-
-    realtime_priority_ = scheduling_of(start_.configuration.snapshot).priority;
-    if (start_.options.ordinary) realtime_priority_ = 0;
-    if (realtime_priority_ > 0)
-        if (const std::string why = claim_realtime(realtime_priority_, start_.configuration.snapshot.get_or("system.move_to_root_cgroup", "auto")); !why.empty()) {
-            unenforced_.push_back("real-time scheduling of membership (" + why + ")");
-            realtime_priority_ = 0;
-        }
-    if (realtime_priority_ > 0 && scheduling_of(start_.configuration.snapshot).real_time == Scheduling::RealTime::as_needed) be_realtime(realtime_priority_);
-    if (geteuid() != 0) unenforced_.emplace_back("other users for the children (not started as root)");
-    prepare_quarters();
-    if (const auto ignored = ignored_file()) MOTET_LOG(warning, "%s", ignored->text.c_str());
-    if (!unenforced_.empty())
-        MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", list_of(unenforced_).c_str());
-    return Done{};
-}
-
-Status Supervisor::open_administrators() {
-    if (Status added = poller_->add(administrator_socket_.get(), kTagAdministrators); !added) return added;
-    administrators_ = std::make_unique<ControlServer>(*poller_, kTagAdministratorClients,
-                                                      [this](const ucred& peer) { return access_.rights(peer.uid, peer.gid).role; },
-                                                      [this](const std::string& request, const ControlServer::Peer& peer) { return answer(request, peer); });
+    if (Status sockets = clients_.listen(runtime_); !sockets) return sockets;
+    if (Status prepared = children_.prepare(); !prepared) return prepared;
+    if (!node_.unenforced.empty())
+        MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", list_of(node_.unenforced).c_str());
+    const std::string starts = std::string("motet ") + version() + " starts as node " + std::to_string(node_.id);
+    spool::Record event = own_event("start", starts + ", configuration " + node_.config_file);
+    event.is.node = node_.id;
+    logging::note(std::move(event));
+    MOTET_LOG(notice, "%s%s%s, configuration %s", starts.c_str(), node_.name.empty() ? "" : " ", node_.name.c_str(), node_.config_file.c_str());
     return Done{};
 }
 
 int Supervisor::run() {
-    now_ = loop::monotonic_now();
-    last_round_ = tick_due_ = now_;
-    if (notify_.watchdog_period().ns > 0) watchdog_due_ = now_;
+    node_.now = tick_due_ = loop::monotonic_now();
+    if (notify_.watchdog_period().ns > 0) manager_due_ = node_.now;
+    disk_.save_flight_data_at_crash();
     if (!resumed_) {
-        started_at_ = now_;
-        Actions first;
-        state_.start(now_, first);
-        act(std::move(first));
+        status_.started_at = node_.now;
+        children_.start();
     }
-    configure_patience();
-    configure_watchdog();
-    start_namesake();
+    put_into_force();
+    namesake_.start(node_);
     while (!quit_) {
-        const std::span<const loop::Ready> ready = poller_->wait(deadline());
-        now_ = loop::monotonic_now();
-        if (now_ - last_round_ > kPausedIfLonger) not_hung_before_ = now_;
-        last_round_ = now_;
-        for (const loop::Ready& r : ready) on_ready(r);
-        tick();
+        round(std::min(feeding_.deadline(), replacement_.deadline()));
+        if (!quit_) feeding_.on_time(status_.started_at);
+        if (replacement_.on_time(!reloads_.busy() && !disk_.busy() && !children_.state().stopping())) give_way();
     }
-    stop_namesake();
-    if (*quit_ == kExitOk) {   // else the machine has reason to be reset
-        say_endless();
-        device_.disarm();
-    }
+    namesake_.stop();
+    if (*quit_ == kExitOk) feeding_.disarm();   // else the machine has reason to be reset
+    finish_log();
     return *quit_;
 }
 
-void Supervisor::prepare_quarters() {
-    if (start_.options.unprotected) {
-        unenforced_.assign(1, "everything: started with --unprotected, which is for measurements only");
-        return;
+void Supervisor::round(Instant latest) {
+    const Instant before = node_.now;
+    const auto all = node_.poller->wait(std::min({latest, tick_due_, manager_due_, children_.deadline(), clients_.deadline(), reloads_.deadline()}));
+    node_.now = loop::monotonic_now();
+    if (node_.now - before > kPausedIfLonger) children_.on_pause();
+    for (const loop::Ready& ready : all) dispatch(ready);
+    children_.on_time();
+    clients_.on_time();
+    reloads_.on_time();
+    if (node_.now >= manager_due_) {
+        notify_.say("WATCHDOG=1");
+        manager_due_ = node_.now + notify_.watchdog_period();
     }
-    for (std::size_t i = 0; i < plan_.size(); ++i) {
-        quarters_[i] = Quarters::prepare(plan_[i], is_worker(i));
-        for (const std::string& one : quarters_[i].missing) unenforced_.push_back(plan_[i].name + (": " + one));
+    if (node_.now >= tick_due_) tick();
+}
+
+void Supervisor::dispatch(const loop::Ready& ready) {
+    switch (Node::part_of(ready.tag)) {
+        case Part::signals: return on_signal();
+        case Part::children: return children_.on_ready(ready);
+        case Part::clients: return clients_.on_ready(Node::number_of(ready.tag));
+        case Part::reloads: return reloads_.on_ready(ready);
+        case Part::disk: return disk_.on_ready(Node::number_of(ready.tag));
+        case Part::replacement: return replacement_.on_ready();
+        case Part::namesake: return on_namesake();
     }
-}
-
-std::uint64_t Supervisor::listening_tag(std::size_t index) { return kTagListening + index; }
-std::uint64_t Supervisor::probe_tag() { return kTagProbe; }
-std::uint64_t Supervisor::namesake_tag() { return kTagNamesake; }
-
-void Supervisor::watch_child(std::size_t index) {
-    const Child& child = children_[index];
-    if (child.control) (void)!poller_->add(child.control.get(), tag_of(index, kControlLine));
-    if (child.process.pidfd) (void)!poller_->add(child.process.pidfd.get(), tag_of(index, kExit));
-    if (child.process.errors) (void)!poller_->add(child.process.errors.get(), tag_of(index, kErrors));
-}
-
-void Supervisor::watch_reload() {
-    (void)!poller_->add(reload_->pidfd(), kTagReloadExit);
-    (void)!poller_->add(reload_->errors_fd(), kTagReloadErrors);
-}
-
-Instant Supervisor::deadline() const {
-    Instant due = std::min({state_.deadline(), tick_due_, watchdog_due_, administrators_->deadline(), taking_due_, device_.deadline()});
-    if (reload_) due = std::min(due, reload_->deadline());
-    if (probe_) due = std::min(due, probe_->due);
-    for (std::size_t i = 0; i < plan_.size(); ++i)
-        if ((clients_[i].waiting() || children_[i].go_owed) && state_.has_links(i)) due = std::min(due, now_ + kConnsRetry);
-    return due;
 }
 
 void Supervisor::tick() {
-    for (std::size_t i = 0; i < plan_.size(); ++i)
-        if (state_.phase(i) == Phase::launched && now_ - state_.launched_at(i) >= State::kHelloLimit)
-            MOTET_LOG(error, "%s has said nothing for 10 s after its start and is replaced", plan_[i].program);
-    Actions due;
-    state_.on_time(now_, due);
-    act(std::move(due));
-    for (std::size_t i = 0; i < plan_.size(); ++i)
-        if ((clients_[i].waiting() || children_[i].go_owed) && state_.has_links(i)) (void)!give_clients(i);
-    administrators_->on_time(now_);
-    replacement_on_time();
-    if (reload_ && now_ >= reload_->deadline()) reload_->give_up();
-    if (now_ >= taking_due_) on_config_taken(taking_, false, "membership has not confirmed it within 5 s");
-    if (now_ >= watchdog_due_) {
-        notify_.say("WATCHDOG=1");
-        watchdog_due_ = now_ + notify_.watchdog_period();
-    }
-    if (now_ >= tick_due_) {
-        tick_due_ = now_ + kTick;
-        if (accept_paused_) (void)!poller_->modify(administrator_socket_.get(), kTagAdministrators, {});
-        accept_resume();
-        publish_values();
-        tell_manager();
-        if (now_ - started_at_ >= kStartMax) writers().to_background();
-        logging::on_time();
-        audit::on_time(now_);
-        look_for_hung_children();
-        renew_workers();
-        look_for_waits();
-        obey_verdict();
-    }
-    if (now_ >= device_.deadline()) feed_watchdog();
+    tick_due_ = node_.now + kTick;
+    clients_.on_tick();
+    status_.publish();
+    tell_manager();
+    logging::trim();
+    children_.look_after();
+    if (feeding_.obey_verdict()) stop_with(kExitOk, "a resource of the machine is beyond its limit and its recovery is shutdown");
 }
 
-void Supervisor::act(Actions actions) {
-    // What an action causes is appended and done after the rest, in order.
-    for (std::size_t n = 0; n < actions.size(); ++n) {
-        const Action a = actions[n];
-        Child& child = children_[a.child];
-        switch (a.kind) {
-            case Action::Kind::launch: launch(a.child); break;
-            case Action::Kind::hand_over: hand_over(a.child); break;
-            case Action::Kind::ask_to_stop:
-                if (!control::send(child.control.get(), control::header_of(control::Type::stop))) send_signal(child.process, SIGKILL);
-                break;
-            case Action::Kind::abort:
-                child.aborted = true;
-                send_signal(child.process, SIGABRT);
-                break;
-            case Action::Kind::kill: send_signal(child.process, SIGKILL); break;
-            case Action::Kind::cut_clients:
-                if (clients_[a.child].size() > 0)
-                    MOTET_LOG(notice, "%s: its %zu clients are disconnected", plan_[a.child].name, clients_[a.child].size());
-                clients_[a.child].clear();
-                // Other nodes must not wait for it while its successor is on its way. If this is lost, the successor's link says the same.
-                if (child.link && children_[kMembership].started)
-                    control::send(children_[kMembership].control.get(), control::header_of(control::Type::link, a.child, child.link_incarnation));
-                child.link = {};
-                child.state = {};
-                child.quarantine.clear();
-                child.last_fault = {};
-                break;
-            case Action::Kind::failed:
-                if (a.code != 0)
-                    MOTET_LOG(error, "%s ended %u times in a row, last: %s. Giving up: find the reason in the lines above, then start motet again.",
-                              plan_[a.child].program, State::kStreakMax, child.last_exit.c_str());
-                else
-                    MOTET_LOG(error, "%s ended %u times in a row, last: %s. Its service is down; it is tried again every 30 s.",
-                              plan_[a.child].program, State::kStreakMax, child.last_exit.c_str());
-                break;
-            case Action::Kind::quit: quit_ = a.code; break;
-        }
-    }
+// motet-admin has outlasted the others for this.
+void Supervisor::finish_log() {
+    spool::Record event = own_event("stop", "stopped, exit code " + std::to_string(*quit_));
+    event.is.exit_code = *quit_;
+    logging::note(std::move(event));
+    MOTET_LOG(notice, "motet has stopped, exit code %d", *quit_);
+    const std::size_t admin = children_.plan().admin();
+    const auto comes = [&] { return children_.state().running(admin) || !children_.state().failed(admin); };
+    for (const Instant end = node_.now + kLastLinesMax; node_.now < end && (disk_.busy() || (!logging::all_written() && comes()));)
+        round(node_.now + kLastLinesLook);
+    const bool served = children_.state().phase(admin) == Phase::ready;
+    children_.end_admin();
+    if (!served) logging::print_the_rest();
 }
 
-void Supervisor::on_ready(const loop::Ready& ready) {
-    if (ready.tag >= kTagAdministratorClients) return administrators_->on_ready(ready, now_);
-    if (ready.tag >= kTagChildren) {
-        const std::size_t index = (ready.tag - kTagChildren) / kTagsPerChild;
-        switch ((ready.tag - kTagChildren) % kTagsPerChild) {
-            case kControlLine: return on_control(index);
-            case kExit: return on_exit(index);
-            case kErrors:
-                children_[index].read_errors(plan_[index], now_);
-                // Closed by the child: what is left is read at its end.
-                if (ready.hung_up && !ready.readable && children_[index].process.errors) poller_->remove(children_[index].process.errors.get());
-                return;
-        }
-        return;
-    }
-    if (ready.tag >= kTagListening) return accept_clients(ready.tag - kTagListening);
-    switch (ready.tag) {
-        case kTagSignals: return on_signal();
-        case kTagAdministrators:
-            if (!administrators_->accept(administrator_socket_.get(), now_)) accept_pause(administrator_socket_.get(), kTagAdministrators);
-            return;
-        case kTagReloadErrors:
-            if (!reload_) return;
-            reload_->read_errors();
-            if (ready.hung_up) poller_->remove(reload_->errors_fd());
-            return;
-        case kTagReloadExit: return on_reload();
-        case kTagProbe: return on_probe();
-        case kTagNamesake: return on_namesake();
-    }
-}
-
-// The line that `systemctl status` shows.
-void Supervisor::tell_manager() {
-    notify_.say_again();
-    if (state_.stopping()) return;
-    std::string text;
-    for (std::size_t i = 0; i < plan_.size(); ++i)
-        if (state_.phase(i) != Phase::ready)
-            text += (text.empty() ? "" : ", ") + std::string(plan_[i].name) + ": " + (state_.failed(i) ? "failed" : name(state_.phase(i)));
-    notify_.status(text.empty() ? "all services are ready" : text);
+// What of the configuration is the supervisor's own.
+void Supervisor::put_into_force() {
+    clients_.configure();
+    notify_.tolerate(node_.configuration.patience());
+    feeding_.configure();
+    logging::configure(node_.snapshot(), node_.options.log_level);
 }
 
 void Supervisor::on_signal() {
     signalfd_siginfo info{};
     while (read(signals_.get(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
-        if (const int number = static_cast<int>(info.ssi_signo); number != SIGUSR1) {
+        const int number = static_cast<int>(info.ssi_signo);
+        if (number != SIGUSR1) {
             const control::Action action = number == SIGHUP ? control::Action::reload : number == SIGUSR2 ? control::Action::other : control::Action::shutdown;
-            note_request({.pid = static_cast<pid_t>(info.ssi_pid), .uid = info.ssi_uid, .gid = kNoGroup}, action, true, "signal", strsignal(number));
+            clients_.note_request({.pid = static_cast<pid_t>(info.ssi_pid), .uid = info.ssi_uid, .gid = kNoGroup}, action, true, "signal", strsignal(number));
         }
-        switch (info.ssi_signo) {
-            case SIGHUP: on_hup(); break;
-            case SIGUSR1: dump(); break;
-            case SIGUSR2: begin_replacement(); break;
-            default: stop_with(kExitOk, (std::string("signal ") + strsignal(static_cast<int>(info.ssi_signo))).c_str());
+        switch (number) {
+            case SIGHUP: reloads_.on_hup(); break;
+            case SIGUSR1: status_.dump(); break;
+            case SIGUSR2:
+                if (!children_.state().stopping()) replacement_.begin();
+                break;
+            default: stop_with(kExitOk, (std::string("signal ") + strsignal(number)).c_str());
         }
     }
 }
 
+void Supervisor::on_namesake() {
+    const Ended ended = namesake_.on_ready();
+    if (!ended.ended) return;
+    const std::string why = "the process called corosync has ended: " + ended.text;
+    if (!ended.signalled)
+        MOTET_LOG(warning, "%s. pcs cluster kill will not find this node; install all of Motet", why.c_str());
+    else if (ended.code == SIGTERM || ended.code == SIGINT || ended.code == SIGQUIT)
+        stop_with(kExitOk, why.c_str());
+    else if (!children_.state().stopping())
+        die(why);
+}
+
 void Supervisor::stop_with(int code, const char* why) {
-    if (state_.stopping()) return;
+    if (children_.state().stopping()) return;
     if (why != nullptr) MOTET_LOG(notice, "stopping: %s", why);
     else MOTET_LOG(error, "stopping with exit code %d: %s", code, code == kExitConfig ? "correct the configuration, then start motet again"
                                                                                      : "remove the reason given above, then start motet again");
     notify_.say("STOPPING=1");
-    Actions actions;
-    state_.stop(code, now_, actions);
-    act(std::move(actions));
+    children_.stop(code);
+}
+
+// Without leaving the ring: who kills a node wants it silent, not polite.
+void Supervisor::die(const std::string& why) {
+    MOTET_LOG(error, "%s; exiting with status 255 and not to be started again by itself", why.c_str());
+    notify_.say("STOPPING=1\nSTATUS=killed\n");
+    quit_ = kExitKilled;
+    children_.kill_all(kExitKilled);
+}
+
+void Supervisor::give_way() {
+    TakeOver state;
+    transfer(state);
+    namesake_.stop();
+    Replacement::refuse(become(node_.program, node_.arguments, state).text);
+    namesake_.start(node_);
+}
+
+Status Supervisor::resume(TakeOver& before) {
+    if (Status loop = open_loop(); !loop) return loop;
+    transfer(before);
+    if (!before.ok()) return error("the state of the supervisor before is damaged");
+    logging::configure(node_.snapshot(), node_.options.log_level);
+    if (Status spool = logging::open_spool(); !spool) return spool;
+    if (Status children = children_.resume(); !children) return children;
+    if (Status clients = clients_.resume(runtime_); !clients) return clients;
+    reloads_.resume();
+    resumed_ = true;
+    logging::note(own_event("replaced", std::string("motet ") + version() + " has taken over"));
+    MOTET_LOG(notice, "motet %s has taken over from its predecessor: its children and their clients have stayed", version());
+    return Done{};
+}
+
+// Everything the loop would miss, in the order of the first release. What can be made again from these, or from the command
+// line, is not here.
+void Supervisor::transfer(TakeOver& t) {
+    Options& o = node_.options;
+    t(o.config, o.runtime_dir, o.state_dir, o.node, o.foreground, o.unprotected, o.log_level, o.hang);
+    t(node_.program, node_.config_file, node_.libexec, node_.configuration, node_.id, node_.name);
+    children_.transfer(t);
+    clients_.transfer(t);
+    t(node_.key);
+    clients_.transfer_access(t);
+    children_.transfer_page(t);
+    t(runtime_, notify_);
+    reloads_.transfer(t);
+    t(node_.unenforced, node_.next_link);
+    clients_.transfer_counts(t);
+    t(status_.started_at);
+    children_.transfer_times(t);
+    t(all_ready_said_);
+    logging::transfer(t);
+    if (t.at_end()) return;   // of a predecessor without motet-admin
+    logging::transfer_spool(t);
+    clients_.transfer_grants(t);
 }
 
 }  // namespace motet::supervisor

@@ -1,5 +1,5 @@
 // What an event says to programs, beside its text for people: motetctl decides from these fields, so that a text can be
-// reworded. They travel to the supervisor as lines "name=value"; supervisor/event_kinds.cpp lists those that it takes.
+// reworded. They travel to motet-admin as lines "name=value"; admin/event_fields.cpp lists those that it takes.
 #pragma once
 #include <cstdint>
 #include <string>

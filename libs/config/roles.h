@@ -20,6 +20,8 @@ enum class Role : std::uint8_t {
     root,  // also the user that motet runs as; no item of uidgid gives it
 };
 std::string_view name(Role role);
+// Grants through cmap, for users and again for groups.
+inline constexpr std::size_t kGrantsMax = 4096;
 std::optional<Role> role_of_item(std::string_view word);
 
 struct Rights {
@@ -51,9 +53,11 @@ public:
     // The user's own item comes before that of his group. Null: the file has neither.
     const Rights* find(std::uint32_t uid, std::uint32_t gid) const;
     const Rights* find(Of which, std::uint32_t id) const;
+    using Who = std::pair<Of, std::uint32_t>;
+    const std::map<Who, Rights>& items() const { return items_; }
 
 private:
-    std::map<std::pair<Of, std::uint32_t>, Rights> items_;
+    std::map<Who, Rights> items_;
 };
 
 }  // namespace motet::config

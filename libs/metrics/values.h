@@ -5,7 +5,7 @@
 //
 //   worker:      override Engine::values(ValueWriter&) and add your values; the frame begins and commits.
 //   membership:  membership/status_values.cpp
-//   supervisor:  supervisor/report.cpp
+//   supervisor:  supervisor/status.cpp
 //
 // All values of a process are written at once: what is not written again is gone. At most five times a second (frame). Names
 // in use: Corosync's own where it has one (cmap_keys(7)); else stats.worker.<process>.<name>. Which process may publish

@@ -152,6 +152,23 @@ std::vector<Rule> metrics() {
     return rules;
 }
 
+// A worker with threads, which were started before, that writes to files it was given.
+std::vector<Rule> admin() {
+    std::vector<Rule> rules = worker();
+    rules.insert(rules.end(), {
+        {SCMP_SYS(write), {}},
+        {SCMP_SYS(sendfile), {}},                                  // to a pipe or a terminal
+        {SCMP_SYS(sendfile64), {}},
+        {SCMP_SYS(fdatasync), {}},
+        {SCMP_SYS(futex), {}},                                     // new records; locks between threads
+        {SCMP_SYS(nanosleep), {}},
+        {SCMP_SYS(clock_nanosleep), {}},
+        {SCMP_SYS(set_robust_list), {}},                           // a thread that is just beginning
+        {SCMP_SYS(rseq), {}},
+    });
+    return rules;
+}
+
 // Parsing bytes it already holds: asks for names over a socket it was given, writes the snapshot into a memory file.
 std::vector<Rule> config() {
     std::vector<Rule> rules = runtime();
@@ -278,6 +295,8 @@ std::vector<Rule> rules_of(Profile profile) {
         case Profile::metrics: return metrics();
         case Profile::membership: return membership();
         case Profile::membership_devices: return membership_devices();
+        case Profile::admin: return admin();
+        case Profile::flight_data:
         case Profile::lookup:
         case Profile::worker: break;
     }
@@ -298,21 +317,7 @@ Status add(scmp_filter_ctx filter, const Rule& rule, std::uint32_t action) {
 
 }  // namespace
 
-bool has_filter(Profile profile) {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    (void)profile;   // a sanitizer's runtime opens, forks and maps as it likes
-    return false;
-#else
-    return profile != Profile::lookup;
-#endif
-}
-
-std::string call_name(int number) {
-    char* const name = seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE, number);
-    std::string out = name != nullptr ? name : "?";
-    std::free(name);
-    return out;
-}
+bool has_filter(Profile profile) { return kHasFilters && !keeps_files(profile); }
 
 Status load_filter(Profile profile) {
     if (const Status answered = answer_refusals(); !answered) return answered.error();
@@ -324,7 +329,7 @@ Status load_filter(Profile profile) {
     seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_LOG, can_name_refusals() ? 0 : 1);
     seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_OPTIMIZE, 2);
     // Threads that run already come under it too.
-    seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_TSYNC, profile == Profile::membership || profile == Profile::membership_devices ? 1 : 0);
+    seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_TSYNC, profile == Profile::membership || profile == Profile::membership_devices || profile == Profile::admin ? 1 : 0);
     for (const Rule& rule : deadly())
         if (const Status added = add(filter.get(), rule, SCMP_ACT_KILL_PROCESS); !added) return added.error();
     for (const Rule& rule : rules_of(profile)) {

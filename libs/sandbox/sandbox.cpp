@@ -18,6 +18,7 @@
 #include <span>
 #include <thread>
 
+#include "libs/base/log.h"
 #include "libs/sandbox/profiles.h"
 
 #ifndef PR_SET_MDWE
@@ -65,7 +66,7 @@ Result<Who> identity(const Options& options, Report& report) {
 // Where there is nothing to open, nobody to talk to and no foreign object to name.
 Status take_room(Profile profile, Report& report) {
     std::string missing;
-    if (profile == Profile::lookup) return Done{};
+    if (keeps_files(profile)) return Done{};
     if (profile == Profile::config) {
         if (missing = make_own_room(); !missing.empty()) missing = "own namespaces (" + missing + ")";
     } else if (profile == Profile::membership_devices) {
@@ -114,8 +115,11 @@ Status drop_capabilities(const Who& who, Report& report) {
 Status set_limits(const Options& options) {
     struct Limit { int which; const char* name; std::uint64_t value; };
     const bool worker = options.profile == Profile::worker || options.profile == Profile::metrics, membership = options.profile == Profile::membership || options.profile == Profile::membership_devices;
-    std::vector<Limit> limits = {{RLIMIT_CORE, "core size", 0}, {RLIMIT_MSGQUEUE, "message queues", 0}, {RLIMIT_NPROC, "processes", 0},
-                                 {RLIMIT_FSIZE, "file size", worker || options.profile == Profile::lookup ? 0 : kFileMax}};
+    std::vector<Limit> limits = {{RLIMIT_CORE, "core size", 0}, {RLIMIT_MSGQUEUE, "message queues", 0}};
+    if (options.profile != Profile::admin) {   // which has threads to start, and log files of any length
+        limits.push_back({RLIMIT_NPROC, "processes", 0});
+        limits.push_back({RLIMIT_FSIZE, "file size", worker || options.profile == Profile::lookup ? 0 : kFileMax});
+    }
     if (!membership) {   // which pins its memory and has its class already
         limits.push_back({RLIMIT_MEMLOCK, "locked memory", 0});
         limits.push_back({RLIMIT_RTPRIO, "real-time priority", 0});
@@ -180,6 +184,7 @@ Result<Report> enter(const Options& options) {
     Report report;
     if (!options.protect) {
         report.missing.emplace_back("anything: it was asked not to confine itself");
+        if (options.start_threads) options.start_threads();
         return report;
     }
     const pid_t parent = getppid();
@@ -198,10 +203,14 @@ Result<Report> enter(const Options& options) {
     if (getppid() != parent) return error("sandbox: the supervisor is gone");
 
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return error("sandbox: PR_SET_NO_NEW_PRIVS: %s", std::strerror(errno));
-    if (options.profile == Profile::lookup) return report;
+    if (keeps_files(options.profile)) return report;
     prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);   // Linux before 6.3: the filter alone refuses PROT_EXEC
     const bool devices = options.profile == Profile::membership_devices;
     landlock_everything(devices ? std::span<const Reachable>(kDevices) : std::span<const Reachable>(), report);
+    if (options.start_threads) {
+        options.start_threads();
+        if (const Status set = limit(RLIMIT_NPROC, "processes", 0); !set) return set.error();
+    }
     if (!has_filter(options.profile) || !options.list) {
         report.missing.emplace_back(options.list ? "system-call list (built with sanitizers)" : "system-call list (not asked for)");
         return report;
@@ -218,6 +227,17 @@ Result<Identity> parse_identity(const char* text) {
     const auto [stop, second] = std::from_chars(colon + 1, end, out.gid);
     if (second != std::errc() || stop != end || out.uid == 0 || out.gid == 0) return error("--become %s: UID:GID, neither of them 0, is needed", text);
     return out;
+}
+
+bool take_options(int argc, char** argv, Options& sandbox) {
+    for (int i = 1; i + 1 < argc; i += 2) {
+        const std::string_view option = argv[i];
+        if (log::Level level; option == "--log-level" && log::parse_level(argv[i + 1], level)) log::set_level(level);
+        else if (option == "--unprotected") sandbox.protect = std::string_view(argv[i + 1]) != "yes";
+        else if (const auto who = option == "--become" ? parse_identity(argv[i + 1]) : error("unknown option"); who) sandbox.become = *who;
+        else return false;
+    }
+    return argc % 2 == 1;
 }
 
 Status start_threads(const std::optional<Identity>& become, const std::function<void()>& start) {

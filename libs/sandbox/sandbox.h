@@ -22,7 +22,10 @@ enum class Profile : std::uint8_t {
     metrics,      // a worker without rings that accepts connections on a socket it was given
     membership,   // owns the network: a longer list, in the same file
     membership_devices,   // the same for RDMA: devices are opened by name, behind enter() and again after a failure
+    admin,        // a worker without rings that has threads, and writes to files it was given
+    flight_data,  // as `lookup`, and it may write: libqb opens its files by name
 };
+inline bool keeps_files(Profile profile) { return profile == Profile::lookup || profile == Profile::flight_data; }
 
 struct Options {
     Profile profile = Profile::worker;
@@ -34,6 +37,7 @@ struct Options {
     int death_signal = SIGKILL;            // sent to us when the supervisor dies
     bool protect = true;                   // false: nothing is done at all, for measuring what it costs
     bool list = true;                      // false: all but the system-call list, to show what the other layers hold
+    std::function<void()> start_threads = {};   // of Profile::admin: called when only the system-call list is still to come
 };
 
 struct Report {
@@ -46,6 +50,9 @@ inline constexpr int kExitCode = 112;
 
 // "--become UID:GID" of a child's command line. An error names what was given.
 Result<Identity> parse_identity(const char* text);
+
+// That, --unprotected and --log-level, for a child that has no other options. False: it has.
+bool take_options(int argc, char** argv, Options& sandbox);
 
 // Runs `start`, which starts threads, as the user that enter() will become and without a capability to inherit; the caller keeps
 // its own rights for what is still to be opened. Both belong to each thread, so enter() could not take them from threads that run.

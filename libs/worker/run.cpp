@@ -18,22 +18,6 @@ constexpr Duration kMemoryPatience = milliseconds(500);
 constexpr int kMemoryPause_ms = 10;
 constexpr const char* kUsage = "options are --log-level error|warning|notice|info|debug and --become UID:GID; this program is started by motet";
 
-bool take_options(int argc, char** argv, sandbox::Options& sandbox) {
-    for (int i = 1; i + 1 < argc; i += 2) {
-        const std::string_view option = argv[i];
-        if (log::Level level; option == "--log-level" && log::parse_level(argv[i + 1], level)) {
-            log::set_level(level);
-        } else if (option == "--unprotected") {
-            sandbox.protect = std::string_view(argv[i + 1]) != "yes";
-        } else if (const auto who = option == "--become" ? sandbox::parse_identity(argv[i + 1]) : error("unknown option"); who) {
-            sandbox.become = *who;
-        } else {
-            return false;
-        }
-    }
-    return argc % 2 == 1;
-}
-
 bool hello(const std::vector<std::string>& missing) {
     std::string lines;
     for (const std::string& one : missing) lines += one + "\n";
@@ -75,7 +59,7 @@ void wait_for_memory() {
 
 int run(int argc, char** argv, const Program& program) {
     sandbox::Options sandbox{.profile = sandbox::Profile::worker, .user = program.user};
-    if (!take_options(argc, argv, sandbox)) {
+    if (!sandbox::take_options(argc, argv, sandbox)) {
         log::write(log::Level::error, "%s: %s", program.name, kUsage);
         return 2;
     }

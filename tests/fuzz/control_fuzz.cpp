@@ -8,7 +8,7 @@
 #include "libs/config/live.h"
 #include "libs/control/control.h"
 #include "libs/feed/feed.h"
-#include "supervisor/reader/names.h"
+#include "reader/names.h"
 #include "tests/fuzz/driver.h"
 #include "tests/fuzz/engine_rig.h"
 #include "workers/confdb/pages.h"

@@ -6,8 +6,8 @@
 #include <exception>
 #include <map>
 
-#include "supervisor/reader/compile.h"
-#include "supervisor/reader/document.h"
+#include "reader/compile.h"
+#include "reader/document.h"
 #include "tests/fuzz/driver.h"
 
 namespace {

@@ -4,10 +4,10 @@
 #include <exception>
 
 #include "libs/config/changes.h"
-#include "supervisor/reader/compile.h"
-#include "supervisor/reader/convert.h"
+#include "reader/compile.h"
+#include "reader/convert.h"
 #include "tests/fuzz/driver.h"
-#include "tests/unit/supervisor/reader/in_force.h"
+#include "tests/unit/reader/in_force.h"
 #include "workers/confdb/fill.h"
 #include "libs/config/quorum_settings.h"
 

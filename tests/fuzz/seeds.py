@@ -76,7 +76,7 @@ class Seeds:
                 self.put("file_edit", f"pair.{name}.{edit}", bytes((edit,)) + text.encode())
         self.put("reader", "repeated", b"c" + REPEATED.encode())
         self.put("reader", "dotted", b"y" + (HEAD + NODES + DOTTED).encode())
-        faults = (self.src / "tests/unit/supervisor/reader/broken.txt").read_text().splitlines()
+        faults = (self.src / "tests/unit/reader/broken.txt").read_text().splitlines()
         pairs = [line.split(" | ") for line in faults if " | " in line and not line.startswith("#")]
         for i, fault in enumerate(self.random.sample(pairs, min(60, len(pairs)))):
             text = fault[1].replace("\\n", "\n")

@@ -10,7 +10,7 @@
 #include "libs/config/totem_settings.h"
 #include "membership/transport/key.h"
 #include "membership/transport/knet/notes.h"
-#include "supervisor/keyfile.h"
+#include "supervisor/configuration/keyfile.h"
 #include "tests/fuzz/driver.h"
 #include "workers/sam/core_monitors.h"
 
@@ -23,11 +23,8 @@ void key(ByteView bytes) {
     static const std::string path = "/tmp/fuzz-authkey-" + std::to_string(getpid());
     const int file = open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0400);
     MOTET_ASSERT(file >= 0 && write(file, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()));
-    config::Snapshot snapshot;
-    snapshot.set("totem.crypto_cipher", "aes256"), snapshot.set("totem.crypto_hash", "sha256");
-    snapshot.set(std::string(config::kKeyfile), path);
     {
-        const auto sealed = supervisor::open_key(snapshot, {});
+        const auto sealed = supervisor::open_key(path, {});
         const bool good = bytes.size() >= config::kKeyBytesMin && bytes.size() <= config::kKeyBytesMax;
         MOTET_ASSERT(good == static_cast<bool>(sealed), "%zu bytes", bytes.size());
         if (sealed) {

@@ -1,7 +1,7 @@
 # The tests of make check.
 integration_tests = \
 	tests/integration/abi_built.sh \
-	tests/integration/api_conformance.py \
+	tests/integration/admin.py tests/integration/api_conformance.py \
 	tests/integration/cfg.py \
 	tests/integration/cfg_compare.py \
 	tests/integration/children.py \

@@ -9,7 +9,7 @@ import pathlib
 import re
 import sys
 
-TOPS = ("libs", "membership", "workers", "supervisor", "tools", "tests")
+TOPS = ("libs", "membership", "workers", "supervisor", "admin", "reader", "tools", "tests")
 SUFFIXES = (".h", ".hpp", ".c", ".cpp")
 
 # What a pure room may include of the system: value types, nothing that reads a clock, a file or a socket.

@@ -28,11 +28,19 @@ DEFINED = ("MOTET_VERSION", "MOTET_LIBEXECDIR", "MOTET_SYSCONFDIR", "MOTET_RUNDI
 FLAGS += [f'-D{name}="/{name.lower()}"' for name in DEFINED]
 
 
-def new_files() -> list[str] | None:
-    """Files added since then; None where the history does not reach back so far."""
-    git = ["git", "diff", "--name-only", "--diff-filter=A", "--find-renames", FIRST_RELEASE]
+def changes(*between: str) -> list[list[str]] | None:
+    git = ["git", "diff", "--name-status", "--find-renames", "-l0", *between]
     answer = subprocess.run(git, capture_output=True, text=True)
-    return answer.stdout.split() if answer.returncode == 0 else None
+    return [line.split("\t") for line in answer.stdout.splitlines()] if answer.returncode == 0 else None
+
+
+def new_files() -> list[str] | None:
+    """Files added since then, followed through renames release by release; None where the history does not reach back so far."""
+    released, since = changes(FIRST_RELEASE, LAST_RELEASE), changes(LAST_RELEASE)
+    if released is None or since is None:
+        return None
+    names = {change[1] for change in released if change[0] == "A"}
+    return sorted(names | {change[-1] for change in since if change[0] == "A" or change[1] in names})
 
 
 def reads(name: str, found: set[str]) -> set[str]:

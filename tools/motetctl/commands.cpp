@@ -57,8 +57,9 @@ int run_timing(const Invocation& invocation) {
 // What keeps the probe from looking says nothing about the node.
 int run_health(const Invocation& invocation) {
     if (!invocation.words.empty()) return refuse_words(invocation), static_cast<int>(Health::unknown);
-    const Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    const bool barred = !answer && access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT;
+    bool barred = false;
+    const Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
+    barred = barred || (access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT);
     const Diagnosis found =
         answer ? health::diagnose(*answer) : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
     std::puts(invocation.json ? dumped({{"schema", kSchema}, {"health", found.as_json()}}).c_str() : found.line().c_str());

@@ -44,11 +44,9 @@ bool number(std::string_view text, T& out) {
     return problem == std::errc{} && end == text.data() + text.size();
 }
 
-}  // namespace
-
-Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms) {
+// All that comes until the connection ends.
+Result<std::string> exchange(const std::string& runtime_dir, const std::string& request, std::int64_t until, int limit_ms) {
     const std::string path = runtime_dir + "/control.sock";
-    const std::int64_t until = now_ms() + limit_ms;
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path) return error("%s: too long for a socket's path. Use a shorter --runtime-dir.", path.c_str());
@@ -64,19 +62,35 @@ Result<Answer> ask(const std::string& runtime_dir, const std::string& request, i
         poll(nullptr, 0, 50);
     }
     const std::string line = request + "\n";
-    if (send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(line.size()))
+    if (send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(line.size()) && errno != EPIPE)
         return error("%s: the request could not be sent: %s", path.c_str(), std::strerror(errno));
     std::string text;
     for (char bytes[65536];;) {
         if (!wait(socket.get(), POLLIN, until)) return silent(path, limit_ms);
         const ssize_t size = recv(socket.get(), bytes, sizeof bytes, 0);
-        if (size == 0) break;
+        if (size == 0 || (size < 0 && errno == ECONNRESET)) break;
         if (size < 0 && (errno == EAGAIN || errno == EINTR)) continue;
         if (size < 0) return error("%s: motet went away while answering: %s", path.c_str(), std::strerror(errno));
         text.append(bytes, static_cast<std::size_t>(size));
         if (text.size() > kAnswerMax) return error("%s: the answer is larger than %zu bytes", path.c_str(), kAnswerMax);
     }
-    return parse_answer(text);
+    return text;
+}
+
+}  // namespace
+
+// A motet-admin that is being replaced ends its connections, and its successor is there in a moment.
+Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms, bool* withheld) {
+    constexpr std::string_view kAgain = "again ";
+    constexpr int kPauseMs = 50;
+    for (const std::int64_t until = now_ms() + limit_ms;; poll(nullptr, 0, kPauseMs)) {
+        const Result<std::string> text = exchange(runtime_dir, request, until, limit_ms);
+        if (!text) return text.error();
+        const bool refused = text->starts_with("error "), again = text->starts_with(kAgain);
+        if (withheld != nullptr) *withheld = refused || again;
+        Result<Answer> answer = parse_answer(again ? "error " + text->substr(kAgain.size()) : *text);
+        if (answer || refused || now_ms() + 4 * kPauseMs >= until) return answer;
+    }
 }
 
 bool is_down(const std::string& runtime_dir) {

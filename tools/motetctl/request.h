@@ -1,4 +1,4 @@
-// One request to the supervisor's control socket, with a limit on the waiting.
+// One request to the node's control socket, with a limit on the waiting.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -14,8 +14,8 @@ inline constexpr std::size_t kAnswerMax = 8u << 20;  // bytes
 using health::Answer;
 using health::Section;
 
-// An error is one line for the administrator.
-Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms);
+// An error is one line for the administrator. `withheld`: the node runs, and has said why it gives no answer.
+Result<Answer> ask(const std::string& runtime_dir, const std::string& request, int limit_ms, bool* withheld = nullptr);
 // No motet listens there, as opposed to one that does not answer or does not let this user in.
 bool is_down(const std::string& runtime_dir);
 // The answer's text taken apart; an error if it is cut or malformed.

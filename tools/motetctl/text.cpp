@@ -85,6 +85,10 @@ Printed print_status(const Answer& answer, bool json) {
             out += line("Key", (file.empty() ? "in the file" : file) + ", fingerprint " + key);
         out += "Members\n" + member_lines(membership, "  ");
     }
+    std::string grants;
+    for (const auto& [list, word] : {std::pair("granted_users", "user "), {"granted_groups", "group "}})
+        for (const Json& id : list_of(supervisor, list)) grants += (grants.empty() ? "" : ", ") + (word + printable(id.dump()));
+    if (!grants.empty()) out += line("Grants", grants + " (admin, unless uidgid gives a role)");
     out += children_lines(supervisor);
 
     std::string notices;

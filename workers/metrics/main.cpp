@@ -41,17 +41,6 @@ bool say(control::Type type, std::string_view body = {}) {
     std::_Exit(1);
 }
 
-bool take_options(int argc, char** argv, sandbox::Options& sandbox) {
-    for (int i = 1; i + 1 < argc; i += 2) {
-        const std::string_view option = argv[i];
-        if (log::Level level; option == "--log-level" && log::parse_level(argv[i + 1], level)) log::set_level(level);
-        else if (option == "--unprotected") sandbox.protect = std::string_view(argv[i + 1]) != "yes";
-        else if (const auto who = option == "--become" ? sandbox::parse_identity(argv[i + 1]) : error("unknown option"); who) sandbox.become = *who;
-        else return false;
-    }
-    return argc % 2 == 1;
-}
-
 class Server {
 public:
     explicit Server(loop::Poller poller) : poller_(std::move(poller)) {}
@@ -149,7 +138,7 @@ private:
 
 int main(int argc, char** argv) {
     sandbox::Options sandbox{.profile = sandbox::Profile::metrics, .user = "motet-metrics", .open_files_max = kOpenFilesMax, .address_space_max = kAddressSpaceMax};
-    if (!take_options(argc, argv, sandbox)) {
+    if (!sandbox::take_options(argc, argv, sandbox)) {
         log::write(log::Level::error, "motet-metrics: options are --log-level error|warning|notice|info|debug and --become UID:GID; this program is started by motet");
         return 2;
     }

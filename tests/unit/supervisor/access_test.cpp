@@ -1,4 +1,4 @@
-#include "supervisor/access.h"
+#include "supervisor/clients/access.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -74,6 +74,24 @@ TEST(Access, TheUsersItemComesBeforeTheGroupsAndBothBeforeAGrant) {
     EXPECT_EQ(access.rights(9, 9).role, Role::admin);
     EXPECT_EQ(access.rights(10, 0).role, Role::admin);
     EXPECT_EQ(access.rights(0, 8).role, Role::root);
+}
+
+TEST(Access, RemovingAnItemRaisesNoRight) {
+    config::Snapshot s;
+    for (const char* item : {"uid.7", "gid.8", "uid.20"}) s.set("uidgid.config." + std::string(item) + ".role", "read");
+    Access access(s);
+    access.set(Access::Of::group, 8, true);
+    access.set(Access::Of::user, 9, true);
+    access.set(Access::Of::group, 10, true);
+    access.configure(config::Snapshot{});
+    EXPECT_FALSE(allows(access, 98, 8)) << "by the grant for the same group";
+    EXPECT_FALSE(allows(access, 9, 8)) << "by his own grant, below the item of his group";
+    EXPECT_FALSE(allows(access, 7, 10)) << "by that of his group, below his own item";
+    EXPECT_FALSE(allows(access, 20, 0)) << "by group 0";
+    EXPECT_TRUE(allows(access, 9, 99) && allows(access, 98, 10));
+    EXPECT_EQ(access.granted(Access::Of::group), std::vector<std::uint32_t>{10});
+    access.set(Access::Of::user, 7, true);
+    EXPECT_TRUE(allows(access, 7, 8)) << "a new grant";
 }
 
 TEST(Access, AKeyOfTheNodeThatNoListNamesIsRoots) {

@@ -1,5 +1,5 @@
 // What children are given of the configuration holds no key of the cluster.
-#include "supervisor/configuration.h"
+#include "supervisor/configuration/configuration.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // Control groups, played by files.
-#include "supervisor/cpu_group.h"
+#include "supervisor/machine/cpu_group.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "supervisor/fdstore.h"
+#include "supervisor/clients/fdstore.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <cstring>
 #include <vector>
 
-#include "supervisor/plan.h"
+#include "supervisor/children/plan.h"
 
 namespace motet::supervisor {
 namespace {

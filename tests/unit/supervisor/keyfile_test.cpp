@@ -1,5 +1,5 @@
 // What tells one new key of the cluster from another. That the file is checked is tested with whole nodes.
-#include "supervisor/keyfile.h"
+#include "supervisor/configuration/keyfile.h"
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>

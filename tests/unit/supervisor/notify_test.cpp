@@ -1,5 +1,5 @@
 // The service manager, played by a socket of our own.
-#include "supervisor/notify.h"
+#include "supervisor/machine/notify.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

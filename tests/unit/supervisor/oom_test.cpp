@@ -1,5 +1,5 @@
 // Scores in a process of our own: raising them is everybody's right, lowering them back is not.
-#include "supervisor/oom.h"
+#include "supervisor/machine/oom.h"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>

@@ -1,5 +1,5 @@
 // Every message that a child could send, against what each child may ask for.
-#include "supervisor/permissions.h"
+#include "supervisor/children/permissions.h"
 
 #include <gtest/gtest.h>
 
@@ -72,6 +72,28 @@ TEST(Permissions, WhatTheSupervisorSaysNobodySaysToIt) {
         EXPECT_EQ(granted(type), "") << static_cast<int>(type);
         EXPECT_EQ(permission(kChildren[kMembership], true, type), Permission::refused) << static_cast<int>(type);
     }
+}
+
+TEST(EventKinds, BelongToTheChildThatKnows) {
+    const auto reporters = [](EventKind kind) {
+        std::string names;
+        for (const ChildPlan& child : kChildren)
+            if (event_kind(child, &child == kChildren, static_cast<std::uint64_t>(kind)) == kind) names += child.name;
+        return names;
+    };
+    EXPECT_EQ(reporters(EventKind::view), "membership");
+    EXPECT_EQ(reporters(EventKind::quorum), "quorum");
+    EXPECT_EQ(event_kind(kChildren[0], true, 257), EventKind::none);
+}
+
+TEST(Permissions, OnlyAdminHasFilesOpenedAndLinesSent) {
+    const Plan plan;
+    for (const Type type : {Type::open_file, Type::system_log}) {
+        EXPECT_EQ(granted(type), "");
+        EXPECT_EQ(permission(plan[plan.admin()], false, type), Permission::granted);
+    }
+    for (const Type type : {Type::access, Type::change, Type::shutdown, Type::operation, Type::event})
+        EXPECT_EQ(permission(plan[plan.admin()], false, type), Permission::refused);
 }
 
 TEST(Permissions, AMessageOfALaterReleaseIsNoCrime) {

@@ -1,5 +1,5 @@
 // The children a node has: our own and those of its configuration.
-#include "supervisor/plan.h"
+#include "supervisor/children/plan.h"
 
 #include <gtest/gtest.h>
 
@@ -17,7 +17,8 @@ config::Snapshot with(std::initializer_list<std::pair<const char*, const char*>>
 TEST(Plan, WithoutForeignServicesItIsTheTable) {
     const Result<Plan> plan = Plan::make({});
     ASSERT_TRUE(plan);
-    ASSERT_EQ(plan->size(), std::size(kChildren));
+    ASSERT_EQ(plan->size(), std::size(kChildren) + 1);
+    EXPECT_TRUE((*plan)[plan->admin()].is_admin);
     EXPECT_EQ((*plan)[kMembership].services, 0u);
 }
 
@@ -26,7 +27,7 @@ TEST(Plan, AForeignServiceIsOneMoreWorkerAfterOurs) {
                                          {"services.1.name", "beta"}, {"services.1.program", "/opt/beta"}, {"services.1.id", "63"}, {"services.1.user", "beta"}}));
     ASSERT_TRUE(made) << made.error().text;
     const Plan plan = std::move(*made);   // the texts move with it
-    ASSERT_EQ(plan.size(), std::size(kChildren) + 2);
+    ASSERT_EQ(plan.size(), std::size(kChildren) + 3);
     const ChildPlan& one = plan[std::size(kChildren)];
     EXPECT_EQ(std::string_view(one.name), "counter");
     EXPECT_EQ(std::string_view(one.program), "engine");
@@ -35,6 +36,12 @@ TEST(Plan, AForeignServiceIsOneMoreWorkerAfterOurs) {
     EXPECT_EQ(std::string_view(one.user), "motet-counter");
     EXPECT_EQ(one.services, service_set(42));
     EXPECT_EQ(std::string_view(plan[std::size(kChildren) + 1].user), "beta");
+}
+
+TEST(Plan, AForeignServiceMayBeCalledAdmin) {
+    const Result<Plan> plan = Plan::make(with({{"services.0.name", "admin"}, {"services.0.program", "/opt/admin"}, {"services.0.id", "42"}}));
+    ASSERT_TRUE(plan);
+    EXPECT_EQ(std::string_view((*plan)[plan->admin()].name), "motet-admin");
 }
 
 TEST(Plan, WhatTheReaderRefusesIsRefusedHereToo) {

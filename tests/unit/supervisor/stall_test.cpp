@@ -1,4 +1,4 @@
-#include "supervisor/stall.h"
+#include "supervisor/children/stall.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "supervisor/state_dir.h"
+#include "supervisor/machine/state_dir.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // The life of children on virtual time: every step is an event and a time in, a list of actions out.
-#include "supervisor/state.h"
+#include "supervisor/children/state.h"
 
 #include <gtest/gtest.h>
 
@@ -446,6 +446,20 @@ TEST(State, AForeignServiceThatNeverComesUpDoesNotEndTheNode) {
     }
     EXPECT_FALSE(state.stopping());
     EXPECT_TRUE(own.stopping());
+}
+
+TEST(State, TheOutlastingChildIsRestartedWhileTheOthersStopAndNobodyWaitsForIt) {
+    State state(3, 2, 2);
+    Actions out;
+    state.start({}, out);
+    for (const std::size_t child : {0U, 1U}) state.on_hello(child, {}, out);
+    EXPECT_EQ(state.phase(0), Phase::handed_over);
+    state.stop(0, {}, out);
+    state.on_exit(2, {}, out, {});
+    EXPECT_EQ(state.phase(2), Phase::launched);
+    for (const std::size_t child : {1U, 0U}) state.on_exit(child, {}, out, {});
+    EXPECT_EQ(out.back().kind, Action::Kind::quit);
+    EXPECT_EQ(state.phase(2), Phase::launched);
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "libs/metrics/status_page.h"
-#include "supervisor/child.h"
+#include "supervisor/children/child.h"
 
 namespace motet::supervisor {
 namespace {

@@ -1,5 +1,5 @@
 // What one supervisor leaves to the next: it comes back whole, or not at all.
-#include "supervisor/take_over.h"
+#include "supervisor/upgrade/take_over.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -9,9 +9,9 @@
 #include <csignal>
 #include <string>
 
-#include "supervisor/fdstore.h"
-#include "supervisor/plan.h"
-#include "supervisor/state.h"
+#include "supervisor/clients/fdstore.h"
+#include "supervisor/children/plan.h"
+#include "supervisor/children/state.h"
 
 namespace motet::supervisor {
 namespace {

@@ -1,8 +1,8 @@
 // When membership is made real-time, and when no more.
 #include <gtest/gtest.h>
 
-#include "supervisor/scheduling.h"
-#include "supervisor/urgency.h"
+#include "supervisor/machine/scheduling.h"
+#include "supervisor/machine/urgency.h"
 
 namespace motet::supervisor {
 namespace {

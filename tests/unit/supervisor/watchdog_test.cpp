@@ -1,5 +1,5 @@
 // The watchdog device, played by a file.
-#include "supervisor/watchdog.h"
+#include "supervisor/machine/watchdog.h"
 
 #include <gtest/gtest.h>
 #include <linux/watchdog.h>

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "supervisor/reader/compile.h"
+#include "reader/compile.h"
 #include "tests/unit/needs_knet.h"
 
 namespace motet::config {

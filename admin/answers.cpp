@@ -1,0 +1,63 @@
+#include "admin/answers.h"
+
+#include <algorithm>
+
+#include "libs/loop/loop.h"
+#include "libs/metrics/openmetrics.h"
+#include "libs/metrics/publishers.h"
+
+namespace motet::admin {
+namespace {
+
+std::int64_t age_of(std::int64_t written_ns) {
+    return std::max<std::int64_t>((loop::monotonic_now() - Instant{std::max<std::int64_t>(written_ns, 0)}).ms(), 0);
+}
+
+std::string shown_name(const std::string& page) { return page == "motet" ? "supervisor" : page; }
+
+}  // namespace
+
+std::string section(std::string_view name, std::string_view body, std::int64_t age_ms) {
+    return "section " + std::string(name) + " " + std::to_string(body.size()) + " " + std::to_string(age_ms) + "\n" + std::string(body) + "\n";
+}
+
+// A child's own text, as it stands on its page; whoever reads it trusts it no more than we do.
+health::Answer Answers::read() {
+    health::Answer all;
+    for (const metrics::MappedPages::Page& page : pages_) {
+        if (auto now = metrics::read_status(page.at, metrics::kStatusArea)) last_[page.name] = std::move(*now);
+        const auto last = last_.find(page.name);
+        all[shown_name(page.name)] = last == last_.end() ? health::Section() : health::Section{last->second.text, age_of(last->second.written_ns)};
+    }
+    for (const health::Json& child : health::list_of(health::section(all, "supervisor"), "children"))
+        if (health::number_of(child, "pid") == 0) all[health::text_of(child, "name")] = {};
+    return all;
+}
+
+std::string Answers::status(std::string_view request) {
+    std::string out;
+    for (const auto& [name, one] : read())
+        if (request == "status" || name == "supervisor" || (request == "members") == (name == "membership"))
+            out += section(name, one.body, one.age_ms);
+    return out;
+}
+
+std::string Answers::ignored_config() {
+    const std::string warning = health::text_of(health::section(read(), "supervisor"), "ignored_config");
+    return warning.empty() ? "" : section("warning", warning);
+}
+
+std::string Answers::values() const {
+    std::string out;
+    for (const metrics::MappedPages::Page& page : pages_) {
+        const metrics::Values values = metrics::read_values(metrics::values_area(page.at)).value_or(metrics::Values());
+        std::string body;
+        for (const metrics::NamedValue& value : values.all)
+            if (metrics::may_publish(page.name, value.name))
+                body += std::to_string(static_cast<unsigned>(value.type)) + " " + value.name + " " + printable(metrics::shown(value)) + "\n";
+        out += section(shown_name(page.name), body, values.written_ns == 0 ? -1 : age_of(values.written_ns));
+    }
+    return out;
+}
+
+}  // namespace motet::admin

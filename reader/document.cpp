@@ -1,0 +1,71 @@
+// From the bytes of a file to the right parser: what people, editors and shells put around a text is taken off here, or named.
+#include "reader/document.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "reader/text.h"
+
+namespace motet::reader {
+namespace {
+
+constexpr std::string_view kMark = "\xef\xbb\xbf";   // byte-order mark of UTF-8
+
+bool is_utf16(std::string_view text) {
+    if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) return true;
+    // Without a mark: every other byte of plain text is zero.
+    return text.size() >= 4 && ((text[0] == '\0') != (text[1] == '\0')) && ((text[2] == '\0') != (text[3] == '\0'));
+}
+
+// Without what no configuration contains; false and one problem otherwise.
+bool plausible(const std::string& file, const std::string& text, Problems& problems) {
+    if (text.size() > kFileMax) {
+        problems.fail({file}, "", "larger than " + std::to_string(kFileMax) + " bytes; this is not a configuration file, name the right one");
+        return false;
+    }
+    if (is_utf16(text)) {
+        problems.fail({file, 1, 1}, "", "saved as UTF-16, which Windows editors call Unicode and PowerShell writes; save it as UTF-8");
+        return false;
+    }
+    int line = 1;
+    std::size_t begin = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const auto c = static_cast<unsigned char>(text[i]);
+        if (c == '\n') ++line, begin = i + 1;
+        if ((c < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7f) {
+            problems.fail({file, line, static_cast<int>(i - begin) + 1}, "", "not text: a control character; remove it");
+            return false;
+        }
+    }
+    return true;
+}
+
+}  // namespace
+
+// The first line that can stand in one of them only decides. In YAML a colon stands in front of every brace.
+Syntax syntax_of(const std::string& text, Syntax otherwise) {
+    std::string_view rest = text;
+    if (rest.starts_with(kMark)) rest.remove_prefix(kMark.size());
+    while (!rest.empty()) {
+        const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
+        const std::string_view raw = rest.substr(0, end), line = trimmed(raw);
+        rest.remove_prefix(std::min(end + 1, rest.size()));
+        if (line.empty() || line[0] == '#' || is_fence(line)) continue;
+        if (line[0] == '{') return otherwise;     // YAML written as JSON, or a section without a name
+        if (line[0] == '-' || line[0] == '%' || line[0] == '?' || line[0] == '[') return Syntax::yaml;
+        const std::size_t colon = line.find(':'), brace = line.find('{');
+        if (brace < colon) return Syntax::corosync;
+        if (colon == line.size() - 1 || (colon != line.npos && trimmed(line.substr(colon + 1)).starts_with('#'))) return Syntax::yaml;
+    }
+    return otherwise;
+}
+
+Document parse(const std::string& file, std::string text, Syntax otherwise, Problems& problems) {
+    if (!plausible(file, text, problems)) return {};
+    if (text.starts_with(kMark)) text.erase(0, kMark.size());
+    if (text.find('\n') == text.npos) std::replace(text.begin(), text.end(), '\r', '\n');   // line ends of old Macintoshes
+    return syntax_of(text, otherwise) == Syntax::yaml ? parse_yaml(file, text, problems) : parse_corosync(file, text, problems);
+}
+
+}  // namespace motet::reader

@@ -1,0 +1,102 @@
+#include "reader/machine.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "libs/config/address.h"
+#include "libs/config/key_file.h"
+
+namespace motet::reader {
+namespace {
+
+using config::Finding;
+
+void key(const config::Snapshot& snapshot, std::vector<Finding>& out) {
+    const std::string path(snapshot.get_or(config::kKeyfile, ""));
+    if (path.empty()) return;  // none is needed, or it stands in the file itself
+    struct stat file {};
+    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    const int failure = errno;
+    if (fd < 0 && failure == EACCES && geteuid() != 0) {
+        out.push_back({.warning = true,
+                       .key = "totem.keyfile",
+                       .text = path + " can be looked at by root only; run the check as root"});
+        return;
+    }
+    std::string fault = fd < 0 ? config::key_file_missing(path, failure) : "";
+    if (fd >= 0 && fstat(fd, &file) == 0) fault = config::key_file_fault(path, file);
+    if (fd >= 0) close(fd);
+    if (!fault.empty()) out.push_back({.key = "totem.keyfile", .text = fault});
+}
+
+// The node starts without a log file, so this is a warning.
+void log_file(const std::string& name, const std::string& path, std::vector<Finding>& out) {
+    if (path.empty() || access(path.c_str(), W_OK) == 0) return;
+    const std::string folder = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
+    const auto warn = [&](const std::string& text) {
+        out.push_back({.warning = true, .key = name, .text = path + " cannot be written: " + text});
+    };
+    if (errno != ENOENT) return warn(std::string(std::strerror(errno)) + "; correct its permissions");
+    if (access(folder.c_str(), F_OK) != 0) return warn("the folder " + folder + " does not exist; make it");
+    if (access(folder.c_str(), W_OK) != 0)
+        warn(folder + ": " + std::strerror(errno) + "; correct the folder's permissions");
+}
+
+void log_files(const config::Snapshot& snapshot, std::vector<Finding>& out) {
+    constexpr std::string_view kTo = "to_logfile", kSection = "logging.";
+    const std::string shared(snapshot.get_or("logging.logfile", ""));
+    for (auto i = snapshot.entries().lower_bound(kSection); i != snapshot.entries().end() && i->first.starts_with(kSection);
+         ++i) {
+        if (!i->first.ends_with(kTo) || i->second != "yes") continue;
+        const std::string name = i->first.substr(0, i->first.size() - kTo.size()) + "logfile";
+        log_file(name, std::string(snapshot.get_or(name, shared)), out);
+    }
+}
+
+bool is_here(const std::string& text, const config::Host& host) {
+    const auto address = config::parse_address(text);
+    return address && (address->loopback() ||
+                       std::any_of(host.addresses.begin(), host.addresses.end(),
+                                   [&address](const std::string& own) { return config::parse_address(own) == address; }));
+}
+
+}  // namespace
+
+std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host) {
+    std::vector<Finding> out;
+    const config::TotemSettings settings = config::derive(snapshot);
+    const std::uint64_t local = snapshot.number_or(config::kLocalPosition, UINT64_MAX);
+    if (local >= settings.nodes.size()) return out;
+    const config::NodeSettings& self = settings.nodes[static_cast<std::size_t>(local)];
+    const bool named =
+        !self.name.empty() && self.name.substr(0, self.name.find('.')) == host.name.substr(0, host.name.find('.'));
+    const bool addressed = std::any_of(self.addresses.begin(), self.addresses.end(),
+                                       [&host](const std::string& text) { return is_here(text, host); });
+    if (!named && !addressed) {
+        out.push_back({.warning = true,
+                       .key = "",
+                       .text = "node " + (self.name.empty() ? std::to_string(self.id) : self.name) +
+                               " is another machine: its key, log files and addresses are looked at by a check there"});
+        return out;
+    }
+    for (std::size_t link = 0; link < self.addresses.size(); ++link) {
+        if (self.addresses[link].empty() || is_here(self.addresses[link], host)) continue;
+        // knet binds to an address before it is there, and so does udps if another link has its own.
+        const bool can_wait =
+            settings.transport == config::Transport::knet || (settings.transport == config::Transport::udps && addressed);
+        out.push_back({.warning = can_wait,
+                       .key = "nodelist.node." + std::to_string(local) + ".ring" + std::to_string(link) + "_addr",
+                       .text = self.addresses[link] + " is not an address of this machine now; " +
+                               (can_wait ? "the node is alone on this link until it is"
+                                         : "give it to an interface first, the node cannot start without it")});
+    }
+    key(snapshot, out);
+    log_files(snapshot, out);
+    return out;
+}
+
+}  // namespace motet::reader

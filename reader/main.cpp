@@ -1,0 +1,449 @@
+// motet-config: reads one configuration, tells everything that is wrong with it, or writes the snapshot. Two processes:
+// the one that was started keeps the network and the user database and only looks up names; its child has the bytes of
+// the files, enters the sandbox and parses.
+#include <dirent.h>
+#include <fcntl.h>
+#include <getopt.h>
+#include <limits.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <exception>
+#include <string>
+
+#include "libs/base/result.h"
+#include "libs/base/version.h"
+#include "libs/config/default_file.h"
+#include "libs/config/host.h"
+#include "libs/sandbox/sandbox.h"
+#include "reader/compile.h"
+#include "reader/convert.h"
+#include "reader/machine.h"
+#include "reader/print.h"
+#include "reader/running.h"
+
+namespace motet::reader {
+namespace {
+
+constexpr int kOk = 0, kBadConfiguration = 1, kBadUsage = 2, kCannot = 3, kNotYet = 4;
+constexpr std::size_t kAccessFilesMax = 256;          // files in uidgid.d
+constexpr std::size_t kAccessBytesMax = kFileMax;     // all of them together
+constexpr unsigned kTotalTimeout_s = 20;              // then the kernel ends us; names alone may take five
+
+constexpr const char* kUsage =
+    "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
+    "       motet-config --snapshot-fd N --report-fd N --changes\n"
+    "       motet-config --convert [--config FILE]\n"
+    "       motet-config --print-man | --print-default | --refresh-page\n"
+    "  --config FILE      in YAML or in Corosync's syntax, whichever its text shows\n"
+    "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
+    "  --node NAME-or-ID  the local node, where host name and address do not decide\n"
+    "  --check            only tell what is wrong, in the file and with this machine's key, log files and addresses\n"
+    "  --snapshot-fd N    write the validated configuration to this descriptor\n"
+    "  --running          the descriptor holds the configuration of a running node that is to take this one over\n"
+    "  --report-fd N      write what the supervisor needs to know to this descriptor, the warnings too\n"
+    "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
+    "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
+    "  --refresh-page     copy a manual page from standard input, with its parts from the schema printed anew\n"
+    "exit: 0 valid, 1 not valid (reasons on stderr), 2 usage, 3 could not do the work,\n"
+    "4 with --snapshot-fd: valid but for names of hosts that do not resolve now\n";
+
+struct Options {
+    std::string file, node;
+    std::string absolute;         // path of the file
+    bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
+    bool changes = false;
+    int snapshot_fd = -1, report_fd = -1;
+};
+
+bool parse_options(int argc, char** argv, Options& out) {
+    static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
+                                   {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
+                                   {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'},
+                                   {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
+                                   {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
+    for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
+        switch (c) {
+        case 'c': out.file = optarg; break;
+        case 'n': out.node = optarg; break;
+        case 'k': out.check = true; break;
+        case 'r': out.running = true; break;
+        case 'o': out.convert = true; break;
+        case 'g': out.changes = true; break;
+        case 't':
+        case 's': {
+            int& fd = c == 's' ? out.snapshot_fd : out.report_fd;
+            const char* end = optarg + std::strlen(optarg);
+            const auto [stop, failure] = std::from_chars(optarg, end, fd);
+            if (failure != std::errc() || stop != end || fd < 0) {
+                std::fprintf(stderr, "motet-config: --%s-fd %s: not a descriptor; give the number of an open one\n", c == 's' ? "snapshot" : "report", optarg);
+                return false;
+            }
+            break;
+        }
+        case 'm': out.print_man = true; break;
+        case 'p': out.refresh_page = true; break;
+        case 'd': out.print_default = true; break;
+        case 'h': out.help = true; break;
+        case 'v': out.version = true; break;
+        default: return false;
+        }
+    }
+    if (optind != argc) {
+        std::fprintf(stderr, "motet-config: unexpected argument %s\n", argv[optind]);
+        return false;
+    }
+    if (out.running && out.snapshot_fd < 0) {
+        std::fprintf(stderr, "motet-config: --running needs --snapshot-fd\n");
+        return false;
+    }
+    if (!out.check && !out.convert && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
+        std::fprintf(stderr, "motet-config: nothing to do; give --check or --snapshot-fd\n");
+        return false;
+    }
+    return true;
+}
+
+bool write_all(int fd, const void* data, std::size_t size) {
+    const char* at = static_cast<const char*>(data);
+    while (size > 0) {
+        const ssize_t n = write(fd, at, size);
+        if (n < 0 && errno == EINTR) continue;
+        if (n <= 0) return false;
+        at += n;
+        size -= static_cast<std::size_t>(n);
+    }
+    return true;
+}
+
+// One byte more than the limit, so that the parser sees the file was too large.
+Result<std::string> read_file(const std::string& path, std::size_t limit) {
+    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);   // a FIFO must not make us wait
+    if (fd < 0) return Error{"cannot be read: " + std::string(std::strerror(errno)) + "; name an existing file or correct its permissions"};
+    struct stat status{};
+    std::string text;
+    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
+        close(fd);
+        return Error{"is not a regular file; name the configuration file itself"};
+    }
+    char buffer[65536];
+    while (text.size() <= limit) {
+        const ssize_t n = read(fd, buffer, std::min(sizeof buffer, limit + 1 - text.size()));
+        if (n < 0 && errno == EINTR) continue;
+        if (n < 0) {
+            const int why = errno;
+            close(fd);
+            return Error{"cannot be read: " + std::string(std::strerror(why)) + "; check the disk it is on"};
+        }
+        if (n == 0) break;
+        text.append(buffer, static_cast<std::size_t>(n));
+    }
+    close(fd);
+    return text;
+}
+
+std::string default_path() {
+    const std::string file = config::default_file();
+    return file.empty() ? MOTET_SYSCONFDIR "/motet/motet.yaml" : file;
+}
+
+// The files of uidgid.d beside the configuration, by name; none if there is no such directory.
+Result<std::vector<Source>> read_access_files(const std::string& main) {
+    const std::size_t slash = main.rfind('/');
+    const std::string folder = (slash == main.npos ? std::string() : main.substr(0, slash + 1)) + "uidgid.d";
+    std::vector<Source> files;
+    DIR* directory = opendir(folder.c_str());
+    if (directory == nullptr) return files;
+    std::vector<std::string> names;
+    while (const dirent* entry = readdir(directory)) {
+        const std::string name = entry->d_name;
+        if (name.starts_with('.') || name.ends_with('~')) continue;
+        names.push_back(name);
+        if (names.size() > kAccessFilesMax) break;
+    }
+    closedir(directory);
+    if (names.size() > kAccessFilesMax) return Error{folder + ": more than " + std::to_string(kAccessFilesMax) + " files; remove what is not needed"};
+    std::sort(names.begin(), names.end());
+    std::size_t total = 0;
+    for (const std::string& name : names) {
+        const std::string path = folder + "/" + name;
+        struct stat status{};
+        if (stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) continue;
+        const auto text = read_file(path, kAccessBytesMax);
+        if (!text) return Error{path + ": " + text.error().text};
+        total += text->size();
+        if (total > kAccessBytesMax) return Error{folder + ": more than " + std::to_string(kAccessBytesMax) + " bytes; remove what is not needed"};
+        files.push_back({path, *text});
+    }
+    return files;
+}
+
+// What the supervisor has left on the descriptor; afterwards it is empty again.
+Result<Bytes> take_contents(int fd) {
+    Bytes bytes;
+    std::uint8_t buffer[65536];
+    for (ssize_t n; (n = pread(fd, buffer, sizeof buffer, static_cast<off_t>(bytes.size()))) != 0;) {
+        if (n < 0 || bytes.size() + static_cast<std::size_t>(n) > config::kSnapshotMax) return Error{"the running configuration cannot be read"};
+        bytes.insert(bytes.end(), buffer, buffer + n);
+    }
+    if (ftruncate(fd, 0) != 0 || lseek(fd, 0, SEEK_SET) != 0) return Error{std::string("the descriptor of the snapshot: ") + std::strerror(errno)};
+    return bytes;
+}
+
+Result<config::Snapshot> take_running(int fd) {
+    const Result<Bytes> bytes = take_contents(fd);
+    return bytes ? config::Snapshot::decode(*bytes) : bytes.error();
+}
+
+int write_result(int fd, const Bytes& bytes) {
+    if (write_all(fd, bytes.data(), bytes.size())) return kOk;
+    std::fprintf(stderr, "motet-config: the snapshot could not be written: %s\n", std::strerror(errno));
+    return kCannot;
+}
+
+void complain(const std::vector<std::string>& lines) {
+    std::string text;
+    for (const std::string& line : lines) text += line + "\n";
+    write_all(STDERR_FILENO, text.data(), text.size());
+}
+
+int apply_changes(const Options& options) {
+    const auto entered = sandbox::enter({.profile = sandbox::Profile::config, .user = "motet-config"});
+    const Result<Bytes> messages = entered ? take_contents(options.report_fd) : entered.error();
+    const Result<config::Snapshot> running = messages ? take_running(options.snapshot_fd) : messages.error();
+    if (!running) return complain({"motet-config: " + running.error().text}), kCannot;
+    std::vector<std::string> errors;
+    const config::Snapshot fresh = with_client_changes(*running, *messages, errors);
+    complain(errors);
+    const int written = write_result(options.report_fd, report_on(&*running, fresh).encode());
+    return written != kOk ? written : write_result(options.snapshot_fd, fresh.encode());
+}
+
+std::string standard_input() {
+    std::string text;
+    for (int c; (c = std::getchar()) != EOF;) text += static_cast<char>(c);
+    return text;
+}
+
+// Nothing but comments and empty lines.
+bool is_blank(std::string_view text) {
+    for (std::size_t at; (at = text.find_first_not_of(" \t\r\n")) != text.npos; text.remove_prefix(std::min(text.find('\n', at), text.size())))
+        if (text[at] != '#') return false;
+    return true;
+}
+
+// `path`: the absolute one of the file.
+int convert(const Input& input, const std::string& path) {
+    Problems problems;
+    const Document document = parse(input.main.name, input.main.text, syntax_by_name(input.main.name), problems);
+    if (problems.ok() && is_blank(input.main.text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
+    std::string lines;
+    for (const std::string& line : problems.lines()) lines += line + "\n";
+    Converted converted;
+    if (problems.ok() && !document.parts.empty()) converted = document.yaml ? to_corosync(document, path) : to_yaml(document, path);
+    for (const std::string& remark : converted.remarks) lines += input.main.name + ": warning: " + remark + "\n";
+    write_all(STDERR_FILENO, lines.data(), lines.size());
+    if (!problems.ok()) return kBadConfiguration;
+    return write_all(STDOUT_FILENO, converted.text.data(), converted.text.size()) ? kOk : kCannot;
+}
+
+// Everything that looks at a byte of the files. Runs in the child.
+int parse_in_sandbox(const Input& input, int names_socket, const Options& options) {
+    // What is missing here is missing for the workers too, and the supervisor reports it there.
+    const auto entered = sandbox::enter({.profile = sandbox::Profile::config, .user = "motet-config"});
+    if (!entered) {
+        std::fprintf(stderr, "motet-config: the sandbox could not be entered: %s\n", entered.error().text.c_str());
+        return kCannot;
+    }
+    if (options.convert) return convert(input, options.absolute);
+    RemoteNames names(names_socket);
+    Problems problems;
+    const config::Snapshot snapshot = compile(input, names, problems);
+    std::vector<std::string> lines = problems.lines();
+    if (options.report_fd >= 0) {
+        config::Report report = problems.ok() ? report_on(input.running ? &*input.running : nullptr, snapshot) : config::Report();
+        const auto errors = lines.begin() + static_cast<std::ptrdiff_t>(problems.warning_lines());
+        report.warnings.assign(lines.begin(), errors);
+        lines.erase(lines.begin(), errors);
+        if (problems.ok() && !input.running) {
+            const Result<config::TotemSettings> settings = config::totem_settings(snapshot, input.node_wanted, input.host);
+            if (!settings) return complain({settings.error().text}), kBadConfiguration;
+            report.node_id = settings->self().id;
+            report.node_name = settings->self().name;
+        }
+        if (write_result(options.report_fd, report.encode()) != kOk) return kCannot;
+    }
+    complain(lines);
+    if (!problems.ok()) return problems.for_now() ? kNotYet : kBadConfiguration;
+    return options.snapshot_fd < 0 ? kOk : write_result(options.snapshot_fd, snapshot.encode());
+}
+
+int child(const Input& input, int names_socket, const Options& options) {
+    try {
+        return parse_in_sandbox(input, names_socket, options);
+    } catch (const std::exception& e) {
+        std::fprintf(stderr, "%s: could not be parsed: %s; check it for damage\n", input.main.name.c_str(), e.what());
+        return kBadConfiguration;
+    }
+}
+
+int exit_code(int status) {
+    if (WIFEXITED(status)) return WEXITSTATUS(status) <= kNotYet ? WEXITSTATUS(status) : kCannot;
+    constexpr std::string_view kText = "motet-config: the parser was ended by a signal; the configuration was not read\n";
+    write_all(STDERR_FILENO, kText.data(), kText.size());
+    return kCannot;
+}
+
+// The parser has finished, perhaps without waiting for an answer: a lookup that still waits for the network ends with us.
+void on_child_ended(int) {
+    int status = 0;
+    if (waitpid(-1, &status, WNOHANG) > 0) _exit(exit_code(status));
+}
+
+// Whoever started us may have blocked or ignored what we rely on.
+void on_alarm(int) {
+    constexpr std::string_view kLate = "motet-config: the configuration was not read within 20 s; try again when the machine is less busy, and "
+                                       "check that its file system and the name server answer\n";
+    (void)!write(STDERR_FILENO, kLate.data(), kLate.size());
+    _exit(kCannot);
+}
+
+void prepare_signals() {
+    struct sigaction action{};
+    action.sa_handler = on_child_ended;
+    action.sa_flags = SA_NOCLDSTOP | SA_RESTART;
+    sigaction(SIGCHLD, &action, nullptr);
+    action.sa_handler = on_alarm;
+    sigaction(SIGALRM, &action, nullptr);
+    sigset_t ours;
+    sigemptyset(&ours);
+    sigaddset(&ours, SIGCHLD);
+    sigaddset(&ours, SIGALRM);
+    sigprocmask(SIG_UNBLOCK, &ours, nullptr);
+}
+
+int run(Options options) {
+    Input input;
+    input.main.name = options.file.empty() ? default_path() : options.file;
+    char here[PATH_MAX];
+    options.absolute = input.main.name.starts_with('/') || getcwd(here, sizeof here) == nullptr ? input.main.name : std::string(here) + "/" + input.main.name;
+    input.node_wanted = options.node;
+    input.anywhere = options.check;
+    const auto text = read_file(input.main.name, kFileMax);
+    if (!text) {
+        std::fprintf(stderr, "%s: %s\n", input.main.name.c_str(), text.error().text.c_str());
+        return kBadConfiguration;
+    }
+    input.main.text = *text;
+    auto access_files = read_access_files(input.main.name);
+    if (!access_files) {
+        std::fprintf(stderr, "%s\n", access_files.error().text.c_str());
+        return kBadConfiguration;
+    }
+    input.uidgid = std::move(*access_files);
+    input.host = config::this_host();
+    if (options.running) {
+        auto running = take_running(options.snapshot_fd);
+        if (!running) {
+            std::fprintf(stderr, "motet-config: %s\n", running.error().text.c_str());
+            return kCannot;
+        }
+        input.running = std::move(*running);
+    }
+
+    int pair[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
+        std::fprintf(stderr, "motet-config: no socket pair: %s\n", std::strerror(errno));
+        return kCannot;
+    }
+    prepare_signals();
+    alarm(kTotalTimeout_s);
+    const pid_t pid = fork();
+    if (pid < 0) {
+        std::fprintf(stderr, "motet-config: no second process: %s\n", std::strerror(errno));
+        return kCannot;
+    }
+    if (pid == 0) {
+        close(pair[0]);
+        signal(SIGALRM, SIG_DFL);                          // the parent's rings first, and says so
+        alarm(kTotalTimeout_s + 1);                        // not inherited
+        std::fflush(nullptr);
+        _exit(child(input, pair[1], options));
+    }
+    close(pair[1]);
+    if (options.snapshot_fd >= 0) close(options.snapshot_fd);
+    if (options.report_fd >= 0) close(options.report_fd);
+    // What is left here is looking up names for a parser that may have been taken over by what it read.
+    if (const auto bare = sandbox::enter({.profile = sandbox::Profile::lookup, .user = "motet-config"}); !bare) {
+        std::fprintf(stderr, "motet-config: %s\n", bare.error().text.c_str());
+        return kCannot;
+    }
+    setenv("RES_OPTIONS", "timeout:2 attempts:1", 0);      // before the first lookup: a dead name server must not hold us up
+    SystemNames names;
+    serve_names(pair[0], names);
+    close(pair[0]);                                        // so that nobody waits for an answer any more
+    for (;;) pause();                                      // until on_child_ended() or the alarm
+}
+
+// The file is read as for a start, by a process of its own; then its snapshot, which that process cannot change any more, is held
+// against this machine with the rights that motet would have.
+int check(Options options) {
+    const std::string file = options.file.empty() ? default_path() : options.file;
+    if (const auto ignored = config::ignored_file(file)) std::fprintf(stderr, "%s: warning: %s\n", file.c_str(), ignored->text.c_str());
+    signal(SIGCHLD, SIG_DFL);   // ignored, it would keep the child's exit code from us
+    const int memory = memfd_create("motet-check", MFD_CLOEXEC);
+    const pid_t pid = memory < 0 ? -1 : fork();
+    if (pid < 0) {
+        std::fprintf(stderr, "motet-config: no second process: %s\n", std::strerror(errno));
+        return kCannot;
+    }
+    if (pid == 0) {
+        options.snapshot_fd = memory;
+        _exit(run(options));
+    }
+    int status = 0;
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {}
+    if (const int code = WIFEXITED(status) ? WEXITSTATUS(status) : kCannot; code != kOk) return code == kNotYet ? kBadConfiguration : code;
+    const auto snapshot = take_running(memory);
+    if (!snapshot) {
+        std::fprintf(stderr, "motet-config: %s\n", snapshot.error().text.c_str());
+        return kCannot;
+    }
+    bool good = true;
+    for (const config::Finding& finding : look_at_machine(*snapshot, config::this_host())) {
+        std::fprintf(stderr, "%s: %s%s%s%s\n", file.c_str(), finding.warning ? "warning: " : "", finding.key.c_str(), finding.key.empty() ? "" : ": ", finding.text.c_str());
+        good = good && finding.warning;
+    }
+    if (!good) return kBadConfiguration;
+    return std::printf("%s: valid\n", file.c_str()) < 0 || std::fflush(stdout) != 0 ? kCannot : kOk;
+}
+
+}  // namespace
+}  // namespace motet::reader
+
+int main(int argc, char** argv) {
+    using namespace motet::reader;
+    Options options;
+    if (!parse_options(argc, argv, options)) {
+        std::fputs(kUsage, stderr);
+        return kBadUsage;
+    }
+    if (options.help) return std::fputs(kUsage, stdout) < 0 ? kCannot : kOk;
+    if (options.version) return std::printf("motet-config %s\n", motet::version()) < 0 ? kCannot : kOk;
+    if (options.print_man || options.print_default || options.refresh_page) {
+        const std::string text = options.refresh_page ? refreshed_page(standard_input()) : options.print_man ? manual_page() : default_file();
+        return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
+    }
+    if (options.changes) return apply_changes(options);
+    return options.check && options.snapshot_fd < 0 ? check(options) : run(options);
+}

@@ -1,0 +1,22 @@
+# motet-config. Its parts are a library of their own so that the tests can have them without main().
+noinst_LTLIBRARIES += reader/libreader.la
+reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
+	reader/canonical.cpp reader/canonical.h \
+	reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
+	reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
+	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \
+	reader/names.cpp reader/names.h reader/print.cpp reader/print.h \
+	reader/problems.cpp reader/problems.h reader/running.cpp reader/running.h reader/yaml_file.cpp
+reader_libreader_la_CPPFLAGS = $(AM_CPPFLAGS) $(YAML_CFLAGS)
+reader_libreader_la_LIBADD = libs/config/libconfig.la $(YAML_LIBS)
+
+pkglibexec_PROGRAMS += motet-config
+motet_config_SOURCES = reader/main.cpp
+motet_config_LDADD = reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
+	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
+
+dist_man5_MANS = docs/man/motet.yaml.5 docs/man/corosync.conf.5 docs/man/votequorum.5 docs/man/motetctl-json.5
+dist_man7_MANS += docs/man/cmap_keys.7
+
+EXTRA_DIST += etc/motet.yaml etc/examples/corosync-udpu.conf etc/examples/one-machine.yaml etc/examples/three-nodes-udp.yaml \
+	etc/examples/two-nodes-udpu.yaml docs/guide/configuration.md

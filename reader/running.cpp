@@ -1,0 +1,54 @@
+#include "reader/running.h"
+
+#include "libs/base/text.h"
+#include "libs/config/changes.h"
+#include "libs/config/key_access.h"
+#include "libs/config/live.h"
+#include "libs/config/totem_settings.h"
+
+namespace motet::reader {
+namespace {
+
+constexpr std::size_t kChangesShown = 64;  // further ones are counted
+
+}  // namespace
+
+config::Report report_on(const config::Snapshot* running, const config::Snapshot& fresh) {
+    const config::TotemSettings totem = config::derive(fresh);
+    config::Report report;
+    report.patience = totem.token + totem.consensus;
+    report.needs_key = totem.needs_key();
+    report.waiting = config::waiting_for_restart(fresh);
+    if (running == nullptr) return report;
+    report.encryption_changed = config::encryption_changed(*running, fresh);
+    report.moved = config::moved(*running, fresh);
+    config::Snapshot public_part = fresh;  // the supervisor takes the key out of what it runs with
+    public_part.erase("totem.key");
+    const std::vector<config::Change> changed = config::changes(*running, public_part);
+    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i) report.changes.push_back(config::describe(changed[i]));
+    if (changed.size() > kChangesShown)
+        report.changes.push_back("and " + std::to_string(changed.size() - kChangesShown) + " more changes");
+    return report;
+}
+
+config::Snapshot with_client_changes(config::Snapshot running, ByteView messages, std::vector<std::string>& errors) {
+    for (Reader in(messages); in.ok() && in.remaining() != 0;) {
+        auto changes = config::decode_live(in.bytes(in.u32()));
+        // Several clients' changes come together: the others' count.
+        if (changes)
+            std::erase_if(*changes, [&errors](const auto& change) {
+                if (config::may_take_effect_from_client(change.first)) return false;
+                errors.push_back("a client's change of " + printable(change.first) +
+                                 " is refused: it comes from the configuration file only");
+                return true;
+            });
+        Result<config::Snapshot> fresh = changes ? config::with_changes(running, *changes) : error("it does not decode");
+        if (fresh)
+            running = std::move(*fresh);
+        else
+            errors.push_back("a change of the configuration by a client is not put into force: " + printable(fresh.error().text));
+    }
+    return running;
+}
+
+}  // namespace motet::reader

@@ -1,0 +1,128 @@
+#include "reader/text.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+
+namespace motet::reader {
+namespace {
+
+struct Decoded {
+    std::uint32_t code = 0;
+    std::size_t size = 0;  // 0: no UTF-8 here
+};
+
+Decoded decode(std::string_view text, std::size_t at) {
+    const auto byte = [&text](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u; };
+    const unsigned first = byte(at);
+    if (first < 0x80) return {first, 1};
+    const std::size_t size = first >= 0xf0 && first < 0xf5   ? 4
+                             : first >= 0xe0 && first < 0xf0 ? 3
+                             : first >= 0xc2 && first < 0xe0 ? 2
+                                                             : 0;
+    if (size == 0) return {};
+    std::uint32_t code = first & (0xffu >> (size + 1));
+    for (std::size_t i = 1; i < size; ++i) {
+        if ((byte(at + i) & 0xc0u) != 0x80u) return {};
+        code = code << 6 | (byte(at + i) & 0x3fu);
+    }
+    const bool too_long = (size == 3 && code < 0x800) || (size == 4 && code < 0x10000);
+    const bool surrogate = code >= 0xd800 && code < 0xe000;
+    if (too_long || surrogate || code > 0x10ffff) return {};
+    return {code, size};
+}
+
+struct Kind {
+    std::uint32_t first, last;
+    const char* what;
+};
+
+constexpr Kind kOdd[] = {
+    {0x00a0, 0x00a0, "a no-break space (U+%04X), which looks like a blank"},
+    {0x00ad, 0x00ad, "a soft hyphen (U+%04X), which is invisible"},
+    {0x0085, 0x0085, "a line break of old machines (U+%04X)"},
+    {0x1680, 0x1680, "a wide blank (U+%04X)"},
+    {0x2000, 0x200a, "a wide or narrow blank (U+%04X)"},
+    {0x200b, 0x200f, "an invisible character (U+%04X)"},
+    {0x2010, 0x2015, "a dash (U+%04X) that is not the one of the keyboard"},
+    {0x2018, 0x201f, "a typographic quote (U+%04X)"},
+    {0x2028, 0x2029, "an invisible line break (U+%04X)"},
+    {0x202a, 0x202e, "an invisible character (U+%04X)"},
+    {0x202f, 0x202f, "a narrow no-break space (U+%04X), which looks like a blank"},
+    {0x205f, 0x2064, "an invisible character (U+%04X)"},
+    {0x3000, 0x3000, "a wide blank (U+%04X)"},
+    {0xfeff, 0xfeff, "a byte-order mark (U+%04X), which is invisible"},
+    {0xff01, 0xff5e, "a full-width letter or sign (U+%04X)"},
+};
+
+constexpr std::string_view kBlank = " \t\r\v\f";
+
+constexpr char kOldBlank = '\xa0';
+
+bool is_blank(char c) { return kBlank.find(c) != kBlank.npos; }
+
+// Behind other bytes above 0x7f it is the end of a letter in UTF-8.
+bool ends_with_old_blank(std::string_view text) {
+    if (!text.ends_with(kOldBlank)) return false;
+    const std::size_t before = text.find_last_not_of(kOldBlank);
+    return before == text.npos || static_cast<unsigned char>(text[before]) < 0x80;
+}
+
+}  // namespace
+
+std::optional<Odd> find_odd(std::string_view text) {
+    for (std::size_t at = 0; at < text.size();) {
+        const Decoded c = decode(text, at);
+        const auto* kind = std::find_if(std::begin(kOdd), std::end(kOdd), [&c](const Kind& k) {
+            return c.size > 1 && c.code >= k.first && c.code <= k.last;
+        });
+        if (kind != std::end(kOdd)) {
+            char what[96];
+            std::snprintf(what, sizeof what, kind->what,
+                          c.code);  // NOLINT(clang-diagnostic-format-nonliteral): of the table above
+            return Odd{at, c.size, what};
+        }
+        at += std::max<std::size_t>(c.size, 1);
+    }
+    return std::nullopt;
+}
+
+std::string visible(std::string_view text) {
+    std::string out;
+    while (const std::optional<Odd> odd = find_odd(text)) {
+        char code[16];
+        std::snprintf(code, sizeof code, "<U+%04X>", decode(text, odd->at).code);
+        out += std::string(text.substr(0, odd->at)) + code;
+        text.remove_prefix(odd->at + odd->size);
+    }
+    return out + std::string(text);
+}
+
+std::size_t first_foreign_byte(std::string_view text) {
+    for (std::size_t at = 0; at < text.size();) {
+        const std::size_t size = decode(text, at).size;
+        if (size == 0) return at;
+        at += size;
+    }
+    return std::string_view::npos;
+}
+
+std::string foreign_byte_message(std::string_view text, std::size_t at) {
+    char out[96];
+    std::snprintf(out, sizeof out, "not UTF-8: the byte 0x%02x, a letter of an old code page; save the file as UTF-8",
+                  static_cast<unsigned char>(text[at]));
+    return out;
+}
+
+std::string_view trimmed(std::string_view text) {
+    while (!text.empty() && (is_blank(text.front()) || text.front() == kOldBlank)) text.remove_prefix(1);
+    while (!text.empty() && (is_blank(text.back()) || ends_with_old_blank(text))) text.remove_suffix(1);
+    return text;
+}
+
+bool is_fence(std::string_view line) {
+    line = trimmed(line);
+    return line.starts_with("```") || line.starts_with("~~~");
+}
+
+}  // namespace motet::reader

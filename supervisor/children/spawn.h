@@ -1,0 +1,58 @@
+// Starting processes: what happens between fork and exec, and how a child's end is described.
+#pragma once
+#include <sys/types.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libs/base/result.h"
+#include "libs/base/unique_fd.h"
+
+namespace motet::supervisor {
+
+struct SpawnRequest {
+    std::string program;                // absolute path
+    std::vector<std::string> arguments; // without the program's name
+    int descriptor = -1;                // becomes descriptor 3
+    int second = -1;                    // and this one descriptor 4
+    std::vector<int> room = {};         // become sandbox::kRoomFd and the numbers after it
+    int realtime_priority = 0;          // SCHED_RR; 0: as the supervisor
+    int nice = 0;                       // weight in ordinary scheduling; 0: as the supervisor
+    std::optional<int> oom_score = {};  // none: as the supervisor
+    bool lock_memory = false;           // no limit on locked memory, where permitted
+    std::string name = {};              // its argv[0]; empty: `program`
+};
+
+struct Process {
+    pid_t pid = -1;
+    UniqueFd pidfd;
+    UniqueFd errors;                    // read end of its stderr, non-blocking
+    template <class Archive>
+    void transfer(Archive& a) { a(pid, pidfd, errors); }
+};
+
+// The child has 0 and 1 on /dev/null, 2 on the pipe, 3 as asked for, and dies with us.
+Result<Process> spawn(const SpawnRequest& request);
+
+// A copy of this process that has only `kept`, as descriptor 3, and exits with what `work` returns. It dies with us.
+Result<Process> fork_for(const std::function<int()>& work, int kept);
+
+// What a child has written; empty lines are left out.
+std::vector<std::string> lines_of(std::string_view text);
+
+// Reaps it and says how it ended ("exit code 3", "killed by signal 9 (Killed)"); empty if it has not ended.
+struct Ended {
+    bool ended = false;
+    bool signalled = false;
+    int code = 0;                       // exit code or signal number
+    std::string text;
+};
+Ended reap(const Process& process);
+
+// Its program has been replaced on disk, or removed, since it was started.
+bool is_outdated(pid_t process);
+void send_signal(const Process& process, int signal);
+
+}  // namespace motet::supervisor

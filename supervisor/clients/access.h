@@ -1,0 +1,53 @@
+// Who may connect, and in which role: root, the user the daemon runs as, the items of uidgid, and grants through cmap. This
+// is the only list of grants; cmap shows a copy.
+#pragma once
+#include <sys/types.h>
+
+#include <map>
+#include <vector>
+
+#include "libs/config/roles.h"
+#include "libs/config/snapshot.h"
+
+namespace motet::supervisor {
+
+class Access {
+public:
+    Access() = default;
+    explicit Access(const config::Snapshot& snapshot) : file_(snapshot) {}
+
+    // A grant, for those of whom the configuration says nothing: with Corosync the keys uidgid.uid.N and uidgid.gid.N.
+    // Beyond config::kGrantsMax of one kind it is ignored.
+    using Of = config::Roles::Of;
+    void set(Of which, std::uint32_t id, bool allowed);
+    std::vector<std::uint32_t> granted(Of which) const;
+    // An item that has gone takes the grant for the same user or group along, and no earlier grant counts for those whom it
+    // covered: they would become admins by it.
+    void configure(const config::Snapshot& snapshot);
+
+    // For a supervisor that takes over; configure() brings the items. Predecessors up to release 0.3 leave only the first part.
+    template <class Archive>
+    void transfer(Archive& a) {
+        for (const Of which : {Of::user, Of::group}) {
+            std::vector<std::uint32_t> ids = granted(which);
+            a(ids);
+            for (const std::uint32_t id : ids) set(which, id, true);
+        }
+    }
+    template <class Archive>
+    void transfer_order(Archive& a) { a(grants_[0], grants_[1], removed_[0], removed_[1], changes_); }
+
+    config::Rights rights(uid_t uid, gid_t gid) const;
+    // Not counted against the limit per user.
+    static bool is_ours(uid_t uid);
+
+private:
+    using When = std::map<std::uint32_t, std::uint64_t>;   // by id, a value of changes_
+    static std::size_t kind(Of which) { return which == Of::user ? 0 : 1; }
+
+    config::Roles file_;
+    When grants_[2], removed_[2];
+    std::uint64_t changes_ = 0;
+};
+
+}  // namespace motet::supervisor

@@ -1,0 +1,155 @@
+#include "supervisor/configuration/configuration.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+
+#include "libs/base/log.h"
+#include "libs/loop/loop.h"
+#include "libs/ring/segment.h"
+
+namespace motet::supervisor {
+namespace {
+
+constexpr std::size_t kTextMax = 64 * 1024;   // of what motet-config says; the rest is dropped
+constexpr int kTooEarly = 4;                  // its exit status
+constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;
+
+constexpr std::string_view kInlineKey = "totem.key";
+
+// Silence is counted from the last status page, and the quorum worker is to notice the end of its leases first.
+constexpr Duration kBeyondPatience = seconds(2);
+constexpr Duration kUnknownPatience = seconds(600);
+
+UniqueFd memory_with(ByteView bytes) {
+    UniqueFd memory(ring::memory_file("motet-config", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    if (!memory || fchmod(memory.get(), 0600) != 0 || pwrite(memory.get(), bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size())) return {};
+    return memory;
+}
+
+Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
+    struct stat st {};
+    if (fstat(file.get(), &st) != 0 || st.st_size <= 0 || static_cast<std::uint64_t>(st.st_size) > config::kSnapshotMax)
+        return error("configuration: motet-config wrote a snapshot of impossible size");
+    Bytes bytes(static_cast<std::size_t>(st.st_size));
+    if (pread(file.get(), bytes.data(), bytes.size(), 0) != st.st_size) return error("configuration: the snapshot cannot be read");
+    return config::Snapshot::decode(bytes);
+}
+
+}  // namespace
+
+Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file, const std::string& node, Instant now,
+                                                  ByteView running, std::optional<ByteView> changes) {
+    ConfigurationRun run;
+    run.file_ = file;
+    run.deadline_ = now + kLimit;
+    run.snapshot_ = memory_with(running);
+    run.report_ = memory_with(changes.value_or(ByteView()));
+    if (!run.snapshot_ || !run.report_) return error("configuration: no memory for a snapshot: %s", std::strerror(errno));
+    std::vector<std::string> arguments = {"--config", file, "--snapshot-fd", "3", "--report-fd", "4"};
+    if (!running.empty()) arguments.emplace_back(changes ? "--changes" : "--running");
+    if (!node.empty()) arguments.insert(arguments.end(), {"--node", node});
+    Result<Process> process = spawn({.program = libexec + "/motet-config", .arguments = arguments, .descriptor = run.snapshot_.get(), .second = run.report_.get()});
+    if (!process) return process.error();
+    run.process_ = std::move(*process);
+    return run;
+}
+
+void ConfigurationRun::read_errors() {
+    char bytes[4096];
+    for (;;) {
+        const ssize_t size = read(errors_fd(), bytes, sizeof bytes);
+        if (size <= 0) return;
+        text_.append(bytes, std::min(static_cast<std::size_t>(size), kTextMax - std::min(kTextMax, text_.size())));
+    }
+}
+
+void ConfigurationRun::give_up() {
+    if (late_) return;
+    late_ = true;
+    deadline_ = kNever;
+    send_signal(process_, SIGKILL);
+}
+
+std::optional<Reading> ConfigurationRun::look() {
+    const Ended ended = reap(process_);
+    if (!ended.ended) return std::nullopt;
+    read_errors();
+    const Result<config::Snapshot> report = snapshot_in(report_);
+    Reading out{.errors = lines_of(text_), .warnings = report ? config::Report::of(*report).warnings : std::vector<std::string>()};
+    // Late, the machine may be busy with its boot: nothing is known to be wrong with the file.
+    out.early = late_ || (!ended.signalled && ended.code == kTooEarly);
+    if (late_) {
+        out.errors.push_back(file_ + ": not read within 10 s. Is it on a file system that does not answer?");
+    } else if (ended.signalled || ended.code != 0) {
+        if (out.errors.empty() || ended.signalled) out.errors.push_back(file_ + ": motet-config failed: " + ended.text);
+    } else {
+        Result<config::Snapshot> snapshot = report ? snapshot_in(snapshot_) : report;
+        Result<Configuration> made = snapshot ? Configuration::of(std::move(*snapshot)) : snapshot.error();
+        if (const Status without_key = made ? made->take_key_out() : made.error(); !without_key) {
+            out.errors.push_back(without_key.error().text);
+            return out;
+        }
+        made->report = config::Report::of(*report);
+        out.configuration = std::move(*made);
+    }
+    return out;
+}
+
+void Reading::log_problems() const {
+    for (const std::string& line : warnings) MOTET_LOG(warning, "%s", line.c_str());
+    for (const std::string& line : errors) MOTET_LOG(error, "%s", line.c_str());
+}
+
+Duration Configuration::patience() const { return report.patience == Duration() ? kUnknownPatience : report.patience + kBeyondPatience; }
+
+Result<Configuration> Configuration::of(config::Snapshot snapshot) {
+    const UniqueFd memory = memory_with(snapshot.encode());
+    if (!memory || fcntl(memory.get(), F_ADD_SEALS, kSeals) != 0)
+        return error("configuration: a snapshot cannot be made: %s", std::strerror(errno));
+    Configuration out;
+    out.file = UniqueFd(open(("/proc/self/fd/" + std::to_string(memory.get())).c_str(), O_RDONLY | O_CLOEXEC));
+    if (!out.file) return error("configuration: opening the snapshot read-only: %s. Is /proc mounted?", std::strerror(errno));
+    out.snapshot = std::move(snapshot);
+    return out;
+}
+
+void Configuration::read_file() {
+    if (Result<config::Snapshot> read = snapshot_in(file); read) snapshot = std::move(*read);
+    (void)take_key_out();   // an older supervisor left it in, and has handed over the opened key as well
+    key.clear();
+}
+
+Status Configuration::take_key_out() {
+    const auto found = snapshot.get(kInlineKey);
+    if (!found) return Done{};
+    key = *found;
+    snapshot.erase(kInlineKey);
+    Result<Configuration> without = of(snapshot);
+    if (!without) return without.error();
+    file = std::move(without->file);
+    return Done{};
+}
+
+Reading read_configuration(const std::string& libexec, const std::string& file, const std::string& node) {
+    Result<ConfigurationRun> run = ConfigurationRun::begin(libexec, file, node, loop::monotonic_now());
+    if (!run) return {.errors = {run.error().text}};
+    for (;;) {
+        pollfd wait[2] = {{run->pidfd(), POLLIN, 0}, {run->errors_fd(), POLLIN, 0}};
+        // A hung-up pipe would be ready for ever; what is left in it is read at the end.
+        poll(wait, 2, 100);
+        run->read_errors();
+        if ((wait[1].revents & POLLHUP) != 0) poll(wait, 1, 100);
+        if (loop::monotonic_now() >= run->deadline()) run->give_up();
+        if (std::optional<Reading> reading = run->look()) return std::move(*reading);
+    }
+}
+
+}  // namespace motet::supervisor

@@ -1,0 +1,49 @@
+// What needs root and may have to wait for a disk: opening motet-admin's files, saving the flight recorder, and keeping the
+// highest expected votes. Each job is a short-lived copy of this process, so a disk that hangs holds up nothing else.
+#pragma once
+#include <array>
+#include <functional>
+
+#include "libs/control/messages.h"
+#include "supervisor/children/children.h"
+
+namespace motet::supervisor {
+
+class Disk {
+public:
+    Disk(Node& node, Children& children) : node_(node), children_(children) {}
+
+    void open_for_admin(const control::OpenFile& wanted);
+
+    // To a new file in the state directory, to which `fdata` there then points, as with Corosync. The oldest files go.
+    void save_flight_data();
+    // From now on also when this process crashes.
+    void save_flight_data_at_crash();
+
+    // In the file ev_tracking, four bytes in native order as Corosync writes them. Deleting it forgets. 0: none are kept.
+    std::uint32_t remembered_votes() const;
+    void remember_votes(std::uint32_t votes);
+
+    void on_ready(std::size_t number);
+    bool busy() const;
+
+private:
+    // The first ones are numbered as spool::Destination.
+    static constexpr std::size_t kFlightData = 5, kVotes = 6, kJobs = 7;
+    struct Job {
+        Process process;
+        std::function<void(int failure)> done;
+    };
+
+    // `work` finds `kept` as descriptor 3, and returns an errno, which is what `done` gets.
+    void run(std::size_t number, int kept, const std::function<int()>& work, std::function<void(int)> done);
+    void write_votes();
+    static void on_crash(int signal);
+
+    Node& node_;
+    Children& children_;
+    std::array<Job, kJobs> jobs_;
+    std::uint32_t votes_ = 0;  // the file may be behind
+};
+
+}  // namespace motet::supervisor

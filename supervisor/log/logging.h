@@ -1,0 +1,56 @@
+// The supervisor's end of the log. Lines, events and audit entries go into the spool, and motet-admin writes them. Only
+// while there is no motet-admin to wait for does the supervisor print lines itself, and then it waits for nobody.
+#pragma once
+#include <string_view>
+
+#include "libs/config/snapshot.h"
+#include "libs/control/messages.h"
+#include "libs/spool/spool.h"
+
+namespace motet::supervisor {
+class TakeOver;
+}
+
+namespace motet::supervisor::logging {
+
+using spool::To;
+
+// Our own lines go here from now on.
+void open(To to);
+// Does nothing where a predecessor has left one.
+Status open_spool();
+// Whether lines are printed at once, without regard to the configuration. That is how it begins.
+void print_directly(bool on);
+
+// `otherwise`: the level where the configuration names none.
+void configure(const config::Snapshot& snapshot, log::Level otherwise);
+// What a process ("motet-cpg") is to say.
+log::Level level_of(std::string_view program);
+
+void line(log::Level level, std::string_view program, std::string_view text);
+void note(spool::Record record);
+// While one is alive warnings and errors do not become events: an event of its own says the same and more.
+struct Quiet {
+    Quiet();
+    ~Quiet();
+    Quiet(const Quiet&) = delete;
+    Quiet& operator=(const Quiet&) = delete;
+};
+
+// For motet-admin.
+int spool_fd();
+int progress_fd();
+// Sends its datagram in root's name, which the journal needs to file it under both names of the unit; an errno.
+int relay(const control::SystemLog& what, ByteView datagram);
+
+// Once a second: gives back the memory of what is written and no longer in the flight recorder.
+void trim();
+bool all_written();
+// At the end, if motet-admin is gone.
+void print_the_rest();
+
+// As in release 0.3, and what has come since.
+void transfer(TakeOver& t);
+void transfer_spool(TakeOver& t);
+
+}  // namespace motet::supervisor::logging
