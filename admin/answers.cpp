@@ -18,7 +18,8 @@ std::string shown_name(const std::string& page) { return page == "motet" ? "supe
 }  // namespace
 
 std::string section(std::string_view name, std::string_view body, std::int64_t age_ms) {
-    return "section " + std::string(name) + " " + std::to_string(body.size()) + " " + std::to_string(age_ms) + "\n" + std::string(body) + "\n";
+    return "section " + std::string(name) + " " + std::to_string(body.size()) + " " + std::to_string(age_ms) + "\n" +
+           std::string(body) + "\n";
 }
 
 // A child's own text, as it stands on its page; whoever reads it trusts it no more than we do.
@@ -27,7 +28,8 @@ health::Answer Answers::read() {
     for (const metrics::MappedPages::Page& page : pages_) {
         if (auto now = metrics::read_status(page.at, metrics::kStatusArea)) last_[page.name] = std::move(*now);
         const auto last = last_.find(page.name);
-        all[shown_name(page.name)] = last == last_.end() ? health::Section() : health::Section{last->second.text, age_of(last->second.written_ns)};
+        all[shown_name(page.name)] =
+            last == last_.end() ? health::Section() : health::Section{last->second.text, age_of(last->second.written_ns)};
     }
     for (const health::Json& child : health::list_of(health::section(all, "supervisor"), "children"))
         if (health::number_of(child, "pid") == 0) all[health::text_of(child, "name")] = {};
@@ -54,7 +56,8 @@ std::string Answers::values() const {
         std::string body;
         for (const metrics::NamedValue& value : values.all)
             if (metrics::may_publish(page.name, value.name))
-                body += std::to_string(static_cast<unsigned>(value.type)) + " " + value.name + " " + printable(metrics::shown(value)) + "\n";
+                body += std::to_string(static_cast<unsigned>(value.type)) + " " + value.name + " " +
+                        printable(metrics::shown(value)) + "\n";
         out += section(shown_name(page.name), body, values.written_ns == 0 ? -1 : age_of(values.written_ns));
     }
     return out;

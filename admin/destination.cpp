@@ -19,8 +19,10 @@ bool Destination::step() {
     const auto read = shared_.spool.read(own.position);
     if (!read) {
         if (own.lost != own.lost_told)
-            MOTET_LOG(warning, "%llu lines were lost: %s did not take them, and the %llu MiB for what waits were not enough",
-                      static_cast<unsigned long long>(own.lost - own.lost_told), place_, static_cast<unsigned long long>(spool::kCapacity >> 20U));
+            MOTET_LOG(warning,
+                      "%llu lines were lost: %s did not take them, and the %llu MiB for what waits were not enough",
+                      static_cast<unsigned long long>(own.lost - own.lost_told), place_,
+                      static_cast<unsigned long long>(spool::kCapacity >> 20U));
         own.lost_told = own.lost;
         shared_.spool.wait(own.position, kIdleMax);
         return true;

@@ -10,7 +10,8 @@ namespace motet::admin {
 class Destination {
 public:
     // `place`: for the line that tells of a loss.
-    Destination(Shared& shared, spool::Destination which, const char* place) : shared_(shared), which_(which), place_(place) {}
+    Destination(Shared& shared, spool::Destination which, const char* place)
+        : shared_(shared), which_(which), place_(place) {}
     virtual ~Destination() = default;
     Destination(const Destination&) = delete;
     Destination& operator=(const Destination&) = delete;

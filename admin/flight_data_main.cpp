@@ -1,6 +1,6 @@
-// motet-flight-data: writes the lines of the spool and the last words of all processes as libqb's "blackbox", which Corosync's
-// tools read too. libqb opens files by name, so this cannot be done in motet-admin's empty root; it runs as the same user.
-// Descriptor 3 holds the spool and the pages, descriptor 4 is the file. The exit status is an errno.
+// motet-flight-data: writes the lines of the spool and the last words of all processes as libqb's "blackbox", which
+// Corosync's tools read too. libqb opens files by name, so this cannot be done in motet-admin's empty root; it runs as the
+// same user. Descriptor 3 holds the spool and the pages, descriptor 4 is the file. The exit status is an errno.
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <sys/mman.h>
@@ -37,12 +37,14 @@ void record(log::Level level, const std::string& process, const std::string& tex
 
 int begin_blackbox() {
     qb_log_init("motet", LOG_DAEMON, LOG_DEBUG);
-    qb_log_filter_fn_set([](qb_log_callsite* site) { site->targets = *site->filename == '\0' ? 1U << QB_LOG_BLACKBOX : 0; });
+    qb_log_filter_fn_set(
+        [](qb_log_callsite* site) { site->targets = *site->filename == '\0' ? 1U << QB_LOG_BLACKBOX : 0; });
     for (const int target : {int{QB_LOG_SYSLOG}, int{QB_LOG_STDERR}}) qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_FALSE);
     qb_log_ctl(QB_LOG_BLACKBOX, QB_LOG_CONF_SIZE, kSize);
     const int result = qb_log_ctl(QB_LOG_BLACKBOX, QB_LOG_CONF_ENABLED, QB_TRUE);
     // Without their names nothing can be left behind.
-    for (const char* const part : {"header", "data"}) unlink(("/dev/shm/qb-motet-" + std::to_string(getpid()) + "-blackbox-" + part).c_str());
+    for (const char* const part : {"header", "data"})
+        unlink(("/dev/shm/qb-motet-" + std::to_string(getpid()) + "-blackbox-" + part).c_str());
     return -result;
 }
 
@@ -61,7 +63,8 @@ int run(int argc, char** argv) {
     control::Message pages;
     if (!sandbox::take_options(argc, argv, sandbox) || !sandbox::enter(sandbox)) return EPERM;
     for (control::Message* message : {&start, &pages})
-        if (control::receive(control::kChildFd, true, *message) != control::Received::message || message->fds.empty()) return EINVAL;
+        if (control::receive(control::kChildFd, true, *message) != control::Received::message || message->fds.empty())
+            return EINVAL;
     const Result<spool::Spool> spool = spool::Spool::map(start.fds[0], false);
     if (!spool) return ENOMEM;
     if (const int failure = begin_blackbox(); failure != 0) return failure;
@@ -72,7 +75,8 @@ int run(int argc, char** argv) {
     metrics::MappedPages mapped;
     mapped.take(as_text(pages.body), pages.fds);
     for (const metrics::MappedPages::Page& page : mapped)
-        for (const std::string& words : last_words(metrics::recorder_area(page.at))) record(log::Level::debug, "motet-" + page.name, words);
+        for (const std::string& words : last_words(metrics::recorder_area(page.at)))
+            record(log::Level::debug, "motet-" + page.name, words);
     return write_blackbox();
 }
 

@@ -38,7 +38,8 @@ std::int64_t time_of(std::string_view line) {
 // Only lines that look like whole objects: a machine may have died while one was written.
 void History::load(int fd, off_t size) {
     std::string text(static_cast<std::size_t>(std::min(size, kReadMax)), '\0');
-    text.resize(static_cast<std::size_t>(std::max<ssize_t>(pread(fd, text.data(), text.size(), size - static_cast<off_t>(text.size())), 0)));
+    text.resize(static_cast<std::size_t>(
+        std::max<ssize_t>(pread(fd, text.data(), text.size(), size - static_cast<off_t>(text.size())), 0)));
     cut_ = !text.empty() && text.back() != '\n';
     const std::lock_guard lock(mutex_);
     for (std::size_t from = 0, end = 0; from < text.size(); from = end + 1) {
@@ -48,8 +49,10 @@ void History::load(int fd, off_t size) {
 }
 
 bool History::succeeded(int failure) {
-    const std::string now = failure == 0 ? "" : std::string(name_) + " in the state directory cannot be written: " + std::strerror(failure) +
-                                                    ". What belongs there waits in memory; make room, or mend the disk";
+    const std::string now = failure == 0 ? ""
+                                         : std::string(name_) +
+                                               " in the state directory cannot be written: " + std::strerror(failure) +
+                                               ". What belongs there waits in memory; make room, or mend the disk";
     const std::lock_guard lock(mutex_);
     if (std::exchange(trouble_, now).empty() && failure != 0) MOTET_LOG(error, "%s", now.c_str());
     return failure == 0;
@@ -66,7 +69,8 @@ bool History::take(const spool::Record& record) {
     taken_ = wants(record) ? as_event(record) : "";
     if (taken_.empty()) return true;
     if (progress().writing != progress().position + 1) {
-        if (!succeeded(shorten(size_of(file_.get()))) || !succeeded(cut_ ? write_whole(file_.get(), "\n") : 0)) return false;
+        if (!succeeded(shorten(size_of(file_.get()))) || !succeeded(cut_ ? write_whole(file_.get(), "\n") : 0))
+            return false;
         cut_ = false;
     }
     return succeeded(write_once(file_.get(), taken_ + "\n", progress()));
@@ -107,7 +111,8 @@ std::string History::trouble() const {
 
 bool EventLog::wants(const spool::Record& record) const {
     if (record.is.kind != spool::Kind::line) return record.is.kind == spool::Kind::event;
-    return !record.is.has_event && record.is.level <= std::min(log::Level::warning, shared_.verbosity(record.process).level);
+    return !record.is.has_event &&
+           record.is.level <= std::min(log::Level::warning, shared_.verbosity(record.process).level);
 }
 
 void EventLog::keep(std::string line) {

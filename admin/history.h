@@ -1,5 +1,5 @@
-// What has happened on this node, for motetctl: events.log and audit.log in the state directory, one JSON object a line. What a
-// file does not take waits in the spool, and is shown from there.
+// What has happened on this node, for motetctl: events.log and audit.log in the state directory, one JSON object a line.
+// What a file does not take waits in the spool, and is shown from there.
 #pragma once
 #include <deque>
 #include <vector>

@@ -1,6 +1,6 @@
 // The entries of the audit log that are kept. When it is full, the user who has most entries of one action loses one, so a
-// flood pushes out only itself: the oldest that he has repeated since, or else his oldest. Refusals, which anybody can cause,
-// have a room of their own. Pure.
+// flood pushes out only itself: the oldest that he has repeated since, or else his oldest. Refusals, which anybody can
+// cause, have a room of their own. Pure.
 #pragma once
 #include <array>
 #include <cstddef>

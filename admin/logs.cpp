@@ -22,7 +22,8 @@ bool StandardError::take(const spool::Record& record) {
 
 // False: nobody listens there.
 bool SystemLog::send(const spool::Record& record, bool with_fields, const std::string& datagram) {
-    const int failure = shared_.ask(which_, control::header_of(control::SystemLog{record.is.number, with_fields}), datagram).error;
+    const int failure =
+        shared_.ask(which_, control::header_of(control::SystemLog{record.is.number, with_fields}), datagram).error;
     const bool absent = failure == ENOENT || failure == ECONNREFUSED || failure == EACCES;
     if (failure != 0 && !absent) lose(1);
     return !absent;
@@ -33,15 +34,18 @@ bool SystemLog::take(const spool::Record& record) {
     if (!line) return true;
     const config::Verbosity verbosity = shared_.verbosity(line->process);
     const bool is_daemon = record.is.errors_are_journal || record.is.to != spool::To::terminal;
-    if (record.is.kind == spool::Kind::audit && is_daemon && send(record, true, with_fields(record, verbosity.facility))) return true;
-    if (spool::places_of(line->is, verbosity).system_log) send(record, false, spool::for_system_log(*line, verbosity.facility, getppid()));
+    if (record.is.kind == spool::Kind::audit && is_daemon && send(record, true, with_fields(record, verbosity.facility)))
+        return true;
+    if (spool::places_of(line->is, verbosity).system_log)
+        send(record, false, spool::for_system_log(*line, verbosity.facility, getppid()));
     return true;
 }
 
 bool LogFiles::prepare() {
     if (const std::uint64_t now = shared_.configurations(); std::exchange(configuration_, now) != now) {
         std::map<std::string, File> before = std::exchange(files_, {});
-        for (const char* program : {"motet", "motet-membership", "motet-cpg", "motet-confdb", "motet-quorum", "motet-sam", "motet-admin"}) {
+        for (const char* program :
+             {"motet", "motet-membership", "motet-cpg", "motet-confdb", "motet-quorum", "motet-sam", "motet-admin"}) {
             const config::Verbosity verbosity = shared_.verbosity(program);
             if (verbosity.file.empty() || files_.contains(verbosity.file)) continue;
             (files_[verbosity.file] = std::move(before[verbosity.file])).subsystem = verbosity.file_of;
@@ -56,7 +60,9 @@ bool LogFiles::prepare() {
         if (file.fd)
             MOTET_LOG(notice, "logging.logfile: %s is open now", path.c_str());
         else
-            MOTET_LOG(warning, "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; it is tried again every %lld s",
+            MOTET_LOG(warning,
+                      "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; it is "
+                      "tried again every %lld s",
                       path.c_str(), std::strerror(opened.error), static_cast<long long>(kRetry.ms() / 1000));
     }
     return true;
@@ -74,7 +80,8 @@ bool LogFiles::take(const spool::Record& record) {
     if (file == files_.end() || !file->second.fd) return true;
     const int failure = write_once(file->second.fd.get(), spool::for_file(*line, shared_.time_style()), progress());
     if (!std::exchange(file->second.unwritable, failure != 0) && failure != 0)
-        MOTET_LOG(warning, "logging.logfile: %s cannot be written: %s. Its lines are lost until it can", file->first.c_str(), std::strerror(failure));
+        MOTET_LOG(warning, "logging.logfile: %s cannot be written: %s. Its lines are lost until it can",
+                  file->first.c_str(), std::strerror(failure));
     return true;
 }
 

@@ -8,7 +8,8 @@ namespace motet::admin {
 
 class StandardError final : public Destination {
 public:
-    StandardError(Shared& shared, UniqueFd fd) : Destination(shared, spool::Destination::errors, "standard error"), fd_(std::move(fd)) {}
+    StandardError(Shared& shared, UniqueFd fd)
+        : Destination(shared, spool::Destination::errors, "standard error"), fd_(std::move(fd)) {}
 
 private:
     bool take(const spool::Record& record) override;

@@ -1,5 +1,5 @@
-// motet-admin: writes the log, the events and the audit log, and answers motetctl. Started by motet with its control socket as
-// descriptor 3, never by hand. It opens nothing, and what it has not written yet stays in the spool for its successor.
+// motet-admin: writes the log, the events and the audit log, and answers motetctl. Started by motet with its control socket
+// as descriptor 3, never by hand. It opens nothing, and what it has not written yet stays in the spool for its successor.
 #include <malloc.h>
 #include <pthread.h>
 #include <sys/stat.h>
@@ -62,8 +62,9 @@ public:
     Server(loop::Poller& poller, const control::Message& start)
         : poller_(poller),
           page_(must(ring::Memory::map(start.fds[1], metrics::kPageSize, true))),
-          shared_(must(spool::Spool::map(start.fds[2], false)), must(ring::Memory::map(start.fds[3], spool::kProgressSize, true)),
-                  start.fds[3], static_cast<log::Level>(start.as<control::StartAdmin>().log_level)),
+          shared_(must(spool::Spool::map(start.fds[2], false)),
+                  must(ring::Memory::map(start.fds[3], spool::kProgressSize, true)), start.fds[3],
+                  static_cast<log::Level>(start.as<control::StartAdmin>().log_level)),
           errors_(shared_, UniqueFd(start.fds[4])) {
         const std::string_view names = as_text(start.body);
         name_ = names.substr(0, names.find('\n'));
@@ -102,14 +103,18 @@ private:
                 log::take_packed(message.as<control::Config>().logging);
                 return shared_.configure(snapshot_in(message.fds.at(0)));
             case control::Type::conns:
-                for (std::size_t i = 0; i < std::min(message.fds.size(), message.body.size() / sizeof(control::ConnEntry)); ++i) {
+                for (std::size_t i = 0; i < std::min(message.fds.size(), message.body.size() / sizeof(control::ConnEntry));
+                     ++i) {
                     early_.emplace_back(control::ConnEntry(), UniqueFd(std::exchange(message.fds[i], -1)));
-                    std::memcpy(&early_.back().first, &message.body[i * sizeof(control::ConnEntry)], sizeof(control::ConnEntry));
+                    std::memcpy(&early_.back().first, &message.body[i * sizeof(control::ConnEntry)],
+                                sizeof(control::ConnEntry));
                 }
                 return;
             case control::Type::flight_data_saved: {
                 const std::string text(as_text(message.body));
-                return requests_.finish(message.as<control::FlightDataSaved>().done != 0 ? section("file", text) + "end\n" : "error " + text + "\n", now_);
+                return requests_.finish(message.as<control::FlightDataSaved>().done != 0 ? section("file", text) + "end\n"
+                                                                                         : "error " + text + "\n",
+                                        now_);
             }
             default: return shared_.on_answer(message);
         }
@@ -120,13 +125,16 @@ private:
         // Only flight-data does more than read: it writes a file.
         if (const config::Role needs = request == "flight-data" ? config::Role::admin : config::Role::read; role < needs) {
             const control::Action action = role == config::Role::none ? control::Action::connect : control::Action::other;
-            control::send(control::kChildFd, control::header_of(control::Audit{client.id, static_cast<std::uint64_t>(action), 0, 1}),
+            control::send(control::kChildFd,
+                          control::header_of(control::Audit{client.id, static_cast<std::uint64_t>(action), 0, 1}),
                           as_bytes("motetctl\n" + request));
-            return "error permission denied. Ask as root, or as a user whom uidgid gives at least the role " + std::string(name(needs)) + ".\n";
+            return "error permission denied. Ask as root, or as a user whom uidgid gives at least the role " +
+                   std::string(name(needs)) + ".\n";
         }
         if (request == "values") diagnosed_ = {};
         publish();
-        if (request == "status" || request == "members" || request == "groups" || request == "quorum") return answers_.status(request) + "end\n";
+        if (request == "status" || request == "members" || request == "groups" || request == "quorum")
+            return answers_.status(request) + "end\n";
         if (request == "values") return answers_.values() + "end\n";
         // A line each, for what stands in a file may be damaged.
         if (request == "events") return section("events", merged(events_, audit_)) + "end\n";
@@ -134,7 +142,8 @@ private:
             return section("file", config_file_) + section("snapshot", as_text(shared_.configuration().encode())) + "end\n";
         if (request == "ignored-config") return answers_.ignored_config() + "end\n";
         if (request != "flight-data")
-            return "error unknown request; known are status, members, groups, quorum, events, values, configuration, ignored-config, flight-data\n";
+            return "error unknown request; known are status, members, groups, quorum, events, values, configuration, "
+                   "ignored-config, flight-data\n";
         control::send(control::kChildFd, control::header_of(control::FlightData{}));
         return std::nullopt;
     }
@@ -142,15 +151,18 @@ private:
     std::vector<std::string> troubles() const {
         std::vector<std::string> all{audit_.trouble(), events_.trouble()};
         std::erase(all, "");
-        if (const spool::Progress& audit = shared_.progress(spool::Destination::audit); audit.lost != 0 && now_ - audit.lost_at < kLossShown)
-            all.push_back(std::to_string(audit.lost) + " entries of the audit log were lost, the last " + health::duration((now_ - audit.lost_at).ms()) +
+        if (const spool::Progress& audit = shared_.progress(spool::Destination::audit);
+            audit.lost != 0 && now_ - audit.lost_at < kLossShown)
+            all.push_back(std::to_string(audit.lost) + " entries of the audit log were lost, the last " +
+                          health::duration((now_ - audit.lost_at).ms()) +
                           " ago: audit.log did not take them in time. The journal may have them");
         return all;
     }
 
     void publish() {
         publish_due_ = now_ + kPublishEvery;
-        metrics::StatusWriter(page_.data(), metrics::kStatusArea).publish(JsonWriter().open('{').list("troubles", troubles()).close().str(), now_.ns);
+        metrics::StatusWriter(page_.data(), metrics::kStatusArea)
+            .publish(JsonWriter().open('{').list("troubles", troubles()).close().str(), now_.ns);
         if (now_ - diagnosed_ < kDiagnoseEvery) return;
         diagnosed_ = now_;
         values_.begin();
@@ -208,7 +220,8 @@ int run(int argc, char** argv) {
     control::send(control::kChildFd, control::header_of(control::Type::hello), as_bytes(missing));
     control::Message start;
     while (!receive(start)) poller->wait(kNever);
-    if (start.type() != control::Type::start_admin || start.fds.size() != kStartFds) fatal("its first message is not its start");
+    if (start.type() != control::Type::start_admin || start.fds.size() != kStartFds)
+        fatal("its first message is not its start");
     Server(*poller, start).run(starts);
 }
 

@@ -56,10 +56,14 @@ int write_once(int fd, std::string_view text, spool::Progress& progress, const S
         progress.sent = staging.offset;
         progress.writing = progress.position + 1;
     }
-    if (!staged) return write_whole(fd, text.substr(static_cast<std::size_t>(std::clamp<off_t>(file.st_size - progress.size_before, 0, size))));
+    if (!staged)
+        return write_whole(
+            fd, text.substr(static_cast<std::size_t>(std::clamp<off_t>(file.st_size - progress.size_before, 0, size))));
     while (progress.sent < staging.offset + size) {
-        const ssize_t sent = sendfile(fd, staging.fd, &progress.sent, static_cast<std::size_t>(staging.offset + size - progress.sent));
-        if (sent < 0 && errno == EINVAL) return write_whole(fd, text);  // it is opened for appending, or cannot be spliced to
+        const ssize_t sent =
+            sendfile(fd, staging.fd, &progress.sent, static_cast<std::size_t>(staging.offset + size - progress.sent));
+        if (sent < 0 && errno == EINVAL)
+            return write_whole(fd, text);  // it is opened for appending, or cannot be spliced to
         if (sent == 0) return EIO;
         if (sent < 0 && !may_go_on(fd)) return errno;
     }

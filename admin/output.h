@@ -1,6 +1,6 @@
-// Writing a record exactly once, though this process may be killed between the write and the note that it is done. The kernel
-// keeps that note in the same system call: in a file it is the size, and for anything else sendfile() stores how far it has
-// come into the memory that the successor gets.
+// Writing a record exactly once, though this process may be killed between the write and the note that it is done. The
+// kernel keeps that note in the same system call: in a file it is the size, and for anything else sendfile() stores how far
+// it has come into the memory that the successor gets.
 #pragma once
 #include <span>
 #include <string_view>

@@ -32,8 +32,8 @@ struct Audited {
         const std::size_t end = std::min(both.find('\n'), both.size());
         request = quotable(both.substr(0, end), kRequestMax);
         subject = quotable(both.substr(std::min(end + 1, both.size())), kSubjectMax);
-        text = "user " + std::to_string(entry.is.uid) + " (pid " + std::to_string(entry.is.pid) + ", \"" + program + "\", role " + role +
-               ") " + (entry.is.allowed ? "asks for " : "is refused ") + request;
+        text = "user " + std::to_string(entry.is.uid) + " (pid " + std::to_string(entry.is.pid) + ", \"" + program +
+               "\", role " + role + ") " + (entry.is.allowed ? "asks for " : "is refused ") + request;
         if (!subject.empty()) text += " \"" + subject + "\"";
         if (entry.is.count > 1) text += "; this stands for " + std::to_string(entry.is.count) + " refusals";
         if (!entry.is.allowed && entry.is.role == config::Role::none) text += "; list the user under uidgid to allow it";
@@ -49,21 +49,29 @@ JsonWriter begin_event(const spool::Numbers& is, std::string_view process, pid_t
 std::string audit_event(const spool::Record& entry) {
     const Audited said(entry);
     JsonWriter json = begin_event(entry.is, entry.process, 0, "audit");
-    json.field("allowed", entry.is.allowed).field("uid", entry.is.uid).field("action", said.action).field("role", said.role);
-    json.field("client_pid", entry.is.pid).field("program", said.program).field("request", said.request).field("subject", said.subject);
+    json.field("allowed", entry.is.allowed)
+        .field("uid", entry.is.uid)
+        .field("action", said.action)
+        .field("role", said.role);
+    json.field("client_pid", entry.is.pid)
+        .field("program", said.program)
+        .field("request", said.request)
+        .field("subject", said.subject);
     return json.field("count", entry.is.count).field("text", said.text).close().str();
 }
 
 std::string own_event(const spool::Record& event) {
     const spool::Numbers& is = event.is;
-    JsonWriter json = begin_event(is, event.process, is.pid, is.reported == EventKind::none ? event.label : name(is.reported));
+    JsonWriter json =
+        begin_event(is, event.process, is.pid, is.reported == EventKind::none ? event.label : name(is.reported));
     json.field("text", spool::tamed(event.text));
     write_fields(json, is.reported, event.fields);
     if (is.node != 0) json.field("node", is.node);
     if (is.exit_code >= 0) json.field("exit_code", is.exit_code);
     if (is.signal >= 0) json.field("signal", is.signal);
     if (is.system_call >= 0) json.field("system_call", is.system_call).field("system_call_name", event.fields);
-    std::vector<std::string> last = event.recorder.size() == metrics::kRecorderArea ? last_words(event.recorder.data()) : std::vector<std::string>();
+    std::vector<std::string> last =
+        event.recorder.size() == metrics::kRecorderArea ? last_words(event.recorder.data()) : std::vector<std::string>();
     if (last.size() > kLastMax) last.erase(last.begin(), last.end() - kLastMax);
     if (!last.empty()) json.list("last", last);
     return json.close().str();
@@ -82,24 +90,27 @@ std::string as_event(const spool::Record& record) {
     if (record.is.kind == spool::Kind::event) return own_event(record);
     if (record.is.kind != spool::Kind::line || record.is.has_event || record.is.level > log::Level::warning) return {};
     constexpr std::string_view kOurs = "motet-";
-    const std::string_view process = std::string_view(record.process).substr(record.process.starts_with(kOurs) ? kOurs.size() : 0);
+    const std::string_view process =
+        std::string_view(record.process).substr(record.process.starts_with(kOurs) ? kOurs.size() : 0);
     return begin_event(record.is, process, 0, "log").field("text", spool::tamed(record.text)).close().str();
 }
 
 std::string with_fields(const spool::Record& entry, int facility) {
     const Audited said(entry);
     return "MESSAGE=" + said.text + "\nPRIORITY=" + std::to_string(static_cast<int>(entry.is.level)) +
-           "\nSYSLOG_IDENTIFIER=motet\nSYSLOG_FACILITY=" + std::to_string(LOG_FAC(facility)) + "\nMOTET_ACTION=" + said.action +
-           "\nMOTET_ALLOWED=" + (entry.is.allowed ? "yes" : "no") + "\nMOTET_UID=" + std::to_string(entry.is.uid) +
-           "\nMOTET_PID=" + std::to_string(entry.is.pid) + "\nMOTET_PROGRAM=" + said.program + "\nMOTET_ROLE=" + said.role +
-           "\nMOTET_REQUEST=" + said.request + "\nMOTET_SUBJECT=" + said.subject + "\nMOTET_COUNT=" + std::to_string(entry.is.count) + "\n";
+           "\nSYSLOG_IDENTIFIER=motet\nSYSLOG_FACILITY=" + std::to_string(LOG_FAC(facility)) +
+           "\nMOTET_ACTION=" + said.action + "\nMOTET_ALLOWED=" + (entry.is.allowed ? "yes" : "no") +
+           "\nMOTET_UID=" + std::to_string(entry.is.uid) + "\nMOTET_PID=" + std::to_string(entry.is.pid) +
+           "\nMOTET_PROGRAM=" + said.program + "\nMOTET_ROLE=" + said.role + "\nMOTET_REQUEST=" + said.request +
+           "\nMOTET_SUBJECT=" + said.subject + "\nMOTET_COUNT=" + std::to_string(entry.is.count) + "\n";
 }
 
 std::vector<std::string> last_words(const void* recorder) {
     constexpr std::size_t kDate = 7;  // "Dec 24 "
     std::vector<std::string> lines;
     for (const metrics::Recorded& one : metrics::read_records(recorder))
-        lines.push_back(spool::time_stamp(std::max<std::int64_t>(one.at_ns, 0), "hires").substr(kDate) + spool::tamed(one.text));
+        lines.push_back(spool::time_stamp(std::max<std::int64_t>(one.at_ns, 0), "hires").substr(kDate) +
+                        spool::tamed(one.text));
     return lines;
 }
 

@@ -37,8 +37,8 @@ bool Requests::take(Client& client, Instant now) {
     client.text.append(bytes.data(), static_cast<std::size_t>(size));
     const std::size_t end = client.text.find('\n');
     if (end == std::string::npos && client.text.size() <= kRequestMax) return true;
-    std::optional<std::string> answer =
-        end > kRequestMax ? "error a request is one line of at most 4096 bytes\n" : answer_(client.text.substr(0, end), client.who);
+    std::optional<std::string> answer = end > kRequestMax ? "error a request is one line of at most 4096 bytes\n"
+                                                          : answer_(client.text.substr(0, end), client.who);
     if (answer) {
         begin_answer(client, std::move(*answer), now);
     } else {
@@ -72,9 +72,11 @@ void Requests::close(std::uint64_t id) {
 void Requests::on_time(Instant now) {
     for (auto at = clients_.begin(); at != clients_.end();) {
         Client& client = (at++)->second;
-        if (client.due <= now) client.phase == Client::Phase::waiting ? begin_answer(client, late_, now) : close(client.who.id);
+        if (client.due <= now)
+            client.phase == Client::Phase::waiting ? begin_answer(client, late_, now) : close(client.who.id);
     }
-    while (!closed_.empty() && control::send(control::kChildFd, control::header_of(control::Drop{closed_.back()}))) closed_.pop_back();
+    while (!closed_.empty() && control::send(control::kChildFd, control::header_of(control::Drop{closed_.back()})))
+        closed_.pop_back();
 }
 
 Instant Requests::deadline() const {

@@ -24,7 +24,8 @@ public:
     static constexpr Duration kLaterMax = seconds(2);
 
     // Sockets are registered under their connections' ids, which are not 0. `late` is the answer after kLaterMax.
-    Requests(loop::Poller& poller, Answer answer, std::string late) : poller_(poller), answer_(std::move(answer)), late_(std::move(late)) {}
+    Requests(loop::Poller& poller, Answer answer, std::string late)
+        : poller_(poller), answer_(std::move(answer)), late_(std::move(late)) {}
 
     void adopt(const control::ConnEntry& client, UniqueFd socket, Instant now);
     void on_ready(std::uint64_t id, Instant now);

@@ -10,7 +10,9 @@ spool::Progress& Shared::progress(spool::Destination destination) const {
     return reinterpret_cast<spool::AllProgress*>(progress_.data())->at(static_cast<std::size_t>(destination));
 }
 
-Staging Shared::staging() const { return {progress_fd_, spool::kPartSize, {progress_.data() + spool::kPartSize, spool::kPartSize}}; }
+Staging Shared::staging() const {
+    return {progress_fd_, spool::kPartSize, {progress_.data() + spool::kPartSize, spool::kPartSize}};
+}
 
 void Shared::configure(config::Snapshot snapshot) {
     const std::lock_guard lock(mutex_);

@@ -25,7 +25,8 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     config::Snapshot public_part = fresh;  // the supervisor takes the key out of what it runs with
     public_part.erase("totem.key");
     const std::vector<config::Change> changed = config::changes(*running, public_part);
-    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i) report.changes.push_back(config::describe(changed[i]));
+    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i)
+        report.changes.push_back(config::describe(changed[i]));
     if (changed.size() > kChangesShown)
         report.changes.push_back("and " + std::to_string(changed.size() - kChangesShown) + " more changes");
     return report;
@@ -46,7 +47,8 @@ config::Snapshot with_client_changes(config::Snapshot running, ByteView messages
         if (fresh)
             running = std::move(*fresh);
         else
-            errors.push_back("a change of the configuration by a client is not put into force: " + printable(fresh.error().text));
+            errors.push_back("a change of the configuration by a client is not put into force: " +
+                             printable(fresh.error().text));
     }
     return running;
 }

@@ -101,14 +101,16 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
             return stop_with(code <= kExitGivenUp ? static_cast<int>(code) : int{kExitOk}, nullptr);
         }
         case control::Type::flight_data:
-            return message.as<control::FlightData>().what == control::FlightData::kDumpState ? status_.dump() : disk_.save_flight_data();
+            return message.as<control::FlightData>().what == control::FlightData::kDumpState ? status_.dump()
+                                                                                             : disk_.save_flight_data();
         case control::Type::operation: return on_operation(message.as<control::Operation>(), text);
         case control::Type::config_taken: return reloads_.on_taken(message.as<control::ConfigTaken>(), text);
         case control::Type::buffers: return enlarge_buffers(message.fds);
         case control::Type::open_file: return disk_.open_for_admin(message.as<control::OpenFile>());
         case control::Type::system_log: {
             const auto failure = static_cast<std::uint64_t>(logging::relay(message.as<control::SystemLog>(), message.body));
-            children_.tell(index, control::header_of(control::Outcome{static_cast<std::uint64_t>(spool::Destination::system_log), failure}));
+            children_.tell(index, control::header_of(control::Outcome{
+                                      static_cast<std::uint64_t>(spool::Destination::system_log), failure}));
             return;
         }
         default: return;  // permissions.cpp allows nothing else
@@ -129,7 +131,9 @@ void Supervisor::on_operation(const control::Operation& operation, const std::st
         case kPrepare: return reloads_.prepare(operation.number);
         case kCommit: return reloads_.commit(operation.number);
         case kDiscard: return reloads_.discard(operation.number);
-        default: MOTET_LOG(error, "the worker of cfg asks for unknown operation %llu", static_cast<unsigned long long>(operation.what));
+        default:
+            MOTET_LOG(error, "the worker of cfg asks for unknown operation %llu",
+                      static_cast<unsigned long long>(operation.what));
     }
 }
 

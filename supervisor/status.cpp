@@ -26,11 +26,14 @@ std::string OwnStatus::as_json() const {
     JsonWriter json;
     json.open('{').field("version", version()).field("pid", getpid());
     json.field("uptime_ms", (node_.now - started_at).ms()).field("node", node_.id).field("node_name", node_.name);
-    json.field("config", node_.config_file).field("runtime_dir", node_.options.runtime_dir).field("state_dir", node_.options.state_dir);
+    json.field("config", node_.config_file)
+        .field("runtime_dir", node_.options.runtime_dir)
+        .field("state_dir", node_.options.state_dir);
     if (!ignored_file_.empty()) json.field("ignored_config", ignored_file_);
     if (!key_exposure_.empty()) json.field("key_exposed", key_exposure_);
     json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
-    json.field("config_version", node_.snapshot().number_or("totem.config_version", 0)).list("last_changes", reloads_.last_changes());
+    json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))
+        .list("last_changes", reloads_.last_changes());
     json.field("stopping", state.stopping()).field("refused_clients", clients_.refused());
     json.list("granted_users", clients_.access().granted(Access::Of::user));
     json.list("granted_groups", clients_.access().granted(Access::Of::group));
@@ -63,8 +66,8 @@ void OwnStatus::publish() {
     values_->u32("stats.supervisor.pid", static_cast<std::uint32_t>(getpid()));
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((node_.now - started_at).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", clients_.refused());
-    values_->u32("stats.supervisor.troubles",
-                 (children_.state().stopping() ? 1U : 0U) + (ignored_file_.empty() ? 0U : 1U) + (key_exposure_.empty() ? 0U : 1U));
+    values_->u32("stats.supervisor.troubles", (children_.state().stopping() ? 1U : 0U) + (ignored_file_.empty() ? 0U : 1U) +
+                                                  (key_exposure_.empty() ? 0U : 1U));
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const std::string base = "stats.worker." + std::string(children_.plan()[i].name) + ".";
         values_->u64(base + "restarts", children_.state().restarts(i));
@@ -74,12 +77,13 @@ void OwnStatus::publish() {
 }
 
 void OwnStatus::dump() const {
-    MOTET_LOG(notice, "state: motet %s, pid %d, node %u, up %lld s, configuration %s", version(), static_cast<int>(getpid()), node_.id,
-              static_cast<long long>((node_.now - started_at).ms() / 1000), node_.config_file.c_str());
+    MOTET_LOG(notice, "state: motet %s, pid %d, node %u, up %lld s, configuration %s", version(),
+              static_cast<int>(getpid()), node_.id, static_cast<long long>((node_.now - started_at).ms() / 1000),
+              node_.config_file.c_str());
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const Child& child = children_[i];
-        MOTET_LOG(notice, "state: %s: %s, pid %d, %u restarts, %zu clients, last exit: %s", children_.plan()[i].name, state_of(i),
-                  static_cast<int>(child.process.pid), children_.state().restarts(i), clients_.connected(i),
+        MOTET_LOG(notice, "state: %s: %s, pid %d, %u restarts, %zu clients, last exit: %s", children_.plan()[i].name,
+                  state_of(i), static_cast<int>(child.process.pid), children_.state().restarts(i), clients_.connected(i),
                   child.last_exit.empty() ? "none" : child.last_exit.c_str());
         if (children_.state().has_links(i) && i != children_.plan().admin())
             control::send(child.control.get(), control::header_of(control::Type::dump));
@@ -89,7 +93,8 @@ void OwnStatus::dump() const {
 std::string OwnStatus::summary() const {
     std::vector<std::string> awaited;
     for (std::size_t i = 0; i < children_.plan().size(); ++i)
-        if (children_.state().phase(i) != Phase::ready) awaited.push_back(children_.plan()[i].name + std::string(": ") + state_of(i));
+        if (children_.state().phase(i) != Phase::ready)
+            awaited.push_back(children_.plan()[i].name + std::string(": ") + state_of(i));
     return awaited.empty() ? "all services are ready" : list_of(awaited);
 }
 

@@ -34,7 +34,8 @@ workers_confdb_libcore_la_SOURCES = workers/confdb/core/cmap.cpp workers/confdb/
 noinst_LTLIBRARIES += workers/confdb/libconfdb_worker.la
 workers_confdb_libconfdb_worker_la_SOURCES = workers/confdb/cmap_part.cpp workers/confdb/cmap_part.h workers/confdb/control_part.cpp \
 	workers/confdb/control_part.h workers/confdb/engine.cpp \
-	workers/confdb/engine.h workers/confdb/fill.cpp workers/confdb/fill.h workers/confdb/host_output.h workers/confdb/live_keys.cpp workers/confdb/live_keys.h \
+	workers/confdb/engine.h workers/confdb/fill.cpp workers/confdb/fill.h workers/confdb/grants.cpp workers/confdb/grants.h \
+	workers/confdb/host_output.h workers/confdb/live_keys.cpp workers/confdb/live_keys.h \
 	workers/confdb/objects_part.h workers/confdb/pages.cpp workers/confdb/pages.h workers/confdb/part.h workers/confdb/targets.cpp workers/confdb/targets.h
 
 pkglibexec_PROGRAMS += motet-confdb

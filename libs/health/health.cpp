@@ -79,6 +79,11 @@ Diagnosis diagnose(const Answer& answer) {
     for (const Json& process : {quorum, section(answer, "admin"), section(answer, "motet-admin")})
         for (const Json& trouble : list_of(process, "troubles"))
             if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
+    for (const char* service : {"cpg", "confdb", "quorum", "sam"})
+        for (const Json& slow : list_of(section(answer, service), "slow_readers"))
+            all.push_back("process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +
+                          text_of(slow, "uid") + ") reads its events of " + service +
+                          " too slowly: " + std::to_string(number_of(slow, "waiting_bytes") >> 20) + " MiB are waiting");
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
     if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
     if (!membership.is_null()) add_of_ring(membership, all);

@@ -67,7 +67,7 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
     ring::SegmentPage* page = client.own.page();
     const std::uint64_t owners = page->incarnation.load();
     page->incarnation.store(owners + 1);
-    if (owners == 0) page->flow_control.store(flow_);   // else it stays until resumed()
+    if (owners == 0) page->flow_control.store(flow_of(client));   // else it stays until resumed()
     client.events.emplace(page, client.peer.page());
     client.requests.emplace(page, client.peer.page(), static_cast<std::uint32_t>(client.peer.capacity() / 2),
                             client.peer.capacity());
@@ -89,6 +89,7 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
         slots_[client.slot] = &client, free_slots_.pop_back();
     recent_[connection.id % recent_.size()] = &client;
     by_id_.emplace(connection.id, std::move(owner));
+    limited_ += connection.limited ? 1 : 0;
     client.replied = true;  // by a predecessor, perhaps
     replied_.push_back(&client);
     activate(client);
@@ -142,7 +143,7 @@ void Server::resumed() {
     resuming_ = false;
     overflow_.free_unclaimed();
     for (auto& [id, client] : by_id_) {
-        client->own.page()->flow_control.store(flow_, std::memory_order_release);
+        client->own.page()->flow_control.store(flow_of(*client), std::memory_order_release);
         if (!client->adopted_used || client->closing) continue;
         // The token for an event may have died with the predecessor, and so may the end of a call.
         if (client->events->published() != client->peer.page()->tail.load(std::memory_order_acquire)) token(*client, 'r');
@@ -225,10 +226,12 @@ void Server::token(Client& client, char kind) {
 
 std::size_t Server::serve() {
     std::size_t taken = 0, turns = 0;
-    const Instant until = loop::coarse_now() + limits_.round;
+    const Instant begin = loop::coarse_now();
+    if (limited_ != 0) std::ranges::stable_partition(active_, [this](const Client* one) { return one->conn.limited == limited_first_; });
     bool over = false;
     while (turns < active_.size() && !over) {
         const std::size_t before = taken;
+        const Instant until = begin + (active_[turns]->conn.limited ? limits_.limited_round : limits_.round);
         over = !active_[turns]->closing && !take_requests(*active_[turns], until, taken);
         if (over && taken == before) break;
         ++turns;
@@ -237,6 +240,8 @@ std::size_t Server::serve() {
     const auto awake = std::remove_if(active_.begin(), had_turn, [this](Client* client) { return rests(*client); });
     const auto waiting = active_.erase(awake, had_turn);
     if (over) std::rotate(active_.begin(), waiting, active_.end());
+    if (taken != 0) limited_first_ = !limited_first_;
+    ran_long_ = over && limited_ != 0 && loop::coarse_now() - begin >= limits_.limited_round;
     return taken;
 }
 
@@ -269,12 +274,14 @@ bool Server::take_requests(Client& client, Instant until, std::size_t& taken) {
         }
         ++taken;
         ++client.requests_taken;
+        limited_served_ |= client.conn.limited;
         touch(client);
         const Request request{.conn = client.conn.id,
                               .type = record.type,
                               .number = record.id,
                               .payload = record.payload,
-                              .position_after = record.position_after};
+                              .position_after = record.position_after,
+                              .limited = client.conn.limited};
         if (record.flags != 3 || !service_.on_request(request)) violation(client, "it sent a request that does not exist");
         if (client.hung_up && record.position_after >= client.serve_until) cut(client, ring::CutReason::orderly);
         if (loop::coarse_now() >= until) return false;
@@ -370,6 +377,7 @@ void Server::close_link(Client& client) {
     free_slots_.push_back(client.slot);
     Client*& recent = recent_[client.conn.id % recent_.size()];
     if (recent == &client) recent = nullptr;
+    limited_ -= client.conn.limited ? 1 : 0;
     by_id_.erase(client.conn.id);
 }
 

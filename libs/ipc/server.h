@@ -1,18 +1,23 @@
 // The worker's side of all client links: taking requests, giving events and replies, tokens, back-pressure, cutting
 // off. Nothing here knows a service. A client is hostile: what it does wrong costs it its own link and one log line.
 #pragma once
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "libs/base/bytes.h"
 #include "libs/base/event_fields.h"
+#include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/ipc/backlog.h"
@@ -35,6 +40,7 @@ struct Connection {
     int socket = -1;
     int own_segment = -1;     // writable
     int client_segment = -1;  // read-only
+    bool limited = false;     // its user has shares: libs/base/pools.h
 };
 
 // What is counted of one client.
@@ -48,27 +54,40 @@ struct ClientValues {
     bool closed = false;
 };
 
+struct SlowReader {
+    std::int32_t pid = 0;
+    std::uint32_t uid = 0;
+    const char* process = "";
+    std::size_t waiting = 0;  // bytes
+};
+
 struct Request {
     ConnId conn = 0;
     std::uint16_t type = 0;
     std::uint64_t number = 0;
     ByteView payload;                  // in memory that the client may write at any time: read each field once
     std::uint64_t position_after = 0;  // in the client's request ring
+    bool limited = false;              // as in its Connection
 };
 
 struct Limits {
     unsigned requests_per_round = 16;            // per client
     Duration round = milliseconds(20);           // no further request is taken in a round that has lasted longer
+    Duration limited_round = milliseconds(2);    // the same for limited clients
     // Bytes of events beyond the ring; at the bound the client is cut off. A member that hands its state to a newcomer from inside
     // a callback reads nothing meanwhile and gets all of it too: 128 MiB with Proxmox VE's file system.
     std::size_t backlog_per_client = 192u << 20;
-    std::size_t backlog_total = 256u << 20;      // of all clients; at the bound the one with most is cut off
+    std::size_t backlog_total = pools::kBacklog.all;  // of all clients; at the bound the one with most is cut off
     std::size_t backlog_paced = 32u << 20;       // a client that reads, but slowly, is kept below this by slowing senders
     unsigned idle_tokens_per_second = 1000;      // wake-ups without any work; beyond: not listened to for the penalty
     Duration token_penalty = milliseconds(10);
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
     Duration hold_max = milliseconds(50);    // longest pause of deliveries for the sake of a laggard
     Duration lag_moved = milliseconds(100);  // a laggard that took something within this time throttles senders
+    Duration throttle_max = seconds(10);     // for no longer than this, until it has caught up
+    Duration slow_after = seconds(3);        // then it is among the slow_readers()
+
+    std::size_t paced() const { return std::min(backlog_paced, backlog_per_client); }
 };
 
 // The service behind the server.
@@ -81,6 +100,8 @@ public:
     virtual bool on_request(const Request& request) = 0;
     // The link is closed; its id is not used again. Called from reap() only.
     virtual void on_closed(ConnId conn) = 0;
+    // A slow reader holds back the senders that have the same answer as it.
+    virtual std::string_view group_of(ConnId) const { return {}; }
 };
 
 class Server {
@@ -116,8 +137,11 @@ public:
     void on_ready(const loop::Ready& ready, Instant now);
 
     // One round: every active client in turn, at most requests_per_round each. When the service's room or the round's time is used up
-    // before all had their turn, the others come first in the next round. Number of requests taken.
+    // before all had their turn, the others come first in the next round. Limited clients, however many,
+    // get every other first turn. Number of requests taken.
     std::size_t serve();
+    // The last round has used up its time: somebody who sleeps may be waiting.
+    bool ran_long() const { return ran_long_; }
     // Makes this round's events visible and gives back consumed request space; tokens go to sleepers only. Requests are
     // given back here so that what they caused can be published first.
     void publish();
@@ -150,6 +174,7 @@ public:
     // one from a predecessor.
     void raise_epochs();
     // Sets or clears a bit of the flow-control word of all clients; clearing sends each a token.
+    // An admin's client does not get kFlowCritical while limited clients have a part in it.
     void set_flow(ring::FlowBits bit, bool on);
     // Takes effect at the next reap(); the client hears nothing more.
     void cut_off(ConnId conn, ring::CutReason reason);
@@ -158,11 +183,13 @@ public:
     void publish_events();
 
     void describe(const std::function<void(const ClientValues&)>& each) const;   // every client, in any order; then the last closed ones
+    std::vector<SlowReader> slow_readers(Instant now) const;
     std::size_t clients() const { return by_id_.size(); }
     std::size_t backlog_bytes() const { return backlog_total_; }
 
 private:
     struct Client;
+    using Groups = std::set<std::string, std::less<>>;
 
     Client* find(ConnId conn);
     void activate(Client& client);
@@ -179,7 +206,12 @@ private:
     void move_backlog(Client& client);
     void publish_link(Client& client);
     void touch(Client& client);
+    bool within_fan_out(const Client& client, const Cause& cause, std::size_t length);
+    std::uint64_t flow_of(const Client& client) const;
+    void publish_flow();
     void watch_laggards(Instant now);
+    void enforce_backlog_shares();
+    Client& first_to_go(Client& asking);
 
     loop::Poller& poller_;
     Service& service_;
@@ -203,6 +235,17 @@ private:
     std::vector<Client*> penalised_;
     std::size_t backlog_total_ = 0;
     std::uint64_t flow_ = 0;
+    Groups held_groups_;
+    Instant flow_review_{};
+    std::size_t limited_ = 0;       // clients
+    bool limited_first_ = false;    // in the next round
+    bool limited_served_ = false;   // since kFlowCritical was last found off
+    bool ran_long_ = false;
+    struct {
+        Cause cause;
+        std::size_t all_users = 0;
+        std::map<std::uint32_t, std::size_t> of_user;
+    } fan_out_;
     Instant next_watch_ = kNever;
 };
 

@@ -45,6 +45,7 @@ struct Server::Client {
 
     std::uint64_t lag_tail = 0;  // the client's cursor when it was last seen to move
     Instant lag_moved{};
+    Instant slow_since = kNever;
 };
 
 }  // namespace motet::ipc

@@ -1,4 +1,4 @@
-// What clients get: events (ring, then a bounded backlog), replies, flow-control bits; and what becomes of the slow ones.
+// What clients get: events (ring, then a bounded backlog), replies, flow-control bits.
 #include <linux/futex.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,8 +15,6 @@ namespace {
 
 constexpr unsigned kSpaceTries = 4;
 constexpr Duration kThrottledWatch = milliseconds(20);  // how often a sleeping worker looks at laggards
-
-std::size_t paced(const Limits& limits) { return std::min(limits.backlog_paced, limits.backlog_per_client); }
 
 std::size_t total(std::span<const ByteView> pieces) {
     std::size_t length = 0;
@@ -38,6 +36,7 @@ void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::spa
     } else {
         client->last = {cause, client->last.cause == cause ? client->last.count + 1 : 1};
     }
+    if (client->conn.limited && !within_fan_out(*client, cause, total(pieces))) return cut(*client, ring::CutReason::backlog);
     ++client->events_given;
     if (client->backlog->empty()) {
         if (client->events->worth_publishing()) publish_link(*client);   // long batches are taken while they grow
@@ -51,6 +50,21 @@ void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::spa
     append_backlog(*client, type, pieces, total(pieces));
 }
 
+bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_t length) {
+    if (!(fan_out_.cause == cause)) fan_out_ = {cause, 0, {}};
+    std::size_t& of_user = fan_out_.of_user[client.conn.uid];
+    const std::size_t cost = length + pools::kEventCost;
+    if (pools::kFanOut.has_room({of_user, fan_out_.all_users}, cost)) {
+        of_user += cost;
+        fan_out_.all_users += cost;
+        return true;
+    }
+    MOTET_EVENT(warning, cut_off_event(client.conn.pid),
+              "connection %llu of process %d is cut off: one message or change causes more events for user %u than his share allows",
+              static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.conn.uid);
+    return false;
+}
+
 void Server::append_backlog(Client& client, std::uint16_t type, std::span<const ByteView> pieces, std::size_t length) {
     const auto id = static_cast<unsigned long long>(client.conn.id);
     const std::size_t cost = Backlog::cost_of(length);
@@ -62,15 +76,11 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
         return cut(client, ring::CutReason::reset);
     }
     if (bytes > limits_.backlog_per_client) return give_up(client);
-    while (backlog_total_ + cost > limits_.backlog_total) {  // whoever holds most goes, not whoever asks last
-        Client* most = &client;
-        for (Client* other : lagging_) {
-            if (!other->closing && other->backlog->bytes() > most->backlog->bytes()) most = other;
-        }
-        give_up(*most);
-        if (most == &client) return;
+    while (backlog_total_ + cost > limits_.backlog_total) {
+        give_up(first_to_go(client));
+        if (client.closing) return;
     }
-    if (!client.warned && bytes > paced(limits_) / 4) {
+    if (!client.warned && bytes > limits_.paced() / 4) {
         client.warned = true;
         MOTET_LOG(notice,
                   "connection %llu of process %d reads its events slowly: %zu bytes are waiting; it is cut off at %zu",
@@ -224,48 +234,22 @@ void Server::raise_epochs() {
 
 void Server::set_flow(ring::FlowBits bit, bool on) {
     const std::uint64_t flow = on ? flow_ | bit : flow_ & ~static_cast<std::uint64_t>(bit);
+    if (bit == ring::kFlowCritical && !on) limited_served_ = false;
     if (flow == flow_) return;
     flow_ = flow;
-    for (auto& [id, client] : by_id_) {
-        if (client->closing) continue;
-        client->own.page()->flow_control.store(flow_, std::memory_order_release);
-    }
+    publish_flow();
 }
 
-// A laggard that takes its events, only slower than they come, holds the local senders back; one that takes nothing holds
-// back nobody and runs into its limit.
-void Server::watch_laggards(Instant now) {
-    bool throttled = false, far_behind = false;
-    starving_ = false;
-    for (std::size_t i = 0; i < lagging_.size();) {
-        Client& client = *lagging_[i];
-        if (client.backlog->empty()) {
-            client.lagging = client.throttles = false;
-            lagging_[i] = lagging_.back();
-            lagging_.pop_back();
-            continue;
-        }
-        if (client.events->starved() && !client.closing) move_backlog(client);
-        starving_ |= client.events->starved();
-        const std::uint64_t tail = client.peer.page()->tail.load(std::memory_order_relaxed);
-        if (tail != client.lag_tail) client.lag_tail = tail, client.lag_moved = now;
-        const bool moves = now - client.lag_moved < limits_.lag_moved;
-        const std::size_t bound = paced(limits_) / (client.throttles ? 8 : 4);
-        client.throttles = moves && client.backlog->bytes() > bound;
-        throttled |= client.throttles;
-        far_behind |= client.throttles && client.backlog->bytes() > paced(limits_) / 2;
-        ++i;
-    }
-    if (!far_behind) {
-        pace_ = Pace::usual;
-    } else if (pace_ == Pace::usual || (pace_ == Pace::held && held_since_ == Instant{})) {
-        pace_ = Pace::held;
-        held_since_ = now;
-    } else if (pace_ == Pace::held && now - held_since_ >= limits_.hold_max) {
-        pace_ = Pace::one_batch;
-    }
-    set_flow(ring::kFlowLagging, throttled);
-    next_watch_ = lagging_.empty() ? kNever : now + limits_.lag_watch;
+std::uint64_t Server::flow_of(const Client& client) const {
+    std::uint64_t flow = flow_;
+    if (limited_served_ && !client.conn.limited) flow &= ~static_cast<std::uint64_t>(ring::kFlowCritical);
+    if (!held_groups_.empty() && held_groups_.contains(service_.group_of(client.conn.id))) flow |= ring::kFlowLagging;
+    return flow;
+}
+
+void Server::publish_flow() {
+    for (auto& [id, client] : by_id_)
+        if (!client->closing) client->own.page()->flow_control.store(flow_of(*client), std::memory_order_release);
 }
 
 void Server::on_time(Instant now) {
@@ -287,7 +271,7 @@ void Server::on_time(Instant now) {
 }
 
 Instant Server::deadline() const {
-    Instant first = ((flow_ & ring::kFlowLagging) != 0 || starving_) && next_watch_ != kNever ? next_watch_ + kThrottledWatch : kNever;
+    Instant first = (!held_groups_.empty() || starving_) && next_watch_ != kNever ? next_watch_ + kThrottledWatch : kNever;
     for (const Client* client : penalised_) first = std::min(first, client->penalty_until);
     return first;
 }

@@ -46,11 +46,13 @@ std::string time_stamp(std::int64_t time_ns, std::string_view style) {
     return time_as(time_ns, "%b %d %H:%M:%S") + (style == "on" ? "" : fraction) + " ";
 }
 
-std::string for_file(const Record& line, std::string_view style) { return time_stamp(line.is.time_ns, style) + bare(line) + "\n"; }
+std::string for_file(const Record& line, std::string_view style) {
+    return time_stamp(line.is.time_ns, style) + bare(line) + "\n";
+}
 
 std::string for_system_log(const Record& line, int facility, pid_t pid) {
-    return "<" + std::to_string(facility | static_cast<int>(line.is.level)) + ">" + time_as(line.is.time_ns, "%b %e %H:%M:%S") +
-           " motet[" + std::to_string(pid) + "]: " + bare(line);
+    return "<" + std::to_string(facility | static_cast<int>(line.is.level)) + ">" +
+           time_as(line.is.time_ns, "%b %e %H:%M:%S") + " motet[" + std::to_string(pid) + "]: " + bare(line);
 }
 
 }  // namespace motet::spool

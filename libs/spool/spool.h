@@ -1,6 +1,6 @@
-// The spool: a ring of records in shared memory, which the supervisor writes and motet-admin reads. It outlives motet-admin,
-// and so does each destination's position in it. The supervisor never waits: it overwrites the oldest records, and a
-// reader that has fallen so far behind finds that out.
+// The spool: a ring of records in shared memory, which the supervisor writes and motet-admin reads. It outlives
+// motet-admin, and so does each destination's position in it. The supervisor never waits: it overwrites the oldest records,
+// and a reader that has fallen so far behind finds that out.
 #pragma once
 #include <array>
 #include <atomic>

@@ -82,6 +82,11 @@ public:
     // Of a request whose rule has Also::key (requests.h), before on_request(). It changes nothing.
     virtual Target target_of(std::uint16_t, ByteView) const { return {}; }
 
+    // Of a limited user's request whose rule has Also::share or Also::key: the pool in which his share is used up, or null.
+    virtual const pools::Pool* exhausted(const Asker&, ConnId, std::uint16_t, ByteView) const { return nullptr; }
+    // As in ipc::Service.
+    virtual std::string_view group_of(ConnId) const { return {}; }
+
     // Called when `deadline()` has passed, and now and then besides.
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}

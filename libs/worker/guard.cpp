@@ -25,19 +25,31 @@ Action action_on(const Target& target) {
 
 }  // namespace
 
-Guard::Guard(std::string_view worker, const config::Snapshot& configuration, FindTarget target, Record record)
-    : rules_(rules_of(worker)), roles_(configuration), target_(std::move(target)), record_(std::move(record)) {
+Guard::Guard(std::string_view worker, const config::Snapshot& configuration, FindTarget target, Record record,
+             FindExhausted exhausted)
+    : rules_(rules_of(worker)),
+      roles_(configuration),
+      target_(std::move(target)),
+      record_(std::move(record)),
+      exhausted_(std::move(exhausted)) {
     for (const Rule& rule : rules_)
-        if (rule.needs == Role::read && rule.type < free_.size()) free_.set(rule.type);
+        if (rule.needs == Role::read && rule.type < free_.size()) {
+            free_.set(rule.type);
+            draws_.set(rule.type, rule.also == Also::share);
+        }
 }
+
+bool Guard::is_limited(const control::ConnEntry& client) { return role_of(client) < Role::admin; }
 
 bool Guard::on_connect(const control::ConnEntry& client) {
     const Role role = role_of(client);
     clients_[client.id] = {.uid = client.uid, .gid = client.gid, .admitted = {.role = role}};
+    if (is_limited(client)) limited_[client.id] = client.uid;
     return role != Role::none;
 }
 
 void Guard::on_disconnect(std::uint64_t conn) {
+    limited_.erase(conn);
     const auto client = clients_.extract(conn);
     if (client && client.mapped().unrecorded > 0)
         record_({.conn = conn, .count = client.mapped().unrecorded, .request = "further requests"});
@@ -65,9 +77,11 @@ Guard::Verdict Guard::judge(std::uint64_t conn, std::uint16_t type, ByteView pay
         .conn = conn, .action = rule.action, .allowed = rights.role >= rule.needs, .request = std::string(rule.name)};
     if (rule.subject != nullptr) entry.subject = rule.subject(payload);
     if (rule.also == Also::group) entry.allowed = rights.may_join(entry.subject);
+    bool draws = rule.also == Also::share;
     if (rule.also == Also::key) {
         const Target target = target_(type, payload);
         entry.allowed = target.needs != Role::none && rights.role >= target.needs && rights.lists_key(target.key);
+        draws = target.grows;
         entry.action = action_on(target);
         entry.subject = target.value.empty() ? target.key : target.key + " = " + target.value;
     }
@@ -76,6 +90,14 @@ Guard::Verdict Guard::judge(std::uint64_t conn, std::uint16_t type, ByteView pay
         refuse(client, std::move(entry), now);
         return Verdict::refused;
     }
+    if (draws && rights.role < Role::admin && exhausted_)
+        if (const pools::Pool* pool = exhausted_({client.uid, rights, limited_}, conn, type, payload)) {
+            if (pool == &pools::kLongMessages) return Verdict::try_again;  // it empties by itself
+            entry.allowed = false;
+            entry.subject = "no share left of: " + std::string(pool->name);
+            refuse(client, std::move(entry), now);
+            return Verdict::no_resources;
+        }
     if (entry.action < Action::setting) return Verdict::allowed;
     const bool his_turn = rights.role == Role::root || actions_.take(client.uid, now);
     return his_turn && record_(entry) ? Verdict::allowed : Verdict::try_again;

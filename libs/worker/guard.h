@@ -28,17 +28,23 @@ public:
     // False: the record cannot take it now.
     using Record = std::function<bool(const Entry&)>;
     using FindTarget = std::function<Target(std::uint16_t type, ByteView payload)>;
-    enum class Verdict : std::uint8_t { allowed, refused, try_again };
+    using FindExhausted =
+        std::function<const pools::Pool*(const Asker&, std::uint64_t conn, std::uint16_t type, ByteView payload)>;
+    enum class Verdict : std::uint8_t { allowed, refused, try_again, no_resources };
 
-    Guard(std::string_view worker, const config::Snapshot& configuration, FindTarget target, Record record);
+    Guard(std::string_view worker, const config::Snapshot& configuration, FindTarget target, Record record,
+          FindExhausted exhausted = {});
     void configure(const config::Snapshot& configuration) { roles_ = config::Roles(configuration); }
 
     // False: the supervisor has taken his right away meanwhile.
     bool on_connect(const control::ConnEntry& client);
     void on_disconnect(std::uint64_t conn);
 
-    // Everybody who is connected may make it.
-    bool is_free(std::uint16_t type) const { return rules_.empty() || (type < free_.size() && free_[type]); }
+    static bool is_limited(const control::ConnEntry& client);
+    // It needs no judging.
+    bool is_free(std::uint16_t type, bool limited = false) const {
+        return rules_.empty() || (type < free_.size() && free_[type] && !(limited && draws_[type]));
+    }
     // `payload` must be out of the client's reach. What belongs into the record is allowed only when it is there.
     Verdict judge(std::uint64_t conn, std::uint16_t type, ByteView payload, Instant now);
     // The service has answered an allowed request with "access".
@@ -55,10 +61,12 @@ private:
     void refuse(Client& client, Entry entry, Instant now);
 
     std::span<const Rule> rules_;
-    std::bitset<1024> free_;
+    std::bitset<1024> free_, draws_;
     config::Roles roles_;
     FindTarget target_;
     Record record_;
+    FindExhausted exhausted_;
+    std::map<std::uint64_t, std::uint32_t> limited_;  // as in Asker
     std::map<std::uint64_t, Client> clients_;
     control::Allowance refusals_{kRefusalsAtOnce, kRefusalsPerSecond}, actions_{kActionsAtOnce, kActionsPerSecond};
 };

@@ -37,7 +37,8 @@ Worker::Worker(const Program& program, loop::Poller& poller, Started started)
               ring::Producer(started_.submit.second(), started_.delivery.second()), started_.delivery.page()),
       clients_(poller, *this, {.backlog_per_client = started_.settings.config.number_or("ipc.client_backlog_bytes", ipc::Limits().backlog_per_client)},
                started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
-      guard_(name_, started_.settings.config, [this](std::uint16_t type, ByteView payload) { return engine_->target_of(type, payload); }, record),
+      guard_(name_, started_.settings.config, [this](std::uint16_t type, ByteView payload) { return engine_->target_of(type, payload); }, record,
+             [this](const Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) { return engine_->exhausted(asker, conn, type, payload); }),
       spin_(loop::spin_limit(started_.settings.config.number_or("workers.spin_us", loop::kSpinDefaultUs))),
       values_(metrics::values_area(started_.status)),
       traffic_(started_.settings.services) {
@@ -62,7 +63,7 @@ void Worker::run() {
     unsigned busy = 0;
     while (!stopping_) {
         if (round()) {
-            if (++busy < kBusyRounds) continue;
+            if (++busy < kBusyRounds && !clients_.ran_long()) continue;
             busy = 0;
             handle(poller_.look());
             on_time(loop::monotonic_now());
@@ -292,6 +293,7 @@ void Worker::publish_status(Instant now) {
     status_dirty_ = false;
     status_due_ = now + kStatusEvery;
     status_text_ = engine_->status_json();
+    add_slow_readers(now);
     metrics::StatusWriter(started_.status, metrics::kStatusArea).publish(status_text_, now.ns);
     publish_values(now);
 }

@@ -48,6 +48,7 @@ private:
     bool has_room() override;
     bool on_request(const ipc::Request& request) override;
     void on_closed(ConnId conn) override;
+    std::string_view group_of(ConnId conn) const override { return engine_->group_of(conn); }
     void serve(const ipc::Request& request);
     void serve_guarded(ipc::Request request);
     static bool record(const Guard::Entry& entry);
@@ -86,6 +87,7 @@ private:
     void send_drops();
     void dump();
     void publish_status(Instant now);
+    void add_slow_readers(Instant now);
     void publish_values(Instant now);
 
     loop::Poller& poller_;

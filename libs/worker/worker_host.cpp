@@ -83,7 +83,7 @@ void Worker::close(ConnId conn, Close why) {
 bool Worker::has_room() { return uplink_.has_room() && !(resumable() && started_.journal->due()); }
 
 bool Worker::on_request(const ipc::Request& request) {
-    if (guard_.is_free(request.type)) serve(request);
+    if (guard_.is_free(request.type, request.limited)) serve(request);
     else serve_guarded(request);
     return true;
 }
@@ -104,7 +104,8 @@ void Worker::serve_guarded(ipc::Request request) {
         return guarded_.reset();
     }
     // The replies of all our services begin so.
-    const ipc::Outcome outcome = verdict == Guard::Verdict::refused ? ipc::Outcome::access : ipc::Outcome::try_again;
+    const ipc::Outcome outcome = verdict == Guard::Verdict::refused ? ipc::Outcome::access
+                               : verdict == Guard::Verdict::try_again ? ipc::Outcome::try_again : ipc::Outcome::no_resources;
     const std::uint32_t words[] = {static_cast<std::uint32_t>(outcome), 0};
     const ByteView answer{reinterpret_cast<const std::uint8_t*>(words), sizeof words};
     reply(request.conn, request.number, {&answer, 1});
@@ -210,7 +211,8 @@ void Worker::adopt_clients(control::Message& message) {
                                    .gid = entry.gid,
                                    .socket = fds[0],
                                    .own_segment = fds[1],
-                                   .client_segment = fds[2]};
+                                   .client_segment = fds[2],
+                                   .limited = Guard::is_limited(entry)};
         std::copy_n(entry.process, sizeof connection.process - 1, connection.process);
         const auto adopted = clients_.adopt(connection);
         if (!adopted) {

@@ -5,6 +5,7 @@
 #include <bit>
 #include <string>
 
+#include "libs/base/json.h"
 #include "libs/worker/worker.h"
 
 namespace motet::worker {
@@ -28,6 +29,19 @@ void Traffic::values(metrics::ValueWriter& out) const {
             out.u64(base + std::to_string(kind) + ".rx", received_[service][kind]);
         }
     }
+}
+
+// One more field of the engine's object.
+void Worker::add_slow_readers(Instant now) {
+    constexpr std::size_t kShown = 8;
+    const std::vector<ipc::SlowReader> slow = clients_.slow_readers(now);
+    if (slow.empty() || status_text_.size() <= 2 || !status_text_.ends_with('}')) return;
+    JsonWriter json;
+    json.open('{').open("slow_readers", '[');
+    for (const ipc::SlowReader& one : std::span(slow).first(std::min(slow.size(), kShown)))
+        json.open('{').field("pid", one.pid).field("uid", one.uid).field("process", one.process).field("waiting_bytes", one.waiting).close();
+    status_text_.back() = ',';
+    status_text_ += json.close().close().str().substr(1);
 }
 
 void Worker::publish_values(Instant now) {

@@ -88,7 +88,8 @@ void Children::act(Actions actions) {
                 if (!owner_.hand_over(action.child)) replace(action.child);
                 break;
             case Action::Kind::ask_to_stop:
-                if (!control::send(child.control.get(), control::header_of(control::Type::stop))) send_signal(child.process, SIGKILL);
+                if (!control::send(child.control.get(), control::header_of(control::Type::stop)))
+                    send_signal(child.process, SIGKILL);
                 break;
             case Action::Kind::abort:
                 child.aborted = true;
@@ -121,7 +122,8 @@ bool Children::tell(std::size_t index, const control::Header& header, ByteView b
     const Child& child = children_[index];
     if (!child.started || !state_.has_links(index)) return false;
     if (control::send(child.control.get(), header, body, fds)) return true;
-    if (errno != EPIPE && errno != ECONNRESET) MOTET_LOG(error, "%s does not take its messages and is replaced", plan_[index].program);
+    if (errno != EPIPE && errno != ECONNRESET)
+        MOTET_LOG(error, "%s does not take its messages and is replaced", plan_[index].program);
     replace(index);
     return false;
 }
@@ -139,7 +141,8 @@ void Children::on_ready(const loop::Ready& ready) {
     if (source == kExit) return on_exit(index);
     children_[index].read_errors(plan_[index], node_.now);
     // Closed by the child: what is left is read at its end.
-    if (ready.hung_up && !ready.readable && children_[index].process.errors) node_.poller->remove(children_[index].process.errors.get());
+    if (ready.hung_up && !ready.readable && children_[index].process.errors)
+        node_.poller->remove(children_[index].process.errors.get());
 }
 
 void Children::on_control(std::size_t index) {
@@ -182,7 +185,8 @@ void Children::on_message(std::size_t index, control::Message& message) {
             return;
         }
         case control::Type::drop:
-            std::erase_if(child.quarantine, [&](const Fault& fault) { return fault.conn == message.as<control::Drop>().connection; });
+            std::erase_if(child.quarantine,
+                          [&](const Fault& fault) { return fault.conn == message.as<control::Drop>().connection; });
             [[fallthrough]];
         default: return owner_.on_message(index, message);
     }
@@ -222,8 +226,8 @@ void Children::on_hello(std::size_t index, ByteView report) {
         // The child's word is not taken for it.
         const auto found = faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters);
         if (!found.empty()) {
-            MOTET_LOG(error, "%s has not entered its sandbox: %s; it gets no descriptors and is stopped", plan_[index].program,
-                      list_of(found).c_str());
+            MOTET_LOG(error, "%s has not entered its sandbox: %s; it gets no descriptors and is stopped",
+                      plan_[index].program, list_of(found).c_str());
             return replace(index);
         }
     }
@@ -239,7 +243,8 @@ void Children::on_child_ready(std::size_t index) {
     if (!is_worker(index) && !node_.options.unprotected) {
         const auto found = faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters);
         for (const std::string& one : found) child.unenforced.push_back("its confinement: " + one);
-        if (!found.empty()) MOTET_LOG(error, "%s has not given up its rights: %s", plan_[index].program, list_of(found).c_str());
+        if (!found.empty())
+            MOTET_LOG(error, "%s has not given up its rights: %s", plan_[index].program, list_of(found).c_str());
     }
     state_.on_ready(index, node_.now);
     if (index == plan_.admin()) logging::print_directly(false);

@@ -19,7 +19,8 @@ std::string in_hand(const WorkerState::Look& look) {
     const std::string position = "position " + std::to_string(look.position);
     switch (static_cast<ring::Marker>(look.kind)) {
         case ring::Marker::none: return "nothing";
-        case ring::Marker::request: return "a request of connection " + std::to_string(look.conn) + ", which ends at " + position;
+        case ring::Marker::request:
+            return "a request of connection " + std::to_string(look.conn) + ", which ends at " + position;
         case ring::Marker::delivery: return "a delivery (" + position + ")";
         default: return "an input of its own (" + position + ")";
     }
@@ -43,13 +44,14 @@ void Children::on_exit(std::size_t index) {
             MOTET_LOG(info, "%s has stopped", plan_[index].program);
         else
             MOTET_LOG(warning, "%s (pid %d) ended after %lld ms: %s", plan_[index].program,
-                      static_cast<int>(child.process.pid), static_cast<long long>((node_.now - state_.launched_at(index)).ms()),
-                      ended.text.c_str());
+                      static_cast<int>(child.process.pid),
+                      static_cast<long long>((node_.now - state_.launched_at(index)).ms()), ended.text.c_str());
     }
     const State::Legacy legacy = is_worker(index) ? judge_death(index, ended) : State::Legacy();
     owner_.on_exit(index);
     // A job of disk.h may hold the same files, and would keep them in the poller.
-    for (const UniqueFd* fd : {&child.control, &child.process.pidfd, &child.process.errors}) node_.poller->remove(fd->get());
+    for (const UniqueFd* fd : {&child.control, &child.process.pidfd, &child.process.errors})
+        node_.poller->remove(fd->get());
     child.process = {};
     child.control.reset();
     child.started = child.go_owed = false;
@@ -115,10 +117,12 @@ void Children::note_exit(std::size_t index, const Ended& ended, bool expected) {
         event.is.signal = ended.code;
     else
         event.is.exit_code = ended.code;
-    if (ended.signalled && ended.code == SIGSYS && (event.is.system_call = kernel_log_.killed_for(child.process.pid)) >= 0) {
+    if (ended.signalled && ended.code == SIGSYS &&
+        (event.is.system_call = kernel_log_.killed_for(child.process.pid)) >= 0) {
         event.fields = sandbox::call_name(event.is.system_call);
-        event.text = child.last_exit = "killed for a system call outside its list: " + std::to_string(event.is.system_call) +
-                                       " (" + event.fields + ")";
+        event.text = child.last_exit =
+            "killed for a system call outside its list: " + std::to_string(event.is.system_call) + " (" + event.fields +
+            ")";
         MOTET_LOG(error, "%s (pid %d) was %s. This can be an attack: check this host", plan_[index].program,
                   static_cast<int>(child.process.pid), event.text.c_str());
     } else if (ended.signalled && ended.code == SIGSYS)

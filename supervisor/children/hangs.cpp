@@ -64,7 +64,8 @@ void Children::look_for_hang(std::size_t index, Duration limit) {
     const std::optional<metrics::StatusText>& status = child.page.read();
     const WorkerState::Look look = child.state.look();
     const Stall::Look working{look.heartbeat, look.busy || child.link.waiting(), time->used, time->runnable};
-    const Stall::Look speaking{status ? static_cast<std::uint64_t>(status->written_ns) : 0, true, time->used, time->runnable};
+    const Stall::Look speaking{status ? static_cast<std::uint64_t>(status->written_ns) : 0, true, time->used,
+                               time->runnable};
     std::string what;
     if (child.state && state_.phase(index) == Phase::ready && child.stuck.look(now, working, std::min(limit, kStuckMax)))
         what = "has not moved for " + std::to_string(child.stuck.lasting(now).ms()) + " ms although it has work";

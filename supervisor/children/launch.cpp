@@ -62,8 +62,7 @@ void Children::launch(std::size_t index) {
     if (!is_worker(index)) {
         request.arguments.insert(request.arguments.end(),
                                  {"--state-dir", node_.options.state_dir, "--runtime-dir", node_.options.runtime_dir});
-        if (!node_.options.node.empty())
-            request.arguments.insert(request.arguments.end(), {"--node", node_.options.node});
+        if (!node_.options.node.empty()) request.arguments.insert(request.arguments.end(), {"--node", node_.options.node});
     }
     Result<Process> process = spawn(request);
     if (!process) return failed(process.error().text);
@@ -71,7 +70,8 @@ void Children::launch(std::size_t index) {
     if (index == kMembership) real_time_.begin_anew();
     watch(index);
     const unsigned restarts = state_.restarts(index);
-    logging::note(child.event(plan, "start", log::Level::notice, restarts == 0 ? "started" : "started again, run " + std::to_string(restarts + 1)));
+    logging::note(child.event(plan, "start", log::Level::notice,
+                              restarts == 0 ? "started" : "started again, run " + std::to_string(restarts + 1)));
     MOTET_LOG(info, "%s started, pid %d", plan.program, static_cast<int>(child.process.pid));
 }
 
@@ -80,7 +80,8 @@ bool Children::start_unlinked(std::size_t index, const control::Header& start, B
     Child& child = children_[index];
     fds.insert(fds.begin(), {node_.configuration.file.get(), child.page.fd()});
     child.started = control::send(child.control.get(), start, body, fds);
-    return child.started && send_pages(child.control.get()) && control::send(child.control.get(), control::header_of(control::Type::go));
+    return child.started && send_pages(child.control.get()) &&
+           control::send(child.control.get(), control::header_of(control::Type::go));
 }
 
 // A successor gets what its predecessor had: link, state and overflow. Membership does not hear of it.
@@ -130,11 +131,13 @@ bool Children::send_pages(int socket) const {
     return control::send(socket, control::header_of(control::Type::pages), as_bytes(names), fds);
 }
 
-// Other nodes must not wait for a worker while its successor is on its way. If this is lost, the successor's link says the same.
+// Other nodes must not wait for a worker while its successor is on its way. If this is lost, the successor's link says the
+// same.
 void Children::cut_link(std::size_t index) {
     Child& child = children_[index];
     if (child.link && children_[kMembership].started)
-        control::send(children_[kMembership].control.get(), control::header_of(control::Link{index, child.link_incarnation}));
+        control::send(children_[kMembership].control.get(),
+                      control::header_of(control::Link{index, child.link_incarnation}));
     child.link = {};
     child.state = {};
     child.quarantine.clear();
@@ -155,8 +158,7 @@ bool Children::start_membership() {
     const int fds[] = {node_.configuration.file.get(), child.page.fd()};
     const int key[] = {node_.key.get()};
     bool ok = !node_.key || control::send(child.control.get(), control::header_of(control::Type::key), {}, key);
-    ok = ok && control::send(child.control.get(),
-                             control::header_of(control::Start{child.incarnation, node_.id}), {}, fds);
+    ok = ok && control::send(child.control.get(), control::header_of(control::Start{child.incarnation, node_.id}), {}, fds);
     child.started = ok;
     for (std::size_t i = 0; ok && i < plan_.size(); ++i)
         if (children_[i].link) ok = send_link(i);  // also of one whose successor is on its way

@@ -3,11 +3,19 @@
 #include <algorithm>
 #include <iterator>
 
-
 namespace motet::supervisor {
 namespace {
 
-enum class Who : std::uint8_t { nobody, anybody, membership, with_clients, administrator, vote_counter, admin, confdb_or_admin };
+enum class Who : std::uint8_t {
+    nobody,
+    anybody,
+    membership,
+    with_clients,
+    administrator,
+    vote_counter,
+    admin,
+    confdb_or_admin
+};
 
 struct Row {
     control::Type type;

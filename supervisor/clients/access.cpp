@@ -8,8 +8,10 @@ namespace motet::supervisor {
 
 void Access::set(Of which, std::uint32_t id, bool allowed) {
     When& grants = grants_[kind(which)];
-    if (!allowed) grants.erase(id);
-    else if (grants.size() < config::kGrantsMax && !grants.contains(id)) grants[id] = ++changes_;
+    if (!allowed)
+        grants.erase(id);
+    else if (grants.size() < config::kGrantsMax && !grants.contains(id))
+        grants[id] = ++changes_;
 }
 
 std::vector<std::uint32_t> Access::granted(Of which) const {
@@ -35,7 +37,7 @@ bool Access::is_ours(uid_t uid) { return uid == 0 || uid == geteuid(); }
 config::Rights Access::rights(uid_t uid, gid_t gid) const {
     if (is_ours(uid)) return {.role = config::Role::root};
     if (const config::Rights* listed = file_.find(uid, gid)) return *listed;
-    const auto latest = [uid, gid](const When (&of)[2]) {
+    const auto latest = [uid, gid](const When(&of)[2]) {
         const auto user = of[0].find(uid), group = of[1].find(gid);
         return std::max(user != of[0].end() ? user->second : 0, group != of[1].end() ? group->second : 0);
     };

@@ -25,7 +25,8 @@ public:
     // covered: they would become admins by it.
     void configure(const config::Snapshot& snapshot);
 
-    // For a supervisor that takes over; configure() brings the items. Predecessors up to release 0.3 leave only the first part.
+    // For a supervisor that takes over; configure() brings the items. Predecessors up to release 0.3 leave only the first
+    // part.
     template <class Archive>
     void transfer(Archive& a) {
         for (const Of which : {Of::user, Of::group}) {
@@ -35,14 +36,16 @@ public:
         }
     }
     template <class Archive>
-    void transfer_order(Archive& a) { a(grants_[0], grants_[1], removed_[0], removed_[1], changes_); }
+    void transfer_order(Archive& a) {
+        a(grants_[0], grants_[1], removed_[0], removed_[1], changes_);
+    }
 
     config::Rights rights(uid_t uid, gid_t gid) const;
     // Not counted against the limit per user.
     static bool is_ours(uid_t uid);
 
 private:
-    using When = std::map<std::uint32_t, std::uint64_t>;   // by id, a value of changes_
+    using When = std::map<std::uint32_t, std::uint64_t>;  // by id, a value of changes_
     static std::size_t kind(Of which) { return which == Of::user ? 0 : 1; }
 
     config::Roles file_;

@@ -79,7 +79,8 @@ Clients::Clients(Node& node, Children& children, std::function<void()> before_mo
       stores_(children.plan().size()),
       listening_(children.plan().size()),
       access_(node.snapshot()),
-      boot_(static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count())) {}
+      boot_(static_cast<std::uint64_t>(
+          std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count())) {}
 
 Status Clients::listen(RuntimeDir& runtime) {
     for (std::size_t i = 0; i < listening_.size(); ++i) {
@@ -104,17 +105,21 @@ void Clients::on_ready(std::size_t index) {
     for (int i = 0; i < kAcceptsPerRound; ++i) {
         UniqueFd socket(accept4(listening(index), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
         if (!socket) {
-            // Out of descriptors: the queue would wake us for ever. Closing one spare place would only serve one client, so wait.
+            // Out of descriptors: the queue would wake us for ever. Closing one spare place would only serve one client, so
+            // wait.
             if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM) return;
             if (!std::exchange(paused_, true))
-                MOTET_LOG(warning, "out of file descriptors or memory: new clients wait. Raise the limit (LimitNOFILE=, ulimit -n) or free memory.");
+                MOTET_LOG(warning,
+                          "out of file descriptors or memory: new clients wait. Raise the limit (LimitNOFILE=, ulimit -n) "
+                          "or free memory.");
             (void)!node_.poller->modify(listening(index), Node::tag(Part::clients, index), {.read = false});
             return;
         }
         ucred peer{};
         socklen_t size = sizeof peer;
         if (getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) continue;
-        index == children_.plan().admin() ? accept_motetctl(std::move(socket), peer) : accept_one(index, std::move(socket), peer);
+        index == children_.plan().admin() ? accept_motetctl(std::move(socket), peer)
+                                          : accept_one(index, std::move(socket), peer);
     }
 }
 
@@ -152,16 +157,18 @@ void Clients::accept_one(std::size_t index, UniqueFd socket, const ucred& peer) 
     hello.request_capacity = kRequestRing;
     hello.event_capacity = kEventRing;
     hello.mailbox_capacity = kMailbox;
-    std::string program = program_of(peer.pid);   // while it waits for the hello
+    std::string program = program_of(peer.pid);  // while it waits for the hello
     if (!say_hello(socket.get(), hello, {events_read_only.get(), requests_writable.get()})) return;
-    control::ConnEntry entry{.id = id, .pid = peer.pid, .uid = peer.uid, .gid = peer.gid, .role = static_cast<std::uint32_t>(role)};
+    control::ConnEntry entry{
+        .id = id, .pid = peer.pid, .uid = peer.uid, .gid = peer.gid, .role = static_cast<std::uint32_t>(role)};
     name_of(peer.pid, entry.process);
     stores_[index].add({.entry = entry,
-               .socket = std::move(socket),
-               .worker_segment = std::move(worker_segment),
-               .client_segment = std::move(client_segment),
-               .program = std::move(program)});
-    // What does not fit is tried again in the next round; while a worker is being replaced its successor gets it with the rest.
+                        .socket = std::move(socket),
+                        .worker_segment = std::move(worker_segment),
+                        .client_segment = std::move(client_segment),
+                        .program = std::move(program)});
+    // What does not fit is tried again in the next round; while a worker is being replaced its successor gets it with the
+    // rest.
     if (children_.state().has_links(index)) (void)give(index);
 }
 
@@ -182,7 +189,11 @@ void Clients::accept_motetctl(UniqueFd socket, const ucred& peer) {
     if (role != Role::root && !(role == Role::none ? pools::kStrangers : pools::kMotetctl).has_room(use)) return;
     if (stores_[admin].size() >= pools::kMotetctl.all) return;
     if (role != Role::none) before_motetctl_();
-    stores_[admin].add({.entry = {.id = node_.next_link++, .pid = peer.pid, .uid = peer.uid, .gid = peer.gid, .role = static_cast<std::uint32_t>(role)},
+    stores_[admin].add({.entry = {.id = node_.next_link++,
+                                  .pid = peer.pid,
+                                  .uid = peer.uid,
+                                  .gid = peer.gid,
+                                  .role = static_cast<std::uint32_t>(role)},
                         .socket = std::move(socket),
                         .worker_segment = {},
                         .client_segment = {},
@@ -202,19 +213,25 @@ bool Clients::has_place(std::size_t index, const ucred& peer, Role role) {
     const std::size_t of_user = store.of_user(peer.uid), within = connections_within(files.rlim_cur, stores_.size());
     const bool room = store.size() < open_to(role, limits.all) && (role == Role::root || of_user < limits.of_user);
     if (room && connected < open_to(role, within)) {
-        if (2 * store.size() < limits.all && 4 * of_user < 3 * limits.of_user && 2 * connected < within) crowded_said_ = false;
+        if (2 * store.size() < limits.all && 4 * of_user < 3 * limits.of_user && 2 * connected < within)
+            crowded_said_ = false;
         return true;
     }
-    if (std::exchange(crowded_said_, true)) return false;   // once until there is room again
+    if (std::exchange(crowded_said_, true)) return false;  // once until there is room again
     if (room)
-        MOTET_LOG(warning, "process %d (user %u) is refused: %zu clients are connected, and the rest of the %llu file descriptors is kept for the node. "
+        MOTET_LOG(warning,
+                  "process %d (user %u) is refused: %zu clients are connected, and the rest of the %llu file descriptors "
+                  "is kept for the node. "
                   "Raise the limit (LimitNOFILE=, ulimit -n). Further refusals are not logged.",
                   static_cast<int>(peer.pid), peer.uid, connected, static_cast<unsigned long long>(files.rlim_cur));
     else
-        MOTET_LOG(warning, "%s: process %d (user %u) is refused: %zu clients are connected, %zu of them this user's. The limits are "
-                  "ipc.connections_max (%zu), of which %zu are open to its role, and, for users other than root, ipc.connections_per_user_max (%zu). "
+        MOTET_LOG(warning,
+                  "%s: process %d (user %u) is refused: %zu clients are connected, %zu of them this user's. The limits are "
+                  "ipc.connections_max (%zu), of which %zu are open to its role, and, for users other than root, "
+                  "ipc.connections_per_user_max (%zu). "
                   "Further refusals are not logged.",
-                  children_.plan()[index].socket, static_cast<int>(peer.pid), peer.uid, store.size(), of_user, limits.all, open_to(role, limits.all), limits.of_user);
+                  children_.plan()[index].socket, static_cast<int>(peer.pid), peer.uid, store.size(), of_user, limits.all,
+                  open_to(role, limits.all), limits.of_user);
     return false;
 }
 
@@ -224,9 +241,13 @@ bool Clients::hand_over(std::size_t index) {
 }
 
 // As many as its socket takes; when it has all of its predecessor's it may begin.
-bool Clients::give(std::size_t index) { return !stores_[index].hand_over(children_[index].control.get()) || children_.send_go(index); }
+bool Clients::give(std::size_t index) {
+    return !stores_[index].hand_over(children_[index].control.get()) || children_.send_go(index);
+}
 
-bool Clients::owed(std::size_t index) const { return (stores_[index].waiting() || children_[index].go_owed) && children_.state().has_links(index); }
+bool Clients::owed(std::size_t index) const {
+    return (stores_[index].waiting() || children_[index].go_owed) && children_.state().has_links(index);
+}
 
 void Clients::cut(std::size_t index) {
     if (stores_[index].size() > 0 && index != children_.plan().admin())
@@ -239,7 +260,8 @@ void Clients::configure() {
     access_.configure(node_.snapshot());
     for (const Access::Of which : {Access::Of::user, Access::Of::group})
         if (const std::size_t gone = before.granted(which).size() - access_.granted(which).size(); gone != 0)
-            MOTET_LOG(notice, "uidgid: the grants of %zu %s end with their items", gone, which == Access::Of::user ? "users" : "groups");
+            MOTET_LOG(notice, "uidgid: the grants of %zu %s end with their items", gone,
+                      which == Access::Of::user ? "users" : "groups");
     review(std::exchange(unreviewed_, std::nullopt).value_or(before));
 }
 
@@ -247,7 +269,8 @@ void Clients::on_access(const control::Access& change) {
     if (!unreviewed_) unreviewed_ = access_;
     access_serial_ = std::max(access_serial_, change.serial);
     if (change.id <= UINT32_MAX)
-        access_.set(change.is_group != 0 ? Access::Of::group : Access::Of::user, static_cast<std::uint32_t>(change.id), change.granted != 0);
+        access_.set(change.is_group != 0 ? Access::Of::group : Access::Of::user, static_cast<std::uint32_t>(change.id),
+                    change.granted != 0);
 }
 
 // The list is also the confirmation that a client of cmap waits for, so it comes behind the end of the connections.
@@ -258,10 +281,11 @@ void Clients::review(const Access& before) {
             return now.includes(before.rights(client.uid, client.gid)) ? now.role : Role::none;
         });
         if (lost.empty()) continue;
-        MOTET_LOG(notice, "%s: %zu connections are ended, because their users have lost a right; the first is of user %u", children_.plan()[i].name, lost.size(),
-                  stores_[i].find(lost.front())->entry.uid);
+        MOTET_LOG(notice, "%s: %zu connections are ended, because their users have lost a right; the first is of user %u",
+                  children_.plan()[i].name, lost.size(), stores_[i].find(lost.front())->entry.uid);
         static_assert(kConnectionsMax * sizeof(std::uint64_t) <= control::kBodyMax);
-        children_.tell(i, control::header_of(control::Type::revoke), {reinterpret_cast<const std::uint8_t*>(lost.data()), lost.size() * sizeof(std::uint64_t)});
+        children_.tell(i, control::header_of(control::Type::revoke),
+                       {reinterpret_cast<const std::uint8_t*>(lost.data()), lost.size() * sizeof(std::uint64_t)});
         for (const std::uint64_t id : lost) stores_[i].hang_up(id);
     }
     tell_grants();
@@ -299,8 +323,13 @@ void Clients::on_audit(std::size_t index, const control::Message& message) {
            .label = client->program.empty() ? client->entry.process : client->program});
 }
 
-void Clients::note_request(const ucred& peer, control::Action action, bool allowed, const std::string& request, const std::string& subject) {
-    audit({.is = {.pid = peer.pid, .action = action, .allowed = allowed, .uid = peer.uid, .role = access_.rights(peer.uid, peer.gid).role},
+void Clients::note_request(const ucred& peer, control::Action action, bool allowed, const std::string& request,
+                           const std::string& subject) {
+    audit({.is = {.pid = peer.pid,
+                  .action = action,
+                  .allowed = allowed,
+                  .uid = peer.uid,
+                  .role = access_.rights(peer.uid, peer.gid).role},
            .process = "motet",
            .text = request + "\n" + subject,
            .label = program_of(peer.pid)});
@@ -331,7 +360,8 @@ void Clients::on_tick() {
     for (spool::Record& entry : refusals_.due(node_.now)) logging::note(std::move(entry));
     if (!std::exchange(paused_, false)) return;
     for (std::size_t i = 0; i < listening_.size(); ++i)
-        if (children_.plan()[i].socket != nullptr) (void)!node_.poller->modify(listening(i), Node::tag(Part::clients, i), {});
+        if (children_.plan()[i].socket != nullptr)
+            (void)!node_.poller->modify(listening(i), Node::tag(Part::clients, i), {});
 }
 
 void Clients::transfer(TakeOver& t) { t(stores_, listening_, control_socket_); }
@@ -345,7 +375,8 @@ Status Clients::resume(const RuntimeDir& runtime) {
         listening_.push_back(std::move(control_socket_));
         stores_.emplace_back();
     }
-    if (stores_.size() != children_.plan().size() || listening_.size() != stores_.size()) return error("the state of the supervisor before is damaged");
+    if (stores_.size() != children_.plan().size() || listening_.size() != stores_.size())
+        return error("the state of the supervisor before is damaged");
     access_.configure(node_.snapshot());
     for (std::size_t i = 0; i < listening_.size(); ++i)
         if (children_.plan()[i].socket != nullptr)

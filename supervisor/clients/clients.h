@@ -32,7 +32,8 @@ public:
     void on_audit(std::size_t index, const control::Message& message);
     void on_access(const control::Access& change);
     // Of somebody who has come to the supervisor itself.
-    void note_request(const ucred& peer, control::Action action, bool allowed, const std::string& request, const std::string& subject);
+    void note_request(const ucred& peer, control::Action action, bool allowed, const std::string& request,
+                      const std::string& subject);
     void on_time();
     void on_tick();
     Instant deadline() const;

@@ -41,7 +41,7 @@ struct ConnectionLimits {
 
 // Of so many connections: an eighth is root's alone, and another is closed to readers and members too.
 inline std::size_t open_to(config::Role role, std::size_t all) {
-    return role == config::Role::root ? all : role == config::Role::admin ? all - all / 8 : all - all / 4;
+    return role == config::Role::root ? all : role == config::Role::admin ? all - all / 8 : all * pools::kConnections.all_users / pools::kConnections.all;
 }
 
 // How many connections all services together can have with this limit of open files. The rest is kept for the children and their

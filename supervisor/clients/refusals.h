@@ -25,10 +25,11 @@ public:
             return true;
         }
         const uid_t uid = counted_.size() < kCountedMax || counted_.contains(is.uid) ? is.uid : control::Allowance::kOthers;
-        const spool::Record first{.is = {.kind = is.kind, .level = is.level, .pid = is.pid, .uid = uid, .role = is.role, .count = 0},
-                                  .process = "motet",
-                                  .text = "further requests",
-                                  .label = refusal.label};
+        const spool::Record first{
+            .is = {.kind = is.kind, .level = is.level, .pid = is.pid, .uid = uid, .role = is.role, .count = 0},
+            .process = "motet",
+            .text = "further requests",
+            .label = refusal.label};
         counted_.try_emplace(uid, first).first->second.is.count += is.count;
         return false;
     }

@@ -18,8 +18,8 @@
 namespace motet::supervisor {
 namespace {
 
-constexpr std::size_t kTextMax = 64 * 1024;   // of what motet-config says; the rest is dropped
-constexpr int kTooEarly = 4;                  // its exit status
+constexpr std::size_t kTextMax = 64 * 1024;  // of what motet-config says; the rest is dropped
+constexpr int kTooEarly = 4;                 // its exit status
 constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;
 
 constexpr std::string_view kInlineKey = "totem.key";
@@ -30,7 +30,9 @@ constexpr Duration kUnknownPatience = seconds(600);
 
 UniqueFd memory_with(ByteView bytes) {
     UniqueFd memory(ring::memory_file("motet-config", MFD_CLOEXEC | MFD_ALLOW_SEALING));
-    if (!memory || fchmod(memory.get(), 0600) != 0 || pwrite(memory.get(), bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size())) return {};
+    if (!memory || fchmod(memory.get(), 0600) != 0 ||
+        pwrite(memory.get(), bytes.data(), bytes.size(), 0) != static_cast<ssize_t>(bytes.size()))
+        return {};
     return memory;
 }
 
@@ -39,14 +41,16 @@ Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
     if (fstat(file.get(), &st) != 0 || st.st_size <= 0 || static_cast<std::uint64_t>(st.st_size) > config::kSnapshotMax)
         return error("configuration: motet-config wrote a snapshot of impossible size");
     Bytes bytes(static_cast<std::size_t>(st.st_size));
-    if (pread(file.get(), bytes.data(), bytes.size(), 0) != st.st_size) return error("configuration: the snapshot cannot be read");
+    if (pread(file.get(), bytes.data(), bytes.size(), 0) != st.st_size)
+        return error("configuration: the snapshot cannot be read");
     return config::Snapshot::decode(bytes);
 }
 
 }  // namespace
 
-Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file, const std::string& node, Instant now,
-                                                  ByteView running, std::optional<ByteView> changes) {
+Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file,
+                                                 const std::string& node, Instant now, ByteView running,
+                                                 std::optional<ByteView> changes) {
     ConfigurationRun run;
     run.file_ = file;
     run.deadline_ = now + kLimit;
@@ -56,7 +60,10 @@ Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, con
     std::vector<std::string> arguments = {"--config", file, "--snapshot-fd", "3", "--report-fd", "4"};
     if (!running.empty()) arguments.emplace_back(changes ? "--changes" : "--running");
     if (!node.empty()) arguments.insert(arguments.end(), {"--node", node});
-    Result<Process> process = spawn({.program = libexec + "/motet-config", .arguments = arguments, .descriptor = run.snapshot_.get(), .second = run.report_.get()});
+    Result<Process> process = spawn({.program = libexec + "/motet-config",
+                                     .arguments = arguments,
+                                     .descriptor = run.snapshot_.get(),
+                                     .second = run.report_.get()});
     if (!process) return process.error();
     run.process_ = std::move(*process);
     return run;
@@ -83,7 +90,8 @@ std::optional<Reading> ConfigurationRun::look() {
     if (!ended.ended) return std::nullopt;
     read_errors();
     const Result<config::Snapshot> report = snapshot_in(report_);
-    Reading out{.errors = lines_of(text_), .warnings = report ? config::Report::of(*report).warnings : std::vector<std::string>()};
+    Reading out{.errors = lines_of(text_),
+                .warnings = report ? config::Report::of(*report).warnings : std::vector<std::string>()};
     // Late, the machine may be busy with its boot: nothing is known to be wrong with the file.
     out.early = late_ || (!ended.signalled && ended.code == kTooEarly);
     if (late_) {
@@ -108,7 +116,9 @@ void Reading::log_problems() const {
     for (const std::string& line : errors) MOTET_LOG(error, "%s", line.c_str());
 }
 
-Duration Configuration::patience() const { return report.patience == Duration() ? kUnknownPatience : report.patience + kBeyondPatience; }
+Duration Configuration::patience() const {
+    return report.patience == Duration() ? kUnknownPatience : report.patience + kBeyondPatience;
+}
 
 Result<Configuration> Configuration::of(config::Snapshot snapshot) {
     const UniqueFd memory = memory_with(snapshot.encode());
@@ -116,14 +126,15 @@ Result<Configuration> Configuration::of(config::Snapshot snapshot) {
         return error("configuration: a snapshot cannot be made: %s", std::strerror(errno));
     Configuration out;
     out.file = UniqueFd(open(("/proc/self/fd/" + std::to_string(memory.get())).c_str(), O_RDONLY | O_CLOEXEC));
-    if (!out.file) return error("configuration: opening the snapshot read-only: %s. Is /proc mounted?", std::strerror(errno));
+    if (!out.file)
+        return error("configuration: opening the snapshot read-only: %s. Is /proc mounted?", std::strerror(errno));
     out.snapshot = std::move(snapshot);
     return out;
 }
 
 void Configuration::read_file() {
     if (Result<config::Snapshot> read = snapshot_in(file); read) snapshot = std::move(*read);
-    (void)take_key_out();   // an older supervisor left it in, and has handed over the opened key as well
+    (void)take_key_out();  // an older supervisor left it in, and has handed over the opened key as well
     key.clear();
 }
 

@@ -48,7 +48,8 @@ void Reloads::look_after_key() {
 }
 
 std::string Reloads::key_exposure() const {
-    return node_.key ? supervisor::key_exposure(std::string(node_.snapshot().get_or(config::kKeyfile, node_.config_file))) : "";
+    return node_.key ? supervisor::key_exposure(std::string(node_.snapshot().get_or(config::kKeyfile, node_.config_file)))
+                     : "";
 }
 
 // Who names a file with --config has chosen.
@@ -67,7 +68,8 @@ void Reloads::on_hup() {
 }
 
 void Reloads::change(ByteView keys) {
-    const bool joins = tasks_.size() > 1 && tasks_.back().step == Step::change && tasks_.back().changes.size() < kChangeBytesMax;
+    const bool joins =
+        tasks_.size() > 1 && tasks_.back().step == Step::change && tasks_.back().changes.size() < kChangeBytesMax;
     Task task{Step::change};
     Writer out(joins ? tasks_.back().changes : task.changes);
     out.u32(static_cast<std::uint32_t>(keys.size()));
@@ -102,13 +104,15 @@ void Reloads::begin(const Task& task) {
         prepared_.reset();
         if (const auto ignored = ignored_file()) {
             MOTET_LOG(warning, "%s", ignored->text.c_str());
-            if (ignored->newer) return refuse(task.number, "the file that was changed last is not the one in use: " + ignored->text);
+            if (ignored->newer)
+                return refuse(task.number, "the file that was changed last is not the one in use: " + ignored->text);
         }
         MOTET_LOG(notice, "reading %s again", node_.config_file.c_str());
     }
     const Bytes running = node_.snapshot().encode();
     const auto changes = task.step == Step::change ? std::optional<ByteView>(task.changes) : std::nullopt;
-    Result<ConfigurationRun> run = ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now, running, changes);
+    Result<ConfigurationRun> run =
+        ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now, running, changes);
     if (!run) {
         Reading failed{.errors = {run.error().text}};
         return changes ? finish_change(std::move(failed)) : finish_prepare(task.number, std::move(failed));
@@ -144,7 +148,8 @@ void Reloads::finish_change(Reading reading) {
     if (!reading.configuration) return;
     node_.configuration = std::move(*reading.configuration);
     put_into_force_();
-    for (const std::string& change : node_.configuration.report.changes) MOTET_LOG(notice, "changed by a client: %s", change.c_str());
+    for (const std::string& change : node_.configuration.report.changes)
+        MOTET_LOG(notice, "changed by a client: %s", change.c_str());
     if (!node_.configuration.report.changes.empty()) (void)spread(0, true);
 }
 
@@ -164,10 +169,11 @@ void Reloads::finish_prepare(std::uint64_t number, Reading reading) {
     }
     const config::Report& report = reading.configuration->report;
     const bool rekeyed = report.encryption_changed || !same_key(*key, node_.key);
-    const control::Prepared good{.number = number,
-                                 .good = 1,
-                                 .differences = (rekeyed ? control::Prepared::kRekeyed : 0) | (report.moved ? control::Prepared::kMoved : 0),
-                                 .key_check = key_check(node_.key, *key)};
+    const control::Prepared good{
+        .number = number,
+        .good = 1,
+        .differences = (rekeyed ? control::Prepared::kRekeyed : 0) | (report.moved ? control::Prepared::kMoved : 0),
+        .key_check = key_check(node_.key, *key)};
     prepared_.emplace(Prepared{number, std::move(*reading.configuration), std::move(*key), rekeyed});
     prepared_->key_lock = lock_key(prepared_->key);
     answer(control::header_of(good), {});
@@ -204,19 +210,22 @@ void Reloads::switch_over(std::uint64_t number) {
     last_changes_ = report.changes;
     if (rekeyed && node_.key) last_changes_.push_back("the key is now " + fingerprint(node_.key));
     for (const std::string& change : last_changes_) MOTET_LOG(notice, "reload: %s", change.c_str());
-    if (last_changes_.empty()) MOTET_LOG(notice, "%s: nothing that can change while the node runs has changed", node_.config_file.c_str());
-    if (!report.waiting.empty()) MOTET_LOG(warning, "restart motet to use the new value of: %s", list_of(report.waiting).c_str());
+    if (last_changes_.empty())
+        MOTET_LOG(notice, "%s: nothing that can change while the node runs has changed", node_.config_file.c_str());
+    if (!report.waiting.empty())
+        MOTET_LOG(warning, "restart motet to use the new value of: %s", list_of(report.waiting).c_str());
     put_into_force_();
     // A successor has it from its start.
-    if (const int key = node_.key.get(); rekeyed && node_.key) children_.tell(kMembership, control::header_of(control::Type::key), {}, {&key, 1});
+    if (const int key = node_.key.get(); rekeyed && node_.key)
+        children_.tell(kMembership, control::header_of(control::Type::key), {}, {&key, 1});
     taking_ = number;
     // Where membership cannot be asked its successor answers, with its first ring.
     taking_due_ = node_.now + (spread(number, false) ? kTakeMax : kTakeBySuccessorMax);
     if (report.patience == Duration()) add({Step::change});  // a predecessor has prepared it, and leaves no report
 }
 
-// To membership first: it alone can fail, and is asked whether it did. A child that kept the old configuration would disagree
-// with all others: it is replaced, and its successor starts with the new one.
+// To membership first: it alone can fail, and is asked whether it did. A child that kept the old configuration would
+// disagree with all others: it is replaced, and its successor starts with the new one.
 bool Reloads::spread(std::uint64_t number, bool by_client) {
     const int file = node_.configuration.file.get();
     bool asked = false;

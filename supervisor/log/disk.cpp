@@ -58,7 +58,8 @@ int open_file(File file, spool::Destination destination, const std::string& stat
             return failure;
         }
         case File::new_audit: return hand_to_admin(destination, audit + ".new", kOwnFile | O_TRUNC);
-        case File::keep_new_audit: return rename((audit + ".new").c_str(), audit.c_str()) == 0 ? sync_directory(state_dir) : errno;
+        case File::keep_new_audit:
+            return rename((audit + ".new").c_str(), audit.c_str()) == 0 ? sync_directory(state_dir) : errno;
     }
     return EINVAL;
 }
@@ -132,7 +133,7 @@ bool Disk::busy() const {
 
 void Disk::open_for_admin(const control::OpenFile& wanted) {
     using spool::Destination;
-    const Destination destination = wanted.file == File::log     ? Destination::log_files
+    const Destination destination = wanted.file == File::log    ? Destination::log_files
                                     : wanted.file < File::audit ? Destination::events
                                                                 : Destination::audit;
     const std::string subsystem(wanted.subsystem.data(), strnlen(wanted.subsystem.data(), wanted.subsystem.size()));
@@ -156,22 +157,26 @@ void Disk::save_flight_data() {
         if (!done) MOTET_LOG(error, "%s", text.c_str());
         children_.tell(admin, control::header_of(control::FlightDataSaved{done}), as_bytes(text));
     };
-    if (!node_.snapshot().flag("logging.blackbox", true)) return tell(false, "logging.blackbox is off: nothing was recorded");
+    if (!node_.snapshot().flag("logging.blackbox", true))
+        return tell(false, "logging.blackbox is off: nothing was recorded");
     if (jobs_[kFlightData].process.pidfd) return;  // that one answers for all
     const std::string name = flight_data_name();
     const auto done = [tell, path = node_.options.state_dir + "/" + name](int failure) {
-        tell(failure == 0, failure == 0 ? path : path + ": " + std::strerror(failure) + ". Is its file system or /dev/shm full?");
+        tell(failure == 0,
+             failure == 0 ? path : path + ": " + std::strerror(failure) + ". Is its file system or /dev/shm full?");
     };
     std::array<int, 2> ends{-1, -1};
     (void)!socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data());
     const UniqueFd ours(ends[0]), theirs(ends[1]);
     const int records = logging::spool_fd();
-    if (!control::send(ours.get(), control::header_of(control::Type::start), {}, {&records, 1}) || !children_.send_pages(ours.get()))
+    if (!control::send(ours.get(), control::header_of(control::Type::start), {}, {&records, 1}) ||
+        !children_.send_pages(ours.get()))
         return done(errno);
     const SpawnRequest writer{.program = node_.libexec + "/motet-flight-data",
                               .arguments = children_.quarters(admin).arguments(),
                               .descriptor = control::kChildFd};
-    run(kFlightData, theirs.get(), [&] { return write_flight_data(writer, node_.options.state_dir, name); }, done);
+    run(
+        kFlightData, theirs.get(), [&] { return write_flight_data(writer, node_.options.state_dir, name); }, done);
 }
 
 // Not safe in a handler by the letter, like everything that could be told at such a moment; the process ends either way.
@@ -202,10 +207,12 @@ void Disk::remember_votes(std::uint32_t votes) {
 
 void Disk::write_votes() {
     const std::string path = node_.options.state_dir + "/ev_tracking";
-    run(kVotes, -1, [&] { return replace_votes(path, votes_); },
+    run(
+        kVotes, -1, [&] { return replace_votes(path, votes_); },
         [this, path, written = votes_](int failure) {
             if (failure != 0)
-                MOTET_LOG(error, "%s: %s. A restart of this node will forget the highest expected votes.", path.c_str(), std::strerror(failure));
+                MOTET_LOG(error, "%s: %s. A restart of this node will forget the highest expected votes.", path.c_str(),
+                          std::strerror(failure));
             if (written != votes_) write_votes();
         });
 }

@@ -81,14 +81,16 @@ void print(const spool::Record& line, bool to_errors, bool to_system_log) {
 
 std::uint64_t position_of(spool::Destination destination) {
     std::uint64_t position = 0;
-    const std::size_t at = static_cast<std::size_t>(destination) * sizeof(spool::Progress) + offsetof(spool::Progress, position);
+    const std::size_t at =
+        static_cast<std::size_t>(destination) * sizeof(spool::Progress) + offsetof(spool::Progress, position);
     (void)!pread(the_log().progress.read_only.get(), &position, sizeof position, static_cast<off_t>(at));
     return position;
 }
 
 std::uint64_t written_up_to() {
     std::uint64_t least = the_log().spool->head();
-    for (std::size_t i = 0; i < spool::kDestinations; ++i) least = std::min(least, position_of(static_cast<spool::Destination>(i)));
+    for (std::size_t i = 0; i < spool::kDestinations; ++i)
+        least = std::min(least, position_of(static_cast<spool::Destination>(i)));
     return least;
 }
 

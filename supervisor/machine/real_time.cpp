@@ -10,7 +10,8 @@ void RealTime::claim(Node& node) {
     const Scheduling scheduling = scheduling_of(node.snapshot());
     priority_ = node.options.ordinary ? 0 : scheduling.priority;
     if (priority_ == 0) return;
-    if (const std::string why = claim_realtime(priority_, node.snapshot().get_or("system.move_to_root_cgroup", "auto")); !why.empty()) {
+    if (const std::string why = claim_realtime(priority_, node.snapshot().get_or("system.move_to_root_cgroup", "auto"));
+        !why.empty()) {
         node.unenforced.push_back("real-time scheduling of membership (" + why + ")");
         priority_ = 0;
     } else if (scheduling.real_time == Scheduling::RealTime::as_needed) {
@@ -20,7 +21,8 @@ void RealTime::claim(Node& node) {
 
 int RealTime::priority_at_launch(const Node& node) const {
     const Scheduling::RealTime wanted = scheduling_of(node.snapshot()).real_time;
-    const bool now = wanted == Scheduling::RealTime::always || (wanted == Scheduling::RealTime::as_needed && urgency_.realtime());
+    const bool now =
+        wanted == Scheduling::RealTime::always || (wanted == Scheduling::RealTime::as_needed && urgency_.realtime());
     return now ? priority_ : 0;
 }
 

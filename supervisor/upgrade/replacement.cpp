@@ -24,7 +24,9 @@ void Replacement::begin() {
     node_.watch(probe_.pidfd.get(), Part::replacement);
 }
 
-void Replacement::refuse(const std::string& why) { MOTET_LOG(error, "this supervisor is not replaced and goes on: %s", why.c_str()); }
+void Replacement::refuse(const std::string& why) {
+    MOTET_LOG(error, "this supervisor is not replaced and goes on: %s", why.c_str());
+}
 
 void Replacement::on_ready() {
     const Ended ended = probe_.pidfd ? reap(probe_) : Ended();
@@ -32,7 +34,9 @@ void Replacement::on_ready() {
     probe_ = {};
     able_ = !ended.signalled && ended.code == 0;
     due_ = able_ ? node_.now + kQuietMax : kNever;
-    if (!able_) refuse(node_.program + " cannot take over (" + ended.text + "): another format, or broken. Restart motet to use it.");
+    if (!able_)
+        refuse(node_.program + " cannot take over (" + ended.text +
+               "): another format, or broken. Restart motet to use it.");
 }
 
 bool Replacement::on_time(bool quiet) {

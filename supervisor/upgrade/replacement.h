@@ -1,5 +1,6 @@
-// USR2: this supervisor is replaced by the program that now has its name, while its children, their clients and rings stay. The
-// new program is first run as a child that only says whether it can take over; what it cannot read, it never gets to see.
+// USR2: this supervisor is replaced by the program that now has its name, while its children, their clients and rings stay.
+// The new program is first run as a child that only says whether it can take over; what it cannot read, it never gets to
+// see.
 #pragma once
 #include "supervisor/children/spawn.h"
 #include "supervisor/node.h"

@@ -39,8 +39,7 @@ void messages(Draw& draw) {
     unsigned sent = 0;
     while (draw.more() && sent++ < 16) {
         const std::uint32_t fds = draw.one_in(4) ? draw.below(8) : 0;
-        Bytes bytes = record(control::Header{
-                          .type = draw.u8(), .n = draw.u8(), .words = {draw.number(), draw.number()}}) +
+        Bytes bytes = record(control::Header{.type = draw.u8(), .n = draw.u8(), .words = {draw.number(), draw.number()}}) +
                       draw.bytes(255);
         if (draw.one_in(8)) bytes.resize(draw.below(80));
         if (draw.one_in(32)) bytes.resize(control::kBodyMax + 63 + draw.below(3));

@@ -4,12 +4,12 @@
 #include <exception>
 
 #include "libs/config/changes.h"
+#include "libs/config/quorum_settings.h"
 #include "reader/compile.h"
 #include "reader/convert.h"
 #include "tests/fuzz/driver.h"
 #include "tests/unit/reader/in_force.h"
 #include "workers/confdb/fill.h"
-#include "libs/config/quorum_settings.h"
 
 namespace {
 

@@ -60,8 +60,8 @@ int run_health(const Invocation& invocation) {
     bool barred = false;
     const Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
     barred = barred || (access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT);
-    const Diagnosis found =
-        answer ? health::diagnose(*answer) : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
+    const Diagnosis found = answer ? health::diagnose(*answer)
+                                   : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
     std::puts(invocation.json ? dumped({{"schema", kSchema}, {"health", found.as_json()}}).c_str() : found.line().c_str());
     return static_cast<int>(found.health);
 }

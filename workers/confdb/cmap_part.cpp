@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "libs/base/log.h"
@@ -20,7 +19,7 @@ constexpr std::string_view kDumpState = "runtime.blackbox.dump_state", kDumpFlig
 }  // namespace
 
 CmapPart::CmapPart(const Shared& shared, Pages& pages, const Gate& gate)
-    : shared_(shared), out_(shared.host), core_(shared.store, pages, out_, &gate), version_(shared.settings.self) {
+    : shared_(shared), out_(shared.host, shared.grants), core_(shared.store, pages, out_, &gate), version_(shared.settings.self) {
     shared_.changes.add(core_);
     shared_.changes.add(*this);
 }
@@ -32,6 +31,13 @@ void CmapPart::on_request(ConnId conn, std::uint8_t number, std::uint64_t reques
 bool CmapPart::is_pure_request(std::uint8_t number) const {
     const auto request = static_cast<wire::cmap_client::Request>(number);
     return request == wire::cmap_client::Request::get || request == wire::cmap_client::Request::next;
+}
+
+const pools::Pool* CmapPart::no_track_for(const worker::Asker& asker, ConnId conn, ByteView payload) const {
+    if (!pools::kTracks.has_room(asker.use([this](ConnId one) { return core_.tracks(one); }))) return &pools::kTracks;
+    if (!core_.asks_for_statistics_prefix(conn, payload)) return nullptr;
+    const pools::Use use = asker.use([this](ConnId one) { return core_.statistics_prefixes(one); });
+    return pools::kStatisticsPrefixes.has_room(use) ? nullptr : &pools::kStatisticsPrefixes;
 }
 
 std::uint64_t CmapPart::own_version() const {
@@ -98,7 +104,6 @@ void CmapPart::on_key(const KeyChange& change) {
     if (change.flat == kVersionKey) version_changed_ = true;
     if (change.flat == kCancelKey) cancel_changed_ = true;
     if (change.after != nullptr && (change.flat == kDumpState || change.flat == kDumpFlightData)) dumps_wanted_.push_back(change.flat == kDumpState ? control::FlightData::kDumpState : control::FlightData::kSave);
-    if (change.flat.starts_with("uidgid.") && !change.flat.starts_with("uidgid.config.")) access_changed_.emplace_back(change.flat);
 }
 
 // What a change causes is done after the input that made it.
@@ -121,19 +126,6 @@ void CmapPart::settle() {
         }
     }
     for (const std::uint64_t what : std::exchange(dumps_wanted_, {})) shared_.host.tell(control::header_of(control::FlightData{what}), {});
-    for (const std::string& key : access_changed_) {
-        std::string_view rest = std::string_view(key).substr(7);
-        const bool user = rest.starts_with("uid."), group = rest.starts_with("gid.");
-        if (!user && !group) continue;
-        rest.remove_prefix(4);
-        std::uint32_t id = 0;
-        const auto [end, problem] = std::from_chars(rest.data(), rest.data() + rest.size(), id);
-        if (problem != std::errc{} || end != rest.data() + rest.size()) continue;
-        const Key* now = shared_.store.find(key);
-        const bool granted = now != nullptr && now->value.type == Type::u8 && now->value.integer() == 1;
-        shared_.host.tell(control::header_of(control::Access{group, id, granted}), {});
-    }
-    access_changed_.clear();
 }
 
 void CmapPart::on_outside(ByteView bytes) {

@@ -27,6 +27,7 @@ public:
     void on_request(ConnId conn, std::uint8_t number, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override { core_.on_disconnect(conn); }
     bool is_pure_request(std::uint8_t number) const override;
+    const pools::Pool* no_track_for(const worker::Asker& asker, ConnId conn, ByteView payload) const override;
     void settle() override;
     void save(Writer& out) const override;
     bool restore(Reader& in) override;
@@ -53,7 +54,6 @@ private:
     std::vector<NodeId> members_;
     std::map<std::string, std::uint8_t, std::less<>> outside_;   // keys that came from pages, by the page's number
     bool version_changed_ = false, cancel_changed_ = false;
-    std::vector<std::string> access_changed_;   // uidgid keys to be told to the supervisor
     std::vector<std::uint64_t> dumps_wanted_;   // as the supervisor numbers them
 };
 

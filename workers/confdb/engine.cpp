@@ -18,16 +18,17 @@
 namespace motet::confdb {
 namespace {
 
-constexpr std::uint32_t kSnapshotVersion = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
-constexpr std::size_t kClientsMax = 4096;
+constexpr std::uint32_t kSnapshotVersion = 5, kWithoutGrants = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
+constexpr std::size_t kClientsMax = pools::kConnections.all;
 constexpr std::uint8_t kInForce = 0xFF;   // begins what a successor was started with: u8 Compare, configuration. Pages have lower numbers
 
 }  // namespace
 
-Engine::Engine(const worker::Settings& settings, worker::Host& host) : host_(host), settings_(settings), born_with_(settings.config), store_(changes_), live_({host_, settings_, store_, changes_}) {
+Engine::Engine(const worker::Settings& settings, worker::Host& host) : host_(host), settings_(settings), born_with_(settings.config), store_(changes_), grants_(host, store_), live_({host_, settings_, store_, changes_, grants_}) {
     // Before anybody listens: what a new node starts with is no change.
     fill(store_, settings_.config, settings_.self);
-    const Shared shared{host_, settings_, store_, changes_};
+    const Shared shared{host_, settings_, store_, changes_, grants_};
+    changes_.add(grants_);
     parts_.push_back(std::make_unique<CmapPart>(shared, pages_, live_));
     parts_.push_back(std::make_unique<ControlPart>(shared, settings_, pages_, live_));
     parts_.push_back(std::make_unique<ObjectsPart>(shared, live_));
@@ -51,6 +52,7 @@ ControlPart& Engine::control() const { return static_cast<ControlPart&>(*numbere
 void Engine::settle() {
     for (const auto& part : parts_) part->settle();
     live_.settle();
+    grants_.settle();
 }
 
 void Engine::on_sync_started() {
@@ -125,6 +127,16 @@ void Engine::on_disconnect(ConnId conn) {
 
 worker::Target Engine::target_of(std::uint16_t type, ByteView payload) const { return confdb::target_of(store_, type, payload); }
 
+const pools::Pool* Engine::exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const {
+    const Part* part = numbered(wire::confdb_client::part_of(type));
+    const std::uint8_t track = part == numbered(wire::confdb_client::Part::cmap) ? static_cast<std::uint8_t>(wire::cmap_client::Request::track)
+                                                                                 : static_cast<std::uint8_t>(wire::objects_client::Request::track);
+    if (part != nullptr && wire::confdb_client::number_of(type) == track) return part->no_track_for(asker, conn, payload);
+    pools::Use use{.all_users = store_.cost()};
+    for (const std::string& prefix : asker.rights.cmap_prefixes) use.user += store_.cost(prefix);
+    return pools::kStore.has_room(use, payload.size() + pools::kEntryCost) ? nullptr : &pools::kStore;
+}
+
 bool Engine::is_pure_request(ConnId conn, std::uint16_t type) const {
     const auto client = clients_.find(conn);
     if (client == clients_.end() || client->second.part == nullptr) return false;
@@ -133,7 +145,7 @@ bool Engine::is_pure_request(ConnId conn, std::uint16_t type) const {
 }
 
 Instant Engine::deadline() const {
-    Instant due = live_.deadline();
+    Instant due = std::min(live_.deadline(), grants_.deadline());
     for (const auto& part : parts_) due = std::min(due, part->deadline());
     return due;
 }
@@ -142,6 +154,7 @@ void Engine::on_time(Instant now) {
     for (const auto& part : parts_)
         if (part->deadline() <= now) part->on_time(now);
     live_.on_time(now);
+    grants_.on_time(now);
     settle();
 }
 
@@ -168,6 +181,7 @@ void Engine::on_told(control::Message& message) {
     if (message.type() == control::Type::pages) return pages_.take(message);
     auto configuration = config::Snapshot::decode(message.body);
     switch (message.type()) {
+        case control::Type::grants: grants_.on_list(message.as<control::Grants>(), message.body); break;
         case control::Type::reload: control().on_reload(); break;
         case control::Type::prepared: control().on_prepared(message.as<control::Prepared>(), as_text(message.body), configuration ? &*configuration : nullptr); break;
         case control::Type::applied: control().on_applied(message.as<control::Applied>(), as_text(message.body)); break;
@@ -235,6 +249,7 @@ bool Engine::snapshot(Bytes& out) const {
     live_.save(to);
     control().save_configuration(to);
     control().save_rest(to);
+    grants_.save(to);
     return true;
 }
 
@@ -257,7 +272,8 @@ Status Engine::restore(ByteView state) {
         if (!part->restore(in)) return error("confdb: a part of the snapshot does not decode");
     if (!live_.restore(in)) return error("confdb: the keys that clients have changed do not decode");
     if (version > kWithoutConfiguration && !control().restore_configuration(in)) return error("confdb: the configuration of the snapshot does not decode");
-    if (version == kSnapshotVersion && !control().restore_rest(in)) return error("confdb: the reload of the snapshot does not decode");
+    if (version >= kWithoutGrants && !control().restore_rest(in)) return error("confdb: the reload of the snapshot does not decode");
+    if (version > kWithoutGrants && !grants_.restore(in)) return error("confdb: the grants of the snapshot do not decode");
     if (!in.ok() || in.remaining() != 0) return error("confdb: the snapshot does not end where it should");
     compare_ = version > kWithoutConfiguration ? Compare::known : Compare::unknown;
     return Done{};

@@ -30,6 +30,7 @@ public:
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override;
     worker::Target target_of(std::uint16_t type, ByteView payload) const override;
+    const pools::Pool* exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const override;
     Instant deadline() const override;
     void on_time(Instant now) override;
     bool synchronised() const override { return synchronised_; }
@@ -60,6 +61,7 @@ private:
     config::Snapshot born_with_;   // the configuration that this process was started with, until it has been looked at
     Fanout changes_;
     Store store_;
+    Grants grants_;
     LiveKeys live_;
     Pages pages_;
     std::vector<std::unique_ptr<Part>> parts_;

@@ -8,7 +8,7 @@ namespace motet::confdb {
 
 class ObjectsPart final : public Part {
 public:
-    ObjectsPart(const Shared& shared, const Gate& gate) : host_(shared.host), out_(shared.host), core_(shared.store, out_, &gate) { shared.changes.add(core_); }
+    ObjectsPart(const Shared& shared, const Gate& gate) : host_(shared.host), out_(shared.host, shared.grants), core_(shared.store, out_, &gate) { shared.changes.add(core_); }
 
     wire::confdb_client::Part number() const override { return wire::confdb_client::Part::objects; }
     void on_process(feed::Step step) override { host_.sync_done(step.service, step.round); }
@@ -22,6 +22,9 @@ public:
         const auto request = static_cast<Request>(number);
         return request == Request::get || request == Request::key_at || request == Request::children || request == Request::parent ||
                request == Request::name;
+    }
+    const pools::Pool* no_track_for(const worker::Asker& asker, ConnId, ByteView) const override {
+        return pools::kTracks.has_room(asker.use([this](ConnId conn) { return core_.tracks(conn); })) ? nullptr : &pools::kTracks;
     }
     void save(Writer& out) const override { core_.save(out); }
     bool restore(Reader& in) override { return core_.restore(in); }

@@ -9,6 +9,7 @@
 #include "libs/worker/engine.h"
 #include "workers/confdb/core/fanout.h"
 #include "workers/confdb/core/store.h"
+#include "workers/confdb/grants.h"
 
 namespace motet::confdb {
 
@@ -21,6 +22,7 @@ struct Shared {
     const worker::Settings& settings;
     Store& store;
     Fanout& changes;
+    Grants& grants;
 };
 
 class Part {
@@ -46,6 +48,8 @@ public:
     virtual void on_request(ConnId conn, std::uint8_t number, std::uint64_t request, ByteView payload) = 0;
     virtual void on_disconnect(ConnId conn) = 0;
     virtual bool is_pure_request(std::uint8_t) const { return false; }   // as worker::Engine's
+    // Of a request for a track; as worker::Engine::exhausted().
+    virtual const pools::Pool* no_track_for(const worker::Asker&, ConnId, ByteView) const { return nullptr; }
 
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "libs/config/key_access.h"
 #include "libs/wire/client_objects.h"
 #include "workers/confdb/core/output.h"
-#include "libs/config/key_access.h"
 
 namespace motet::confdb {
 namespace {
@@ -34,12 +34,20 @@ std::string shown(std::uint32_t type, ByteView bytes) {
 
 std::string shown_step(std::int64_t delta) { return "itself + " + std::to_string(delta); }
 
-Target of_cmap(cmap::Request request, ByteView payload) {
+Target growing(Target target, const Key* before, std::size_t length) {
+    target.grows = before == nullptr || length > before->value.bytes.size();
+    return target;
+}
+
+Target of_cmap(const Store& store, cmap::Request request, ByteView payload) {
     if (request == cmap::Request::set) {
         cmap::SetRequest head;
         std::string key;
         if (!take(payload, head) || !take_text(payload, head.key_length, key)) return no_key();
-        return key_target(std::move(key), shown(head.type, payload));
+        return growing(key_target(key, shown(head.type, payload)), store.find(key),
+                       head.type == static_cast<std::uint32_t>(Type::text)
+                           ? std::min(payload.size(), as_text(payload).find('\0'))
+                           : payload.size());
     }
     if (request == cmap::Request::erase) return key_target(std::string(as_text(payload)));
     std::int64_t delta = 0;
@@ -69,7 +77,7 @@ Target of_objects(const Store& store, objects::Request request, ByteView payload
     const auto place = [](const std::string& name) { return std::min(config::role_to_write(name), Role::admin); };
     if (request == objects::Request::create) {
         const std::string name = *prefix + std::string(as_text(rest)) + ".";
-        return {.key = name, .needs = place(name)};
+        return {.key = name, .needs = place(name), .grows = true};
     }
     if (request == objects::Request::destroy) {
         const Role keys = role_to_destroy(*object);
@@ -80,9 +88,10 @@ Target of_objects(const Store& store, objects::Request request, ByteView payload
     if (!take(payload, head) || !take_text(payload, head.key_length, name)) return no_key();
     if (std::int64_t delta = 0; request == objects::Request::add && take(payload, delta))
         return key_target(*prefix + name, shown_step(delta));
+    if (request == objects::Request::erase) return key_target(*prefix + name);
     const Key* known = request == objects::Request::replace ? object->find(name) : nullptr;
-    return key_target(*prefix + name,
-                      shown(known != nullptr ? static_cast<std::uint32_t>(known->value.type) : head.type, payload));
+    const std::uint32_t type = known != nullptr ? static_cast<std::uint32_t>(known->value.type) : head.type;
+    return growing(key_target(*prefix + name, shown(type, payload)), object->find(name), payload.size());
 }
 
 }  // namespace
@@ -90,7 +99,7 @@ Target of_objects(const Store& store, objects::Request request, ByteView payload
 Target target_of(const Store& store, std::uint16_t type, ByteView payload) {
     const std::uint8_t number = wire::confdb_client::number_of(type);
     if (wire::confdb_client::part_of(type) == wire::confdb_client::Part::cmap)
-        return of_cmap(static_cast<cmap::Request>(number), payload);
+        return of_cmap(store, static_cast<cmap::Request>(number), payload);
     return of_objects(store, static_cast<objects::Request>(number), payload);
 }
 

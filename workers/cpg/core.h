@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
@@ -30,6 +31,12 @@ public:
     // not from inside this call; nor may any other call of Output enter the core again.
     enum class Close { violation, orderly };
     virtual void close(ConnId conn, Close why) = 0;
+};
+
+struct Holdings {
+    std::string_view group;
+    std::size_t long_message = 0;  // bytes
+    std::size_t iteration_entries = 0;
 };
 
 class State;  // core.cpp
@@ -58,6 +65,8 @@ public:
 
     bool synchronised() const;      // clients may send
     std::string status_json() const; // groups and members, bounded; for the status page
+    Holdings holdings(ConnId conn) const;
+    std::size_t processes() const;  // in all groups
     std::uint64_t dropped() const;  // messages from peers that made no sense
 
     // The whole state, for a core that goes on in another process; appended. restore() on a fresh core; false: the bytes are

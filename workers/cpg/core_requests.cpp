@@ -61,6 +61,15 @@ void State::on_disconnect(ConnId id, Output& out) {
     connections_.erase(found);
 }
 
+Holdings State::holdings(ConnId id) const {
+    const auto found = connections_.find(id);
+    if (found == connections_.end()) return {};
+    const Connection& conn = found->second;
+    Holdings held{conn.group.text(), conn.collection.open ? conn.collection.total : 0, 0};
+    for (const auto& [number, iteration] : conn.iterations) held.iteration_entries += iteration.entries.size();
+    return held;
+}
+
 // The process is gone for its group, behind everything it has sent; its connection hears nothing more.
 void State::retire(ConnId id, Connection& conn, Output& out) {
     conn.closing = true;

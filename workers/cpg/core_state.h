@@ -16,6 +16,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
+#include "libs/base/pools.h"
 #include "libs/wire/client_cpg.h"
 #include "libs/wire/cpg.h"
 #include "workers/cpg/core.h"
@@ -28,11 +29,11 @@ using wire::cpg::Reason;
 inline constexpr std::size_t kConnectionsMax = 8192;          // more are closed at once
 inline constexpr std::size_t kProcessesMax = 131072;          // of all groups: peers' joins beyond are dropped and counted
 inline constexpr std::size_t kGroupMembersMax = 16384;        // of one group; three lists of them fit into one event
-inline constexpr std::size_t kLocalProcessesMax = 7000;       // they fit into one join list; further joins: NO_RESOURCES
+inline constexpr std::size_t kLocalProcessesMax = pools::kMemberships.all;  // they fit into one join list; further joins: NO_RESOURCES
 inline constexpr std::size_t kAssemblingMax = 256u << 20;     // bytes of long messages on their way in; beyond: dropped
-inline constexpr std::size_t kCollectingMax = 256u << 20;     // bytes of long messages of clients; beyond: TRY_AGAIN
+inline constexpr std::size_t kCollectingMax = pools::kLongMessages.all;  // bytes of long messages of clients; beyond: TRY_AGAIN
 inline constexpr std::size_t kIterationsMax = 16;             // of one connection; beyond: NO_RESOURCES
-inline constexpr std::size_t kIterationEntriesMax = 1048576;  // of all iterations; beyond: NO_RESOURCES
+inline constexpr std::size_t kIterationEntriesMax = pools::kIterationEntries.all;  // of all iterations; beyond: NO_RESOURCES
 inline constexpr std::size_t kStatusGroupsMax = 64, kStatusMembersMax = 64;  // in the status page; the rest is counted
 
 inline constexpr ConnId kNobody = 0;  // no connection has this number
@@ -149,6 +150,8 @@ public:
         return found != connections_.end() && found->second.introduced;
     }
 
+    Holdings holdings(ConnId conn) const;
+    std::size_t processes() const { return processes_; }
     bool synchronised() const { return synchronised_; }
     std::uint64_t dropped() const { return dropped_; }
     std::string status_json() const;

@@ -1,4 +1,4 @@
-// Types are translated here and nothing is decided.
+// Types are translated here, and shares are looked up; the rest is the core's.
 #include "workers/cpg/engine.h"
 
 namespace motet::cpg {
@@ -17,6 +17,16 @@ void CpgEngine::on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std
 
 void CpgEngine::on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) {
     core_.on_request(conn, static_cast<wire::cpg_client::Request>(type), request, payload, *this);
+}
+
+// What a request will take is not known yet: there has to be room for the most that it can.
+const pools::Pool* CpgEngine::exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView) const {
+    if (static_cast<wire::cpg_client::Request>(type) == wire::cpg_client::Request::iteration_start) {
+        const pools::Use use = asker.use([this](ConnId one) { return core_.holdings(one).iteration_entries; });
+        return pools::kIterationEntries.has_room(use, core_.processes()) ? nullptr : &pools::kIterationEntries;
+    }
+    const pools::Use use = asker.use([&](ConnId one) { return one != conn && core_.holdings(one).long_message != 0 ? wire::cpg_client::kMessageMax : 0; });
+    return pools::kLongMessages.has_room(use, wire::cpg_client::kMessageMax) ? nullptr : &pools::kLongMessages;
 }
 
 Status CpgEngine::restore(ByteView state) {

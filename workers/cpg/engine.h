@@ -22,6 +22,8 @@ public:
     void on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) override;
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override { core_.on_disconnect(conn, *this); }
+    const pools::Pool* exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const override;
+    std::string_view group_of(ConnId conn) const override { return core_.holdings(conn).group; }
     bool synchronised() const override { return core_.synchronised(); }
     std::string status_json() override { return core_.status_json(); }
     bool snapshot(Bytes& out) const override { return core_.snapshot(out), true; }

@@ -123,10 +123,36 @@ void Core::end(AppId id, Supervision how) {
         app.data = {};
         app.supervision = how;
         app.parent = app.standby = 0;
-        if (ended_.size() >= kEndedMax) ended_.erase(ended_.begin());
-        ended_.push_back(std::move(app));
+        remember(std::move(app));
     }
     apps_.erase(it);
+}
+
+// Only root's own failures push out root's, and never the last that starves the watchdog.
+void Core::remember(App app) {
+    const std::uint32_t uid = app.uid;
+    ended_.push_back(std::move(app));
+    const auto count = [this](auto which) { return static_cast<std::size_t>(std::ranges::count_if(ended_, which)); };
+    const auto forget_oldest = [this](auto which) { ended_.erase(std::ranges::find_if(ended_, which)); };
+    const auto of_user = [uid](const App& one) { return one.uid != 0 && one.uid == uid; };
+    const auto of_users = [](const App& one) { return one.uid != 0; };
+    const auto harmless = [](const App& one) { return !starves_watchdog(one); };
+    if (count(of_user) > pools::kEndedApplications.user) forget_oldest(of_user);
+    if (count(of_users) > pools::kEndedApplications.all_users) forget_oldest(of_users);
+    if (ended_.size() <= kEndedMax) return;
+    if (count(of_users) != 0) forget_oldest(of_users);
+    else if (count(harmless) != 0) forget_oldest(harmless);
+    else ended_.erase(ended_.begin());
+}
+
+bool Core::within_share(const pools::Pool& pool, std::uint32_t uid, std::size_t (*holds)(const App&), std::size_t more) const {
+    if (uid == 0) return true;
+    pools::Use use;
+    for (const auto& [id, app] : apps_) {
+        if (app.uid != 0) use.all_users += holds(app);
+        if (app.uid == uid) use.user += holds(app);
+    }
+    return pool.has_room(use, more);
 }
 
 void Core::answer_failed(App& app, Instant now, Output& out) {

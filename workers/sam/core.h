@@ -15,6 +15,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/json.h"
+#include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/wire/client_sam.h"
@@ -37,9 +38,9 @@ public:
     virtual void note(const std::string& line) = 0;
 };
 
-inline constexpr std::size_t kAppsMax = 4096;            // more are turned away
-inline constexpr std::size_t kDataTotalMax = 32u << 20;  // of all; beyond only sizes are kept
-inline constexpr std::size_t kEndedMax = 64;             // applications that ended in failure or were lost, newest last
+inline constexpr std::size_t kAppsMax = pools::kApplications.all;           // more are turned away
+inline constexpr std::size_t kDataTotalMax = pools::kApplicationData.all;   // of all; beyond only sizes are kept
+inline constexpr std::size_t kEndedMax = pools::kEndedApplications.all;     // applications that ended in failure or were lost, newest last
 
 using wire::Budget;
 
@@ -134,6 +135,9 @@ private:
     void answer_failed(App& app, Instant now, Output& out);
     void watch(App& app, Instant now, Output& out);
     void end(AppId id, Supervision how);
+    void remember(App app);
+    static bool starves_watchdog(const App& app);
+    bool within_share(const pools::Pool& pool, std::uint32_t uid, std::size_t (*holds)(const App&), std::size_t more) const;
     void violation(ConnId conn, Output& out) { out.close(conn, Close::violation); }
     App* find(AppId id);
     const App* find_target(std::uint64_t target) const;

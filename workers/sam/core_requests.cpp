@@ -111,8 +111,10 @@ Core::App* Core::admit(const Client& client, const wire::Enrol& enrol, ConnId co
         if (app == nullptr || app->uid != client.uid) return violation(conn, out), nullptr;
         return app;
     }
-    if (apps_.size() >= kAppsMax) {
-        out.note(clean(enrol.name) + ": more than " + std::to_string(kAppsMax) + " applications; this one is supervised by its parent alone");
+    const bool full = apps_.size() >= kAppsMax;
+    if (full || !within_share(pools::kApplications, client.uid, [](const App&) { return std::size_t{1}; }, 1)) {
+        const std::string bound = full ? std::to_string(kAppsMax) : "user " + std::to_string(client.uid) + "'s share of";
+        out.note(clean(enrol.name) + ": more than " + bound + " applications; this one is supervised by its parent alone");
         return out.close(conn, Close::orderly), nullptr;
     }
     const AppId id = ++next_;
@@ -199,7 +201,9 @@ void Core::on_data(App& app, ByteView payload, Output& out, ConnId conn) {
     data_total_ -= app.data.size();
     app.data.clear();
     app.data_total = head.total;
-    if (data_total_ + head.length <= kDataTotalMax) app.data.assign(bytes.begin(), bytes.begin() + head.length);
+    if (data_total_ + head.length <= kDataTotalMax &&
+        within_share(pools::kApplicationData, app.uid, [](const App& one) { return one.data.size(); }, head.length))
+        app.data.assign(bytes.begin(), bytes.begin() + head.length);
     data_total_ += app.data.size();
 }
 
@@ -336,11 +340,11 @@ void Core::each(const std::function<void(const Shown&)>& show) const {
 }
 
 // The watchdog then resets the machine, which no user but root may bring about.
-bool Core::any_failed_for_good() const {
-    return std::any_of(ended_.begin(), ended_.end(), [](const App& app) {
-        return app.uid == 0 && (app.policy & 16) != 0 && app.supervision == Supervision::ended && app.now.state == static_cast<std::uint32_t>(wire::State::failed);
-    });
+bool Core::starves_watchdog(const App& app) {
+    return app.uid == 0 && (app.policy & 16) != 0 && app.supervision == Supervision::ended && app.now.state == static_cast<std::uint32_t>(wire::State::failed);
 }
+
+bool Core::any_failed_for_good() const { return std::ranges::any_of(ended_, starves_watchdog); }
 
 void Core::write_status(JsonWriter& out) const {
     out.field("application_count", apps_.size());

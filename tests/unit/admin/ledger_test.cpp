@@ -20,7 +20,8 @@ TEST(Ledger, AFloodPushesOutOnlyItself) {
         ledger.add(line(true, 1, "setting"));
         ledger.add(line(false, 4, "connect"));
     }
-    for (const std::string& one : precious) EXPECT_EQ(std::ranges::count(ledger.entries(), one, &Ledger::Entry::line), 1) << one;
+    for (const std::string& one : precious)
+        EXPECT_EQ(std::ranges::count(ledger.entries(), one, &Ledger::Entry::line), 1) << one;
     EXPECT_EQ(ledger.entries().size(), Ledger::kAllowedMax + Ledger::kRefusedMax);
 }
 

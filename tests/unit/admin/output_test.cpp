@@ -26,7 +26,8 @@ std::string all_lines() {
 std::string read_to_end(int fd) {
     std::string all;
     std::array<char, 65536> part{};
-    for (ssize_t size = 0; (size = read(fd, part.data(), part.size())) > 0;) all.append(part.data(), static_cast<std::size_t>(size));
+    for (ssize_t size = 0; (size = read(fd, part.data(), part.size())) > 0;)
+        all.append(part.data(), static_cast<std::size_t>(size));
     return all;
 }
 
@@ -41,7 +42,9 @@ void write_while_killed(int fd) {
     for (int lives = 0; progress.position < kLines && lives < 100'000; ++lives) {
         const pid_t writer = fork();
         ASSERT_GE(writer, 0);
-        while (writer == 0 && progress.position < kLines && write_once(fd, line_of(progress.position), progress, staging) == 0) ++progress.position;
+        while (writer == 0 && progress.position < kLines &&
+               write_once(fd, line_of(progress.position), progress, staging) == 0)
+            ++progress.position;
         if (writer == 0) _exit(0);
         usleep(1000);
         kill(writer, SIGKILL);

@@ -17,7 +17,9 @@ protected:
     Spool writer = std::move(*Spool::map(fds.writable, true));
     const Spool reader = std::move(*Spool::map(fds.read_only, false));
 
-    static std::string text_of(std::uint64_t number) { return std::string(number % 997, static_cast<char>('a' + number % 26)); }
+    static std::string text_of(std::uint64_t number) {
+        return std::string(number % 997, static_cast<char>('a' + number % 26));
+    }
     void append(std::uint64_t count) {
         for (; count > 0; --count) writer.append({.is = {}, .process = "motet", .text = text_of(writer.records())});
     }

@@ -5,7 +5,9 @@
 namespace motet::supervisor {
 namespace {
 
-spool::Record refusal(uid_t uid, int number) { return {.is = {.kind = spool::Kind::audit, .uid = uid}, .text = std::to_string(number)}; }
+spool::Record refusal(uid_t uid, int number) {
+    return {.is = {.kind = spool::Kind::audit, .uid = uid}, .text = std::to_string(number)};
+}
 
 TEST(Refusals, AFloodIsCountedAndLeavesRoomForOthers) {
     Refusals refusals;

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "libs/metrics/status_page.h"
+#include "libs/metrics/values.h"
 #include "supervisor/children/child.h"
 
 namespace motet::supervisor {

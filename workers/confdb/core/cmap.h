@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/pools.h"
 #include "libs/wire/client_confdb.h"
 #include "workers/confdb/core/gate.h"
 #include "workers/confdb/core/output.h"
@@ -30,7 +31,7 @@ public:
 
 class Cmap final : public Listener {
 public:
-    static constexpr std::size_t kTracksPerConnection = 4096, kTracksMax = 65536;
+    static constexpr std::size_t kTracksPerConnection = 4096, kTracksMax = pools::kTracks.all;
 
     // `gate`: asked before a key is written; none: everything but read-only keys may be.
     Cmap(Store& store, Statistics& statistics, Output& out, const Gate* gate = nullptr) : store_(store), statistics_(statistics), out_(out), gate_(gate) {}
@@ -45,6 +46,9 @@ public:
     bool anybody_tracks_statistics() const { return statistics_tracks_ > 0; }
     std::size_t connections() const { return connections_.size(); }
     std::size_t tracks() const { return tracks_; }
+    std::size_t tracks(ConnId conn) const;
+    std::size_t statistics_prefixes(ConnId conn) const;   // that it tracks
+    bool asks_for_statistics_prefix(ConnId conn, ByteView track_request) const;
 
     void on_key(const KeyChange& change) override;
     void on_object_created(const Object&) override {}

@@ -68,6 +68,23 @@ Code Cmap::on_track(ConnId id, Connection& conn, ByteView payload) {
     return insert(id, conn, {id, head.track, head.events, std::move(key)}) ? Code::ok : Code::no_resources;
 }
 
+std::size_t Cmap::tracks(ConnId id) const {
+    const auto conn = connections_.find(id);
+    return conn == connections_.end() ? 0 : conn->second.tracks.size();
+}
+
+std::size_t Cmap::statistics_prefixes(ConnId id) const {
+    const auto conn = connections_.find(id);
+    if (conn == connections_.end() || !conn->second.statistics) return 0;
+    return static_cast<std::size_t>(std::ranges::count_if(conn->second.tracks, [](const auto& one) { return (one.second->events & kPrefix) != 0; }));
+}
+
+bool Cmap::asks_for_statistics_prefix(ConnId id, ByteView track_request) const {
+    const auto conn = connections_.find(id);
+    client::TrackRequest head;
+    return conn != connections_.end() && conn->second.statistics && take(track_request, head) && (head.events & kPrefix) != 0;
+}
+
 Cmap::TrackMap& Cmap::tracks_of(const Connection& conn, const Track& track) {
     if ((track.events & kPrefix) != 0) return conn.statistics ? prefixes_statistics_ : prefixes_;
     return conn.statistics ? exact_statistics_ : exact_;

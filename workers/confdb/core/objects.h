@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/pools.h"
 #include "libs/wire/client_objects.h"
 #include "workers/confdb/core/gate.h"
 #include "workers/confdb/core/output.h"
@@ -16,7 +17,7 @@ namespace motet::confdb {
 
 class Objects final : public Listener {
 public:
-    static constexpr std::size_t kTracksPerConnection = 4096, kTracksMax = 65536;
+    static constexpr std::size_t kTracksPerConnection = 4096, kTracksMax = pools::kTracks.all;
 
     Objects(Store& store, Output& out, const Gate* gate = nullptr) : store_(store), out_(out), gate_(gate) {}
 
@@ -27,6 +28,7 @@ public:
     enum class Reload : std::uint32_t { start = 0, end = 1, failed = 2 };
     void on_reload(Reload state);   // told to those who track the root
     std::size_t connections() const { return connections_.size(); }
+    std::size_t tracks(ConnId conn) const { return connections_.contains(conn) ? connections_.at(conn).tracks : 0; }
 
     void on_key(const KeyChange& change) override;
     void on_object_created(const Object& object) override;

@@ -33,6 +33,15 @@ const Key* Store::next(std::string_view prefix, std::string_view after) const {
     return at->second;
 }
 
+std::size_t Store::cost(std::string_view prefix) const {
+    std::size_t sum = 0;
+    for (auto at = flat_.lower_bound(prefix); at != flat_.end() && at->first.starts_with(prefix); ++at)
+        sum += pools::kEntryCost + at->second->name.size() + at->second->value.bytes.size();
+    for (auto at = by_prefix_.lower_bound(prefix); at != by_prefix_.end() && at->first.starts_with(prefix); ++at)
+        sum += pools::kEntryCost + at->second->name().size();
+    return sum;
+}
+
 Object* Store::find_object(ObjectId id) const {
     const auto found = by_id_.find(id);
     return found == by_id_.end() ? nullptr : found->second;

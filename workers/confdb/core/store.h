@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/pools.h"
 #include "workers/confdb/core/ordered.h"
 #include "workers/confdb/core/value.h"
 
@@ -31,7 +32,7 @@ enum class By : std::uint8_t { node, client };
 
 struct Limits {
     std::size_t objects = 65536, keys = 131072;   // of the whole store, for clients
-    std::size_t bytes = 64u << 20;                // names and values
+    std::size_t bytes = pools::kStore.all;        // names and values
     std::size_t own_objects = 16384, own_keys = 65536, own_bytes = 16u << 20;   // for the node, beyond these
     std::size_t value = (1u << 20) - 4096;        // of one value
     std::size_t depth = 128;                      // objects above a key
@@ -133,6 +134,9 @@ public:
     std::size_t bytes() const { return bytes_; }
     std::size_t objects() const { return by_id_.size(); }
     std::size_t keys() const { return key_count_; }
+    // As pools::kStore counts: of everything, and of what has a flat name with this prefix.
+    std::size_t cost() const { return bytes_ + (objects() + keys()) * pools::kEntryCost; }
+    std::size_t cost(std::string_view prefix) const;
 
     // Everything but the listener, for a successor. restore() replaces everything, tells nobody, and refuses what save()
     // did not write (false; the store is then empty).
