@@ -29,8 +29,9 @@ inline constexpr std::size_t kEventCost = 1024;
 // Limited users give way when an admin's client needs the room.
 inline constexpr Pool kBacklog{"events that wait for slow readers", 256 * kMiB, 256 * kMiB, 128 * kMiB};
 
-// A connection has at most one.
-inline constexpr Pool kMemberships{"memberships of groups", 7000, kConnections.all_users, kConnections.user};
+// A connection has at most one, so the shares of connections are these too.
+inline constexpr Pool kMemberships{"memberships of groups", 7000, 3072, 256};
+static_assert(kMemberships.all_users == kConnections.all_users && kMemberships.user == kConnections.user);
 inline constexpr Pool kLongMessages{"long messages being handed in", 256 * kMiB, 128 * kMiB, 32 * kMiB};
 inline constexpr Pool kIterationEntries{"entries of cpg iterations", 1048576, 524288, 131072};
 

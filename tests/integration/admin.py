@@ -20,7 +20,10 @@ CHANGES = 300
 
 
 def admin(node: Node) -> dict:
-    return next((c for c in node.status().get("supervisor", {}).get("children", []) if c["name"] == "admin"), {})
+    """What status says of it, as soon as it says anything."""
+    seen: dict = {}
+    wait_for("an answer of motet-admin", lambda: seen.update(node.status()) or seen, 20)
+    return next(child for child in seen["supervisor"]["children"] if child["name"] == "admin")
 
 
 def read(path: str) -> str:
@@ -42,7 +45,7 @@ def under_fire(checks: Checks) -> None:
         changing.start()
         kills = 0
         while changing.is_alive() and kills < 40:
-            os.kill(wait_for("motet-admin", lambda: admin(one).get("pid"), 20), signal.SIGKILL)
+            os.kill(admin(one)["pid"], signal.SIGKILL)
             kills += 1
             time.sleep(random.uniform(0.05, 0.15))
         changing.join()
@@ -51,7 +54,6 @@ def under_fire(checks: Checks) -> None:
         began = time.monotonic()
         named = admin(one)
         checks.in_time("while it hangs status answers in three seconds", named and time.monotonic() - began < 3, time.monotonic() - began)
-        named = wait_for("an answer", lambda: admin(one), 20)
         checks.that("and names it", named["restarts"] == kills + 1 and named["last_exit"] and one.events(process="admin", kind="hung"), named)
         shown = [event["subject"] for event in one.events(kind="audit")]
         checks.that("motetctl shows each entry once", shown == [f"{key} = 1" for key in [*keys, keys[0] + "y"]], shown[-5:])
@@ -70,7 +72,7 @@ def under_fire(checks: Checks) -> None:
         checks.that("so has a log file to which another node writes too", found == keys, collections.Counter(found).most_common(3))
         events = [json.loads(line) for line in read(f"{one.state_dir}/events.log").splitlines()]
         exits = [event for event in events if event["process"] == "admin" and event["kind"] == "exit"]
-        checks.that("events.log has each of its deaths once, and the stop", len(exits) == kills + 2 and events[-1]["kind"] == "stop", events[-3:])
+        checks.that("events.log has each of its deaths once, and the stop", len(exits) == kills + 2 and [event["kind"] for event in events].count("stop") == 1, events[-3:])
 
 
 def without_it(checks: Checks) -> None:
@@ -103,7 +105,8 @@ def full_disk(checks: Checks) -> None:
         checks.that("an audit log that cannot be written is a warning, and its entry is shown", warned and node.events(kind="audit"), node.log())
         os.rmdir(f"{node.state_dir}/audit.log")
         wait_for("the end of the warning", lambda: node.ctl("health").returncode == 0, 10)
-        written = wait_for("the entry", lambda: read(f"{node.state_dir}/audit.log"), 10)
+        wait_for("the entry", lambda: read(f"{node.state_dir}/audit.log"), 10)
+        written = read(f"{node.state_dir}/audit.log")
         checks.that("the entry is written when it can be", len(written.splitlines()) == 1 and "4321" in written, written)
 
 

@@ -137,12 +137,12 @@ def log_file(checks: Checks) -> None:
         answer = subprocess.run(
             [binary("corosync-blackbox")], env=node.env(), text=True, capture_output=True, timeout=30, check=False
         )
-        checks.that("a flight recorder that cannot be written is an error", "has taken nothing" in answer.stderr, answer)
+        checks.that("the flight recorder does not wait for it", "motet-cpg is ready" in answer.stdout, answer)
         since = len(node.log())
         node.process.send_signal(signal.SIGUSR2)
         checks.that(
-            "a supervisor that would wait for the file does not take over",
-            wait_for("a refusal", lambda: "not replaced and goes on: its log" in node.log()[since:], 15),
+            "nor does a supervisor that takes over",
+            wait_for("it", lambda: "has taken over" in node.log()[since:], 15),
             node.log()[since:],
         )
         checks.that("the node stops in order while the file hangs", node.stop() == 0, node.log()[-500:])

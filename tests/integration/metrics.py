@@ -76,7 +76,7 @@ def served(checks, where, node):
                 answer.getheader("Content-Length") == str(len(text)), (answer.status, wrong, answer.getheaders(), text[:300]))
     said = families(node.ctl("metrics").stdout)[0]
     checks.that(f"{where}: the same families as motetctl metrics", set(types) == set(said), set(types) ^ set(said))
-    names = ("membership", "cpg", "confdb", "quorum", "sam", "metrics", "supervisor")
+    names = ("membership", "cpg", "confdb", "quorum", "sam", "metrics", "admin", "supervisor")
     checks.that(f"{where}: every process is up", wait_for("everybody", lambda: up(where) == dict.fromkeys(names, "1"), 5), up(where))
     answer, text = ask(where, method="HEAD")
     checks.that(f"{where}: HEAD is the same without the text", answer.status == 200 and int(answer.getheader("Content-Length")) > 1000 and text == "", answer.getheaders())

@@ -1,7 +1,8 @@
 # The tests of make check.
 integration_tests = \
 	tests/integration/abi_built.sh \
-	tests/integration/admin.py tests/integration/api_conformance.py \
+	tests/integration/admin.py \
+	tests/integration/api_conformance.py \
 	tests/integration/cfg.py \
 	tests/integration/cfg_compare.py \
 	tests/integration/children.py \
@@ -24,6 +25,7 @@ integration_tests = \
 	tests/integration/hostile_client.py \
 	tests/integration/hostile_worker.py \
 	tests/integration/inline_key.py \
+	tests/integration/isolation.py \
 	tests/integration/knet_links.py \
 	tests/integration/live_keys.py \
 	tests/integration/lock.py \
@@ -82,6 +84,7 @@ EXTRA_DIST += \
 	tests/integration/abi.sh \
 	tests/integration/clients/cmap_api.expected \
 	tests/integration/clients/cmapctl_cases.sh \
+	tests/integration/clients/greedy.py \
 	tests/integration/clients/quorum_api.device.expected \
 	tests/integration/clients/quorum_api.votes.expected \
 	tests/integration/interrupted.py \

@@ -71,7 +71,7 @@ def what_comes_later(checks: Checks) -> None:
             node.wait_members(1, 30),
             node.log()[-1500:],
         )
-        checks.that("the log file is one warning", node.log().count(" warning motet: logging.logfile") == 1, node.log())
+        checks.that("the log file is one warning", node.log().count(" warning motet-admin: logging.logfile") == 1, node.log())
         checks.that(
             "the port is one error that says what to do",
             node.log().count("Choose another port, or stop who listens there") == 1,

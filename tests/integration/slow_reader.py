@@ -21,7 +21,7 @@ FLOODS_MAX = 6
 #   the others       nothing: they have no part in it
 OTHERS_KIB = 4 << 10
 BOUNDS_KIB = {"motet-cpg": (32 + 56 + 4 * 4 + 16) << 10, "motet-membership": (64 + 56 + 16) << 10, "motet": OTHERS_KIB,
-              "motet-confdb": OTHERS_KIB, "motet-quorum": OTHERS_KIB, "motet-sam": OTHERS_KIB}
+              "motet-confdb": OTHERS_KIB, "motet-quorum": OTHERS_KIB, "motet-sam": OTHERS_KIB, "motet-admin": OTHERS_KIB}
 
 
 class Memory:

@@ -1,14 +1,14 @@
 # tests/lint
 dist_check_SCRIPTS += tests/lint/layers.sh
-EXTRA_DIST += tests/lint/layers.py tests/lint/layers.txt tests/lint/distribution.py tests/lint/new_files.py
+EXTRA_DIST += tests/lint/layers.py tests/lint/layers.txt tests/lint/distribution.py tests/lint/new_files.py tests/lint/root_lines.py
 TESTS += tests/lint/layers.sh
 
 # The goals of make that no other test reaches.
 dist_check_SCRIPTS += tests/lint/goals.py
 TESTS += tests/lint/goals.py
 
-dist_check_SCRIPTS += tests/lint/documents.py
-TESTS += tests/lint/documents.py
+dist_check_SCRIPTS += tests/lint/documents.py tests/lint/pools.py
+TESTS += tests/lint/documents.py tests/lint/pools.py
 
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py

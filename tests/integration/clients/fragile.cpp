@@ -24,7 +24,7 @@ public:
     void on_request(Connection connection, std::uint16_t type, std::uint64_t request, View) override {
         if (type == kAbort) std::abort();
         if (type == kLoop)
-            for (volatile unsigned spin = 0;; spin = spin + 1) {}
+            for (volatile unsigned spin = 0;;) spin = spin + 1;
         const std::uint64_t count = ++counts_[connection];
         std::uint8_t bytes[sizeof count];
         std::memcpy(bytes, &count, sizeof count);

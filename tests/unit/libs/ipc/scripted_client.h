@@ -124,8 +124,10 @@ struct RecordingService final : Service {
         return request.type < 100;
     }
     void on_closed(ConnId conn) override { closed.push_back(conn); }
+    std::string_view group_of(ConnId conn) const override { return groups.contains(conn) ? groups.at(conn) : ""; }
 
     bool room = true;
+    std::map<ConnId, std::string_view> groups;
     std::vector<Taken> taken;
     std::vector<ConnId> closed;
 };

@@ -158,7 +158,7 @@ TEST(FrameState, ComesBackAsItWas) {
 }
 
 TEST(FrameState, CutOrFalseBytesAreRefused) {
-    FrameState state{.known = {4, 8}, .waiting = {{1, Bytes(40, 1)}}};
+    FrameState state{.known = {4, 8}, .waiting = {{1, Bytes(40, 1)}}, .waiting_sync = {}};
     Bytes bytes;
     encode_frame_state(state, bytes);
     ByteView rest;

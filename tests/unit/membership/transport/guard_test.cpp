@@ -77,7 +77,9 @@ TEST(Guard, PacketsAreMarkedWhereThatIsWanted) {
         return field;
     };
     EXPECT_EQ(marked(v4, IPPROTO_IP, IP_TOS), 46 << 2);
-    if (v6.ok) EXPECT_EQ(marked(v6, IPPROTO_IPV6, IPV6_TCLASS), 46 << 2);
+    if (v6.ok) {
+        EXPECT_EQ(marked(v6, IPPROTO_IPV6, IPV6_TCLASS), 46 << 2);
+    }
 }
 
 TEST(Guard, ItDoesSoWithIPv6) {

@@ -297,7 +297,7 @@ TEST_F(Reload, AnOlderSnapshotIsTakenUp) {
     node->set("client.key", Value::text("kept"));
     Bytes state;
     node->engine().snapshot(state);
-    const std::size_t behind = 4 + old.encode().size() + 4 + 16;  // and an idle reload's rest
+    const std::size_t behind = 4 + old.encode().size() + 4 + 16 + 25;  // and an idle reload's rest, and no grants
     ASSERT_GT(state.size(), behind);
     state.resize(state.size() - behind);
     state[0] = 2;

@@ -359,6 +359,31 @@ TEST(SamCore, OnlyAnApplicationOfRootsStarvesTheWatchdog) {
     }
 }
 
+TEST(SamCore, NoNumberOfFailuresMakesItForgetWhatStarvesTheWatchdog) {
+    Rig rig;
+    for (ConnId conn = 1; conn <= 400; ++conn) {
+        wire::Enrol enrol = rig.enrol_of(1);
+        enrol.policy = conn == 1 ? 1 | 16 : 1;
+        rig.core.on_connect(conn, 50, conn == 1 || conn > 300 ? 0 : static_cast<std::uint32_t>(1000 + conn % 5));
+        rig.say(conn, wire::Request::enrol, enrol);
+        wire::Leave leave{enrol.now};
+        leave.now.state = static_cast<std::uint32_t>(wire::State::failed);
+        rig.say(conn, wire::Request::leave, leave);
+        ASSERT_TRUE(rig.core.any_failed_for_good()) << conn;
+    }
+}
+
+TEST(SamCore, AUserHasHisShareOfApplications) {
+    Rig rig;
+    for (ConnId conn = 1; conn <= 600; ++conn) {
+        wire::Enrol enrol = rig.enrol_of(1);
+        std::memcpy(enrol.key, &conn, sizeof conn);
+        rig.core.on_connect(conn, 50, conn % 2 * 1000);
+        rig.say(conn, wire::Request::enrol, enrol);
+    }
+    EXPECT_EQ(rig.core.size(), 300 + pools::kApplications.user);
+}
+
 TEST(SamCore, LongListsComeInPages) {
     Rig rig;
     for (ConnId conn = 1; conn <= 250; ++conn) rig.enrol(conn, static_cast<std::uint8_t>(conn), static_cast<std::int32_t>(conn + 1000));

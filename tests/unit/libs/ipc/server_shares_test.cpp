@@ -1,0 +1,85 @@
+// What limited clients and slow readers may cost the others.
+#include <deque>
+
+#include "tests/unit/libs/ipc/scripted_client.h"
+
+namespace motet::ipc {
+namespace {
+
+class Shares : public ServerTest {
+protected:
+    ScriptedClient& add(bool limited) {
+        if (!server) start();
+        ScriptedClient& client = clients.emplace_back(clients.size() + 1);
+        Connection connection = client.connection();
+        connection.limited = limited;
+        EXPECT_TRUE(server->adopt(connection));
+        return client;
+    }
+    static bool has(ScriptedClient& client, ring::FlowBits bit) {
+        return (client.worker_page().flow_control.load() & bit) != 0;
+    }
+
+    std::deque<ScriptedClient> clients;
+};
+
+TEST_F(Shares, ASlowReaderHoldsBackItsOwnGroupForABoundedTime) {
+    start({.backlog_per_client = 1U << 20});
+    ScriptedClient &slow = add(true), &sender = add(false), &other = add(false);
+    service.groups[3] = "other";
+    for (std::uint64_t i = 1; i <= 900; ++i) event(1, i * 16, 1000);
+    for (const Instant began = now; now - began < seconds(11); now = now + milliseconds(50)) {
+        slow.read_events(1);
+        round();
+        EXPECT_EQ(has(sender, ring::kFlowLagging), now - began < seconds(10));
+        EXPECT_FALSE(has(other, ring::kFlowLagging));
+        EXPECT_FALSE(server->far_behind());
+        EXPECT_EQ(server->slow_readers(now).size(), now - began < seconds(3) ? 0U : 1U);
+    }
+}
+
+TEST_F(Shares, ALimitedClientGivesWayThoughItHoldsLess) {
+    start({.backlog_per_client = 1U << 20, .backlog_total = 1U << 20});
+    ScriptedClient &limited = add(true), &admin = add(false);
+    for (std::uint64_t i = 1; i <= 700; ++i) event(1, i * 16, 1000);
+    for (std::uint64_t i = 1; i <= 1100; ++i) event(2, i * 16, 1000);
+    round();
+    EXPECT_TRUE(limited.cut());
+    EXPECT_FALSE(admin.cut());
+}
+
+TEST_F(Shares, OneInputCausesABoundedNumberOfEventsForAUser) {
+    ScriptedClient &limited = add(true), &admin = add(false);
+    for (std::size_t i = 0; i < pools::kFanOut.user / pools::kEventCost; ++i)
+        for (const ConnId conn : {1U, 2U}) event(conn, 16);
+    round();
+    EXPECT_TRUE(limited.cut());
+    EXPECT_FALSE(admin.cut());
+}
+
+TEST_F(Shares, AdminsHaveEveryOtherFirstTurn) {
+    for (int i = 0; i < 20; ++i) add(i != 10);
+    std::size_t first = 0;
+    for (int i = 0; i < 10; ++i) {
+        for (ScriptedClient& client : clients) client.post(1);
+        service.taken.clear();
+        round();
+        first += service.taken.at(0).conn == 11 ? 1 : 0;
+    }
+    EXPECT_EQ(first, 5U);
+}
+
+TEST_F(Shares, ARingThatLimitedClientsHaveFilledRefusesOnlyThem) {
+    ScriptedClient &limited = add(true), &admin = add(false);
+    limited.post(1);
+    round();
+    server->set_flow(ring::kFlowCritical, true);
+    EXPECT_TRUE(has(limited, ring::kFlowCritical));
+    EXPECT_FALSE(has(admin, ring::kFlowCritical));
+    server->set_flow(ring::kFlowCritical, false);
+    server->set_flow(ring::kFlowCritical, true);
+    EXPECT_TRUE(has(admin, ring::kFlowCritical));
+}
+
+}  // namespace
+}  // namespace motet::ipc
