@@ -22,7 +22,6 @@ Uplink::Uplink(ring::Producer ring, ring::Producer sync_ring, const ring::Segmen
       membership_(membership),
       request_room_(std::min<std::size_t>(kRequestRoom, ring_.capacity() / 4)),
       under_way_max_(ring_.capacity() / 16 * 3) {
-    ring_.keep_room(request_room_ + ring_.capacity() / 16);
     submitted_ = pushed_ = ring_.committed().a;
     submitted_sync_ = pushed_sync_ = sync_ring_.committed().a;
 }
@@ -109,6 +108,9 @@ bool Uplink::push(feed::Submit kind, const feed::SubmitHeader& header, std::span
         broken_ = "a message longer than the submit ring can carry";
         return false;
     }
+    // What a rewind skips is not free before the next message is delivered, and a unit is not sent before all of it is in the ring.
+    const bool more_follow = kind == feed::Submit::multicast && header.unit_last == 0;
+    ring_.keep_room(more_follow ? ring_.capacity() : request_room_ + ring_.capacity() / 16);
     ring::Push why;
     std::uint8_t* to = ring.begin(static_cast<std::uint32_t>(length), why);
     if (to == nullptr) return false;

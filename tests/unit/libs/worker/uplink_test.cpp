@@ -47,6 +47,27 @@ protected:
     Uplink uplink{ring::Producer(link.a.page(), link.b.page()), ring::Producer(sync_link.a.page(), sync_link.b.page()), link.b.page()};
 };
 
+TEST(Uplink, TheLongestUnitFitsWhereverAnIdleRingStands) {
+    const Bytes part(1'000'000);
+    for (int before = 1; before < 40; before += 2) {
+        ring::MemoryLink link{32u << 20}, sync_link{ring::kCapacityMin};
+        Uplink uplink{ring::Producer(link.a.page(), link.b.page()), ring::Producer(sync_link.a.page(), sync_link.b.page())};
+        const auto submit = [&](std::size_t length, bool first, bool last) {
+            feed::SubmitHeader header;
+            header.unit_first = first, header.unit_last = last;
+            const ByteView piece = ByteView(part).first(length);
+            uplink.submit(header, {&piece, 1});
+            uplink.publish();
+        };
+        for (int i = 0; i < before; ++i) {
+            submit(200'000, true, true);
+            for (ring::Record record; link.consumer.next(record) == ring::Pull::record;) link.consumer.release();
+        }
+        for (int i = 0; i < 17; ++i) submit(part.size(), i == 0, i == 16);
+        EXPECT_FALSE(uplink.anything_waits()) << before;
+    }
+}
+
 // Clients are not refused for it: their requests wait in their own rings.
 TEST_F(UplinkTest, TakesNoMoreThanMembershipAdmitsBeyondWhatIsSent) {
     link.b.page()->admitted = 10'000;
