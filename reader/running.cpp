@@ -20,10 +20,10 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     report.needs_key = totem.needs_key();
     report.waiting = config::waiting_for_restart(fresh);
     if (running == nullptr) return report;
-    report.encryption_changed = config::encryption_changed(*running, fresh);
     report.moved = config::moved(*running, fresh);
     config::Snapshot public_part = fresh;  // the supervisor takes the key out of what it runs with
     public_part.erase("totem.key");
+    report.encryption_changed = config::encryption_changed(*running, public_part);
     const std::vector<config::Change> changed = config::changes(*running, public_part);
     for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i)
         report.changes.push_back(config::describe(changed[i]));

@@ -6,6 +6,7 @@
 #include "libs/base/json.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
+#include "supervisor/log/disk.h"
 
 namespace motet::supervisor {
 
@@ -18,6 +19,7 @@ void OwnStatus::look_at_disk() {
     const auto ignored = reloads_.ignored_file();
     ignored_file_ = ignored ? ignored->text : "";
     key_exposure_ = reloads_.key_exposure();
+    audit_incomplete_ = audit_incomplete_ && access((node_.options.state_dir + Disk::kAuditIncomplete).c_str(), F_OK) == 0;
 }
 
 std::string OwnStatus::as_json() const {
@@ -30,6 +32,7 @@ std::string OwnStatus::as_json() const {
         .field("runtime_dir", node_.options.runtime_dir)
         .field("state_dir", node_.options.state_dir);
     if (!ignored_file_.empty()) json.field("ignored_config", ignored_file_);
+    if (audit_incomplete_) json.field("audit_incomplete", node_.options.state_dir + Disk::kAuditIncomplete);
     if (!key_exposure_.empty()) json.field("key_exposed", key_exposure_);
     json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
     json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))

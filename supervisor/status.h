@@ -31,6 +31,7 @@ private:
     void* page_ = nullptr;  // for life
     std::optional<metrics::ValueWriter> values_;
     std::string ignored_file_, key_exposure_;
+    bool audit_incomplete_ = true;  // until it is known not to be; only a stop makes it so
 };
 
 }  // namespace motet::supervisor

@@ -134,8 +134,17 @@ void Supervisor::finish_log() {
     MOTET_LOG(notice, "motet has stopped, exit code %d", *quit_);
     const std::size_t admin = children_.plan().admin();
     const auto comes = [&] { return children_.state().running(admin) || !children_.state().failed(admin); };
-    for (const Instant end = node_.now + kLastLinesMax; node_.now < end && (disk_.busy() || (!logging::all_written() && comes()));)
-        round(node_.now + kLastLinesLook);
+    const auto wait = [&](Duration most) {
+        for (const Instant end = node_.now + most; node_.now < end && (disk_.busy() || (!logging::all_written() && comes()));)
+            round(node_.now + kLastLinesLook);
+    };
+    wait(kLastLinesMax);
+    if (const std::size_t lost = logging::unwritten_audit_entries(); lost != 0) {
+        MOTET_LOG(error, "%zu entries of the audit log are lost: audit.log in %s has not taken them. The journal may have them", lost,
+                  node_.options.state_dir.c_str());
+        disk_.mark_audit_incomplete();
+        wait(kLastLinesMax / 8);
+    }
     const bool served = children_.state().phase(admin) == Phase::ready;
     children_.end_admin();
     if (!served) logging::print_the_rest();

@@ -26,6 +26,7 @@ inline constexpr Pool kConnections{"connections to a service", 4096, 3072, 256};
 // An event counts as its length and kEventCost. Admins have no bound.
 inline constexpr Pool kFanOut{"events that one message or change causes", 0, 256 * kMiB, 128 * kMiB};
 inline constexpr std::size_t kEventCost = 1024;
+inline constexpr std::size_t kFanOutAssured = 20 * kMiB;  // for each user, whatever the others have had
 // Limited users give way when an admin's client needs the room.
 inline constexpr Pool kBacklog{"events that wait for slow readers", 256 * kMiB, 256 * kMiB, 128 * kMiB};
 

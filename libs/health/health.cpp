@@ -84,6 +84,9 @@ Diagnosis diagnose(const Answer& answer) {
             all.push_back("process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +
                           text_of(slow, "uid") + ") reads its events of " + service +
                           " too slowly: " + std::to_string(number_of(slow, "waiting_bytes") >> 20) + " MiB are waiting");
+    if (const std::string mark = text_of(supervisor, "audit_incomplete"); !mark.empty())
+        all.push_back("entries of the audit log were lost when motet stopped; the journal may have them. Then delete " +
+                      mark);
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
     if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
     if (!membership.is_null()) add_of_ring(membership, all);

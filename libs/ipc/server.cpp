@@ -227,7 +227,7 @@ void Server::token(Client& client, char kind) {
 std::size_t Server::serve() {
     std::size_t taken = 0, turns = 0;
     const Instant begin = loop::coarse_now();
-    if (limited_ != 0) std::ranges::stable_partition(active_, [this](const Client* one) { return one->conn.limited == limited_first_; });
+    if (limited_ != 0) std::stable_partition(active_.begin(), active_.end(), [this](const Client* one) { return one->conn.limited == limited_first_; });
     bool over = false;
     while (turns < active_.size() && !over) {
         const std::size_t before = taken;
@@ -282,7 +282,9 @@ bool Server::take_requests(Client& client, Instant until, std::size_t& taken) {
                               .payload = record.payload,
                               .position_after = record.position_after,
                               .limited = client.conn.limited};
+        serving_ = &client;
         if (record.flags != 3 || !service_.on_request(request)) violation(client, "it sent a request that does not exist");
+        serving_ = nullptr;
         if (client.hung_up && record.position_after >= client.serve_until) cut(client, ring::CutReason::orderly);
         if (loop::coarse_now() >= until) return false;
         if (client.closing) return true;

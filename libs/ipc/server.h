@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -84,7 +83,7 @@ struct Limits {
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
     Duration hold_max = milliseconds(50);    // longest pause of deliveries for the sake of a laggard
     Duration lag_moved = milliseconds(100);  // a laggard that took something within this time throttles senders
-    Duration throttle_max = seconds(10);     // for no longer than this, until it has caught up
+    Duration throttle_max = seconds(10);     // a limited client for no longer than this, until it has caught up
     Duration slow_after = seconds(3);        // then it is among the slow_readers()
 
     std::size_t paced() const { return std::min(backlog_paced, backlog_per_client); }
@@ -183,13 +182,15 @@ public:
     void publish_events();
 
     void describe(const std::function<void(const ClientValues&)>& each) const;   // every client, in any order; then the last closed ones
+    // An admin's client is slow, and this limited user's requests have caused some of what waits for it.
+    bool overfeeds(ConnId conn) const;
     std::vector<SlowReader> slow_readers(Instant now) const;
     std::size_t clients() const { return by_id_.size(); }
     std::size_t backlog_bytes() const { return backlog_total_; }
 
 private:
     struct Client;
-    using Groups = std::set<std::string, std::less<>>;
+    using Groups = std::map<std::string, bool, std::less<>>;   // whether admins are held back too
 
     Client* find(ConnId conn);
     void activate(Client& client);
@@ -241,6 +242,7 @@ private:
     bool limited_first_ = false;    // in the next round
     bool limited_served_ = false;   // since kFlowCritical was last found off
     bool ran_long_ = false;
+    const Client* serving_ = nullptr;   // whose request is with the service
     struct {
         Cause cause;
         std::size_t all_users = 0;

@@ -1,6 +1,7 @@
 // One client link as the server keeps it. Private to libs/ipc/server*.cpp.
 #pragma once
 #include <optional>
+#include <set>
 
 #include "libs/ipc/server.h"
 
@@ -21,7 +22,6 @@ struct Server::Client {
     std::uint64_t serve_until = 0;  // position where that ends, come what may
     bool space_wanted = false;      // a token will tell of room in the event ring
     bool warned = false;            // the soft backlog limit was logged
-    bool throttles = false;         // holds the senders back
     unsigned empty_rounds = 0;
     ring::CutReason close_reason = ring::CutReason::none;
 
@@ -46,6 +46,7 @@ struct Server::Client {
     std::uint64_t lag_tail = 0;  // the client's cursor when it was last seen to move
     Instant lag_moved{};
     Instant slow_since = kNever;
+    std::set<std::uint32_t> fed_by;   // limited users, since its backlog was last empty
 };
 
 }  // namespace motet::ipc

@@ -11,8 +11,10 @@ constexpr Duration kFlowReview = milliseconds(20);  // while somebody is held ba
 
 }  // namespace
 
-// A laggard that takes its events, only slower than they come, holds back the local senders of its group, and an admin's
-// also deliveries. One that takes nothing, or has had its time, holds back nobody and runs into its limit.
+// A laggard that takes its events, only slower than they come, holds back local senders of its group. A limited one holds
+// back only its like, and not for long. An admin's also slows deliveries, which alone reaches senders on other nodes: to
+// lose its connection may cost the node its life. One that takes nothing runs into its limit, but not by limited senders
+// here.
 void Server::watch_laggards(Instant now) {
     Groups held;
     bool far_behind = false;
@@ -21,7 +23,8 @@ void Server::watch_laggards(Instant now) {
     for (std::size_t i = 0; i < lagging_.size();) {
         Client& client = *lagging_[i];
         if (client.backlog->empty()) {
-            client.lagging = client.throttles = false;
+            client.lagging = false;
+            client.fed_by.clear();
             client.slow_since = kNever;
             lagging_[i] = lagging_.back();
             lagging_.pop_back();
@@ -33,10 +36,11 @@ void Server::watch_laggards(Instant now) {
         if (tail != client.lag_tail) client.lag_tail = tail, client.lag_moved = now;
         const bool slow = client.backlog->bytes() > limits_.paced() / (client.slow_since != kNever ? 8 : 4);
         client.slow_since = slow ? std::min(client.slow_since, now) : kNever;
-        client.throttles =
-            slow && now - client.lag_moved < limits_.lag_moved && now - client.slow_since < limits_.throttle_max;
-        if (client.throttles) held.emplace(service_.group_of(client.conn.id));
-        far_behind |= client.throttles && !client.conn.limited && client.backlog->bytes() > limits_.paced() / 2;
+        const bool moves = slow && now - client.lag_moved < limits_.lag_moved;
+        const bool holds = client.conn.limited ? moves && now - client.slow_since < limits_.throttle_max : slow;
+        const bool holds_admins = moves && !client.conn.limited;
+        if (holds) held[std::string(service_.group_of(client.conn.id))] |= holds_admins;
+        far_behind |= holds_admins && client.backlog->bytes() > limits_.paced() / 2;
         ++i;
     }
     if (!far_behind) {
@@ -73,6 +77,13 @@ Server::Client& Server::first_to_go(Client& asking) {
     for (Client* other : lagging_)
         if (!other->closing && !other->backlog->empty() && rank(*other) > rank(*first)) first = other;
     return *first;
+}
+
+bool Server::overfeeds(ConnId conn) const {
+    const std::uint32_t uid = by_id_.at(conn)->conn.uid;
+    return std::ranges::any_of(lagging_, [uid](const Client* one) {
+        return !one->conn.limited && one->slow_since != kNever && one->fed_by.contains(uid);
+    });
 }
 
 std::vector<SlowReader> Server::slow_readers(Instant now) const {

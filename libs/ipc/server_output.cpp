@@ -54,13 +54,13 @@ bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_
     if (!(fan_out_.cause == cause)) fan_out_ = {cause, 0, {}};
     std::size_t& of_user = fan_out_.of_user[client.conn.uid];
     const std::size_t cost = length + pools::kEventCost;
-    if (pools::kFanOut.has_room({of_user, fan_out_.all_users}, cost)) {
+    if (of_user + cost <= pools::kFanOutAssured || pools::kFanOut.has_room({of_user, fan_out_.all_users}, cost)) {
         of_user += cost;
         fan_out_.all_users += cost;
         return true;
     }
     MOTET_EVENT(warning, cut_off_event(client.conn.pid),
-              "connection %llu of process %d is cut off: one message or change causes more events for user %u than his share allows",
+              "connection %llu of process %d is cut off: one message or change causes more events for user %u than he may have",
               static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.conn.uid);
     return false;
 }
@@ -90,6 +90,7 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     if (client.backlog->empty()) publish_link(client);
     if (!client.backlog->append(type, client.last, pieces, length)) return give_up(client);
     backlog_total_ += cost;
+    if (serving_ != nullptr && serving_->conn.limited) client.fed_by.insert(serving_->conn.uid);
     if (!client.lagging) {
         client.lagging = true;
         ++client.lags;
@@ -243,8 +244,9 @@ void Server::set_flow(ring::FlowBits bit, bool on) {
 std::uint64_t Server::flow_of(const Client& client) const {
     std::uint64_t flow = flow_;
     if (limited_served_ && !client.conn.limited) flow &= ~static_cast<std::uint64_t>(ring::kFlowCritical);
-    if (!held_groups_.empty() && held_groups_.contains(service_.group_of(client.conn.id))) flow |= ring::kFlowLagging;
-    return flow;
+    if (held_groups_.empty()) return flow;
+    const auto held = held_groups_.find(service_.group_of(client.conn.id));
+    return held != held_groups_.end() && (held->second || client.conn.limited) ? flow | ring::kFlowLagging : flow;
 }
 
 void Server::publish_flow() {

@@ -45,6 +45,7 @@ public:
     bool is_free(std::uint16_t type, bool limited = false) const {
         return rules_.empty() || (type < free_.size() && free_[type] && !(limited && draws_[type]));
     }
+    bool writes_key(std::uint16_t type) const { return rule_of(type).also == Also::key; }
     // `payload` must be out of the client's reach. What belongs into the record is allowed only when it is there.
     Verdict judge(std::uint64_t conn, std::uint16_t type, ByteView payload, Instant now);
     // The service has answered an allowed request with "access".

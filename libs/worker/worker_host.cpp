@@ -96,7 +96,8 @@ void Worker::serve_guarded(ipc::Request request) {
         if (cut_off_if_quarantined(request.conn, request.position_after)) return;
         started_.journal->mark(ring::Marker::request, request.conn, request.position_after);
     }
-    const Guard::Verdict verdict = guard_.judge(request.conn, request.type, payload, loop::monotonic_now());
+    const bool waits = request.limited && guard_.writes_key(request.type) && clients_.overfeeds(request.conn);
+    const Guard::Verdict verdict = waits ? Guard::Verdict::try_again : guard_.judge(request.conn, request.type, payload, loop::monotonic_now());
     if (resumable()) started_.journal->unmark();
     if (verdict == Guard::Verdict::allowed) {
         guarded_ = request.type;

@@ -10,7 +10,7 @@ void Access::set(Of which, std::uint32_t id, bool allowed) {
     When& grants = grants_[kind(which)];
     if (!allowed)
         grants.erase(id);
-    else if (grants.size() < config::kGrantsMax && !grants.contains(id))
+    else if (grants.size() < config::kGrantsMax || grants.contains(id))
         grants[id] = ++changes_;
 }
 

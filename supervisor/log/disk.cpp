@@ -149,6 +149,14 @@ void Disk::open_for_admin(const control::OpenFile& wanted) {
         });
 }
 
+void Disk::mark_audit_incomplete() {
+    const auto work = [this] {
+        const std::string path = node_.options.state_dir + kAuditIncomplete;
+        return UniqueFd(open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW, 0600)) ? 0 : errno;
+    };
+    run(kMark, logging::spool_fd(), work, [](int) {});
+}
+
 // The writer finds the spool and the children's pages waiting on its socket.
 void Disk::save_flight_data() {
     const std::size_t admin = children_.plan().admin();

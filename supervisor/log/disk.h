@@ -24,12 +24,16 @@ public:
     std::uint32_t remembered_votes() const;
     void remember_votes(std::uint32_t votes);
 
+    // An empty file, for which even a full disk has room. Health warns until somebody deletes it.
+    static constexpr const char* kAuditIncomplete = "/audit.incomplete";
+    void mark_audit_incomplete();
+
     void on_ready(std::size_t number);
     bool busy() const;
 
 private:
     // The first ones are numbered as spool::Destination.
-    static constexpr std::size_t kFlightData = 5, kVotes = 6, kJobs = 7;
+    static constexpr std::size_t kFlightData = 5, kVotes = 6, kMark = 7, kJobs = 8;
     struct Job {
         Process process;
         std::function<void(int failure)> done;

@@ -168,6 +168,13 @@ void trim() {
 
 bool all_written() { return written_up_to() == the_log().spool->head(); }
 
+std::size_t unwritten_audit_entries() {
+    std::size_t count = 0;
+    for (auto at = the_log().spool->read(position_of(spool::Destination::audit)); at; at = the_log().spool->read(at->next))
+        count += at->record.is.kind == spool::Kind::audit ? 1 : 0;
+    return count;
+}
+
 void print_the_rest() {
     if (!the_log().spool) return;
     for (const auto destination : {spool::Destination::errors, spool::Destination::system_log})

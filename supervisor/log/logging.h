@@ -46,6 +46,7 @@ int relay(const control::SystemLog& what, ByteView datagram);
 // Once a second: gives back the memory of what is written and no longer in the flight recorder.
 void trim();
 bool all_written();
+std::size_t unwritten_audit_entries();
 // At the end, if motet-admin is gone.
 void print_the_rest();
 

@@ -44,7 +44,7 @@ LIBS_udps_fuzz := -lcrypto
 LIBS_texts_fuzz := -lcrypto
 
 # Of these rooms only a part; of all others everything but main.cpp.
-PART_libs/ipc := backlog overflow server server_output
+PART_libs/ipc := backlog overflow server server_laggards server_output
 PART_libs/worker := frame_state journal requests start
 PART_tests/fuzz := exercise
 PART_libs/rsm := store

@@ -109,6 +109,19 @@ def full_disk(checks: Checks) -> None:
         written = read(f"{node.state_dir}/audit.log")
         checks.that("the entry is written when it can be", len(written.splitlines()) == 1 and "4321" in written, written)
 
+        node.stop()
+        os.remove(f"{node.state_dir}/audit.log")
+        os.mkdir(f"{node.state_dir}/audit.log")
+        node.start().wait_members(1)
+        node.run("corosync-cmapctl", "-s", "totem.token", "u32", 4321)
+        node.stop()
+        checks.that("entries that a stop loses are counted", "2 entries of the audit log are lost" in node.log(), node.log())
+        os.rmdir(f"{node.state_dir}/audit.log")
+        node.start().wait_members(1)
+        checks.that("and the next start warns", wait_for("a warning", lambda: "audit.incomplete" in node.ctl("health").stdout, 10))
+        os.remove(f"{node.state_dir}/audit.incomplete")
+        checks.that("until that is acknowledged", wait_for("good health", lambda: node.ctl("health").returncode == 0, 10))
+
 
 def main() -> None:
     checks = Checks()

@@ -12,6 +12,7 @@ from harness.build import TOP, skip
 READER, MEMBER, OTHER = 54321, 54322, 54323
 UIDGID = f"""quorum:
   provider: corosync_votequorum
+  two_node: 1
 uidgid:
   - {{uid: {READER}, role: read}}
   - {{uid: {MEMBER}, role: member, cpg_groups: mine slow, cmap_prefixes: app{MEMBER}.}}
@@ -62,6 +63,12 @@ def main() -> None:
                 share = ways[way]
                 checks.that(f"{way}: the user gets his share", got and (share is None or int(got) in share), (got, complaint))
             beside(checks, ", ".join(ways), root)
+
+        root, writer = pacemaker(node), greedy(node, MEMBER, "keys", 5)
+        tracker = greedy(node, 0, "tracker", 6)
+        writer.communicate("", timeout=120)
+        checks.that("a member's writes do not cost root's slow tracker its connection", tracker.communicate("", timeout=60) and tracker.returncode == 0)
+        beside(checks, "tracker", root)
 
         root, slow = pacemaker(node), greedy(node, MEMBER, "slow", 60)
         named = wait_for("a warning", lambda: f"process {slow.pid} " in node.ctl("health").stdout, 20)

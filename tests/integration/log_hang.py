@@ -97,12 +97,11 @@ def standard_error(checks: Checks) -> None:
         start(node, writing)
         checks.that("the node is up", up(node), "")
         fill(f"/proc/self/fd/{writing}")
-        goes_on(checks, node, "standard error")
         # More than is kept. Each signal is a dozen lines; two that come close together are one.
         for _ in range(LINES_MAX):
             node.process.send_signal(signal.SIGUSR1)
             time.sleep(0.001)
-        checks.that("standard error hangs: the node goes on after many lines", node.wait_members(1, 20), "")
+        goes_on(checks, node, "standard error")
         log = Reader(reading)
         checks.that(
             "what was lost is counted in one line",
@@ -110,7 +109,7 @@ def standard_error(checks: Checks) -> None:
             and log.text().count(" lines were lost: ") == 1,
             log.text()[-500:],
         )
-        checks.that("what waited is there", log.text().count("motet-cpg is ready") == 2, log.text()[-300:])
+        checks.that("the newest lines are there", wait_for("it", lambda: log.text().count("motet-cpg is ready") == 2, 20))
         checks.that("the node stops in order", node.stop() == 0, log.text()[-500:])
         os.close(writing)
         checks.that("the last line is there", wait_for("it", lambda: "has stopped" in log.text(), 5), log.text()[-300:])

@@ -40,7 +40,7 @@ def the_rest(checks):
         classes = {name: scheduled(pid)[:2] for name, pid in pids.items()}
         checks.that("the supervisor is real-time", os.sched_getscheduler(pids["motet"]) & ~RESET_ON_FORK == os.SCHED_RR, classes)
         workers = {name: c for name, c in classes.items() if name not in ("motet", "motet-membership")}
-        checks.that("the workers are ordinary, of more weight than clients", len(workers) == 4 and set(map(str, workers.values())) == {str(({os.SCHED_OTHER}, -5))},
+        checks.that("the workers are ordinary, of more weight than clients", len(workers) == 5 and set(map(str, workers.values())) == {str(({os.SCHED_OTHER}, -5))},
                     classes)
 
 

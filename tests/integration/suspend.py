@@ -16,7 +16,7 @@ from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_to
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 ONCE_SUSPENDED = ["unshare", "--time", "--boottime", "86400"]
-PROGRAMS = ("motet", *(f"motet-{name}" for name in ("config", "membership", "cpg", "confdb", "quorum", "sam")))
+PROGRAMS = ("motet", *(f"motet-{name}" for name in ("config", "membership", "cpg", "confdb", "quorum", "sam", "admin")))
 
 
 def suspended(checks: Checks) -> None:
@@ -51,9 +51,10 @@ def suspended(checks: Checks) -> None:
 def install(tree: str, folder: str) -> None:
     """As a package does: running programs keep their old files."""
     for name in PROGRAMS:
-        built = next(path for path in (os.path.join(tree, ".libs", name), os.path.join(tree, name)) if os.path.exists(path))
-        shutil.copy(built, os.path.join(folder, "new"))
-        os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
+        built = [path for path in (os.path.join(tree, ".libs", name), os.path.join(tree, name)) if os.path.exists(path)]
+        if built or name != "motet-admin":  # 0.3 has none
+            shutil.copy(built[0], os.path.join(folder, "new"))
+            os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
 
 
 def replaced(checks: Checks, name: str, before: str) -> None:

@@ -253,8 +253,7 @@ void Run::print_steps() {
     const std::string key(stage.config.get_or(config::kKeyfile, "")), suffix = ".proposed";
     const bool with_key = !change_.key.empty();
     if (!manner_.dry_run) {
-        Status written =
-            replace_file(file + suffix, stage.text, stage.text.find(" key:") == std::string::npos ? 0644 : 0600);
+        Status written = replace_file(file + suffix, stage.text, stage.config.get("totem.key") ? 0600 : 0644);
         if (written && with_key) written = replace_file(key + suffix, change_.key, 0400);
         if (!written) return say("notes", written.error().text);
     }

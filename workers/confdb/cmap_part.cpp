@@ -25,6 +25,12 @@ CmapPart::CmapPart(const Shared& shared, Pages& pages, const Gate& gate)
 }
 
 void CmapPart::on_request(ConnId conn, std::uint8_t number, std::uint64_t request, ByteView payload) {
+    wire::cmap_client::SetRequest head;
+    std::string key;
+    ByteView rest = payload;
+    if (static_cast<wire::cmap_client::Request>(number) == wire::cmap_client::Request::set && take(rest, head) &&
+        take_text(rest, head.key_length, key) && head.type == static_cast<std::uint32_t>(Type::u8) && rest.size() == 1)
+        shared_.grants.on_set(key, Value::u8(rest[0]));
     core_.on_request(conn, static_cast<wire::cmap_client::Request>(number), request, payload);
 }
 

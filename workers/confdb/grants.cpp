@@ -33,6 +33,11 @@ void Grants::on_key(const KeyChange& change) {
     changed_ = {*subject, is_grant(change.after)};
 }
 
+void Grants::on_set(std::string_view key, const Value& value) {
+    const Key* known = subject_of(key) ? store_.find(key) : nullptr;
+    if (known != nullptr && is_grant(&value) && known->value == value) on_key({.key = {}, .flat = key, .after = &value});
+}
+
 bool Grants::holds_back(worker::ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) {
     if (!changed_ || !confirms_) return false;
     Reply& reply = replies_[conn] = {request, {}, changed_->second ? std::optional(changed_->first) : std::nullopt};

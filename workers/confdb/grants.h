@@ -22,6 +22,8 @@ public:
     void on_key(const KeyChange& change) override;
     void on_object_created(const Object&) override {}
     void on_object_deleted(const Object&, bool) override {}
+    // A grant that is given again is newer than the removal of any item.
+    void on_set(std::string_view key, const Value& value);
     // True: the request has changed a grant, and its reply is given later.
     bool holds_back(worker::ConnId conn, std::uint64_t request, std::span<const ByteView> pieces);
     void on_list(const control::Grants& head, ByteView ids);

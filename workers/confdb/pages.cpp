@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/loop/loop.h"
 #include "libs/metrics/publishers.h"
 #include "libs/metrics/values.h"
 
@@ -112,7 +113,8 @@ bool Pages::unchanged() {
 }
 
 const ValueMap& Pages::read() {
-    if (unchanged()) return statistics_;
+    const Instant began = loop::monotonic_now();
+    if ((began < rebuild_from_ && !read_.empty()) || unchanged()) return statistics_;
     statistics_.clear();
     connections_.clear();
     active_ = closed_ = 0;
@@ -122,6 +124,7 @@ const ValueMap& Pages::read() {
     }
     statistics_["stats.ipcs.global.active"] = Value::u64(active_);
     statistics_["stats.ipcs.global.closed"] = Value::u64(count_from_zero("stats.ipcs.global.closed", closed_));
+    if (const Duration took = loop::monotonic_now() - began; took > milliseconds(10) && connections_.size() > 256) rebuild_from_ = began + took * 10;
     return statistics_;
 }
 

@@ -46,6 +46,7 @@ private:
     std::map<std::string, std::optional<std::pair<std::string, Value>>> connections_;
     std::optional<std::set<std::string>> told_;   // those of the last look; nothing while nobody tracks statistics
     std::uint64_t active_ = 0, closed_ = 0;
+    Instant rebuild_from_{};   // thousands of connections make that slow, and it must not become all that the worker does
     Instant due_{}, statistics_due_{};
 };
 

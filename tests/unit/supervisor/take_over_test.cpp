@@ -188,8 +188,8 @@ TEST(TakeOver, ForeignServicesStayInThePlan) {
     (*in)(after);
     ASSERT_TRUE(in->ok());
     ASSERT_EQ(after.size(), before->size());
-    EXPECT_EQ(std::string(after[after.size() - 1].path), "/opt/counter");
-    EXPECT_EQ(after[after.size() - 1].services, service_set(42));
+    EXPECT_EQ(std::string(after[after.admin() - 1].path), "/opt/counter");
+    EXPECT_EQ(after[after.admin() - 1].services, service_set(42));
 }
 
 TEST(TakeOver, AFailedExecLeavesEverythingAsItWas) {

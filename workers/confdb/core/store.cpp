@@ -34,11 +34,24 @@ const Key* Store::next(std::string_view prefix, std::string_view after) const {
 }
 
 std::size_t Store::cost(std::string_view prefix) const {
+    // What is in the tree only.
+    const auto hidden = [](const Object& object, std::string_view begin) {
+        std::size_t sum = 0;
+        for (const auto& key : object.keys())
+            if (key->flat.empty() && key->name.starts_with(begin)) sum += pools::kEntryCost + key->name.size() + key->value.bytes.size();
+        for (const auto& child : object.children())
+            if (!child->prefix() && (child->name() + ".").starts_with(begin)) sum += pools::kEntryCost + child->name().size();
+        return sum;
+    };
     std::size_t sum = 0;
     for (auto at = flat_.lower_bound(prefix); at != flat_.end() && at->first.starts_with(prefix); ++at)
         sum += pools::kEntryCost + at->second->name.size() + at->second->value.bytes.size();
     for (auto at = by_prefix_.lower_bound(prefix); at != by_prefix_.end() && at->first.starts_with(prefix); ++at)
-        sum += pools::kEntryCost + at->second->name().size();
+        sum += pools::kEntryCost + at->second->name().size() + hidden(*at->second, "");
+    for (std::size_t length = 0; length < prefix.size(); ++length) {   // a name with dots can stand in any object above
+        const auto above = by_prefix_.find(prefix.substr(0, length));
+        if (length == 0 || above != by_prefix_.end()) sum += hidden(length == 0 ? root_ : *above->second, prefix.substr(length));
+    }
     return sum;
 }
 

@@ -134,7 +134,7 @@ public:
     std::size_t bytes() const { return bytes_; }
     std::size_t objects() const { return by_id_.size(); }
     std::size_t keys() const { return key_count_; }
-    // As pools::kStore counts: of everything, and of what has a flat name with this prefix.
+    // As pools::kStore counts: of everything, and of what has a name with this prefix.
     std::size_t cost() const { return bytes_ + (objects() + keys()) * pools::kEntryCost; }
     std::size_t cost(std::string_view prefix) const;
 

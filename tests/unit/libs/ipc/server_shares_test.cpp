@@ -25,7 +25,7 @@ protected:
 
 TEST_F(Shares, ASlowReaderHoldsBackItsOwnGroupForABoundedTime) {
     start({.backlog_per_client = 1U << 20});
-    ScriptedClient &slow = add(true), &sender = add(false), &other = add(false);
+    ScriptedClient &slow = add(true), &sender = add(true), &other = add(true), &admin = add(false);
     service.groups[3] = "other";
     for (std::uint64_t i = 1; i <= 900; ++i) event(1, i * 16, 1000);
     for (const Instant began = now; now - began < seconds(11); now = now + milliseconds(50)) {
@@ -33,9 +33,27 @@ TEST_F(Shares, ASlowReaderHoldsBackItsOwnGroupForABoundedTime) {
         round();
         EXPECT_EQ(has(sender, ring::kFlowLagging), now - began < seconds(10));
         EXPECT_FALSE(has(other, ring::kFlowLagging));
+        EXPECT_FALSE(has(admin, ring::kFlowLagging));
         EXPECT_FALSE(server->far_behind());
         EXPECT_EQ(server->slow_readers(now).size(), now - began < seconds(3) ? 0U : 1U);
     }
+}
+
+TEST_F(Shares, AnAdminThatReadsSlowlyHoldsBackItsGroupForAsLongAsItReads) {
+    start({.backlog_per_client = 1U << 20});
+    ScriptedClient &slow = add(false), &admin = add(false), &limited = add(true), &other = add(false);
+    service.groups[4] = "other";
+    for (std::uint64_t i = 1; i <= 1000; ++i) event(1, i * 16, 1000);
+    for (int i = 0; i < 240; ++i, now = now + milliseconds(50)) {
+        slow.read_events(1);
+        round();
+        EXPECT_TRUE(has(admin, ring::kFlowLagging));
+        EXPECT_FALSE(has(other, ring::kFlowLagging));
+    }
+    now = now + seconds(1);
+    round();
+    EXPECT_FALSE(has(admin, ring::kFlowLagging));
+    EXPECT_TRUE(has(limited, ring::kFlowLagging));
 }
 
 TEST_F(Shares, ALimitedClientGivesWayThoughItHoldsLess) {

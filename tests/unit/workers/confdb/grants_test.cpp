@@ -71,6 +71,13 @@ TEST_F(Granting, TheAnswerComesWhenEveryChangeIsInForceWhateverIsLost) {
     }
 }
 
+TEST_F(Granting, AGrantThatIsGivenAgainIsToldAgain) {
+    users = {7};
+    list();
+    set(7, 1);
+    EXPECT_EQ(node->host.told.size(), 1U);
+}
+
 TEST_F(Granting, AGrantForWhichThereIsNoRoomFails) {
     for (std::uint32_t user = 0; user < config::kGrantsMax; ++user) users.insert(10000 + user);
     list();
