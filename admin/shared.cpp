@@ -1,5 +1,6 @@
 #include "admin/shared.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <thread>
 #include <utility>
@@ -40,9 +41,9 @@ std::string Shared::time_style() const {
 
 // EBUSY: a job for this process's predecessor has not ended yet. EAGAIN: the system log is full, or no process can be made.
 Shared::Answer Shared::ask(spool::Destination from, const control::Header& request, std::string_view body) {
-    constexpr std::chrono::milliseconds kPause(5);
+    constexpr std::chrono::milliseconds kPause(5), kPauseMax(500);
     Slot& slot = slots_.at(static_cast<std::size_t>(from));
-    for (;; std::this_thread::sleep_for(kPause)) {
+    for (auto pause = kPause;; std::this_thread::sleep_for(pause), pause = std::min(2 * pause, kPauseMax)) {
         std::unique_lock lock(mutex_);
         if (!control::send(control::kChildFd, request, as_bytes(body))) continue;
         answered_.wait(lock, [&slot] { return slot.complete; });

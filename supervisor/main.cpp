@@ -134,8 +134,11 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
     logging::print_directly(false);
     Supervisor supervisor(std::move(node), std::move(*plan), *runtime, notify, [&daemon] { daemon.ready(); });
     const Status opened = supervisor.open();
-    if (!opened) logging::print_the_rest();
     const int code = opened ? supervisor.run() : fail(kExitStart, opened.error());
+    if (!opened) {
+        logging::print_the_rest();
+        logging::write_log_file();
+    }
     runtime->clean_up();
     return code;
 }

@@ -135,9 +135,12 @@ void Supervisor::finish_log() {
     const std::size_t admin = children_.plan().admin();
     const auto comes = [&] { return children_.state().running(admin) || !children_.state().failed(admin); };
     const auto wait = [&](Duration most) {
-        for (const Instant end = node_.now + most; node_.now < end && (disk_.busy() || (!logging::all_written() && comes()));)
+        for (const Instant end = node_.now + most; node_.now < end && (disk_.busy() || (!logging::all_written() && comes()));) {
             round(node_.now + kLastLinesLook);
+            children_.look_at_admin();
+        }
     };
+    children_.hurry_admin();
     wait(kLastLinesMax);
     if (const std::size_t lost = logging::unwritten_audit_entries(); lost != 0) {
         MOTET_LOG(error, "%zu entries of the audit log are lost: audit.log in %s has not taken them. The journal may have them", lost,

@@ -8,8 +8,9 @@
 namespace motet::config {
 namespace {
 
-constexpr std::array<std::string_view, 7> kPrefixes{"internal_configuration.", "runtime.services.", "runtime.config.", "runtime.totem.",
-                                                    "uidgid.config.",          "system.",           "nodelist."};
+constexpr std::array<std::string_view, 7> kPrefixes{
+    "internal_configuration.", "runtime.services.", "runtime.config.", "runtime.totem.",
+    "uidgid.config.",          "system.",           "nodelist."};
 constexpr std::array<std::string_view, 26> kKeys{
     "config.reload_in_progress",
     "config.totemconfig_reload_in_progress",
@@ -21,7 +22,7 @@ constexpr std::array<std::string_view, 26> kKeys{
     "quorum.last_man_standing",
     "quorum.last_man_standing_window",
     "quorum.wait_for_all",
-    "runtime.votequorum.this_node_id",   // with Corosync it can be overwritten, which breaks corosync-quorumtool
+    "runtime.votequorum.this_node_id",  // with Corosync it can be overwritten, which breaks corosync-quorumtool
     "totem.clear_node_high_bit",
     "totem.cluster_name",
     "totem.crypto_cipher",
@@ -40,14 +41,18 @@ constexpr std::array<std::string_view, 26> kKeys{
 };
 static_assert(std::ranges::is_sorted(kKeys));
 
-// What names a file, a device, a host or a command comes from the configuration file alone: programs with more rights than a
-// client's use it.
+// What names a file, a device, a host or a command comes from the configuration file alone: programs with more rights than
+// a client's use it.
 constexpr std::array<std::string_view, 3> kLogFile{"logfile", "to_file", "to_logfile"};
-// Free text that takes effect at once and names nothing of that kind. A new key with free text is the file's until it stands here.
+// Free text that takes effect at once and names nothing of that kind. A new key with free text is the file's until it
+// stands here.
 constexpr std::array<std::string_view, 4> kHarmlessTexts{"quorum.device.net.algorithm", "quorum.device.net.tie_breaker",
-                                                         "resources.system.load_15min.max", "resources.system.memory_used.max"};
+                                                         "resources.system.load_15min.max",
+                                                         "resources.system.memory_used.max"};
 bool names_something_outside(std::string_view flat) {
-    if (flat == "resources.watchdog_device" || flat == "quorum.device.net.host" || flat.starts_with("quorum.device.heuristics.exec_")) return true;
+    if (flat == "resources.watchdog_device" || flat == "quorum.device.net.host" ||
+        flat.starts_with("quorum.device.heuristics.exec_"))
+        return true;
     return flat.starts_with("logging.") && std::ranges::binary_search(kLogFile, flat.substr(flat.rfind('.') + 1));
 }
 
@@ -133,7 +138,8 @@ bool is_read_only(std::string_view flat) {
 
 bool may_take_effect_from_client(std::string_view key) {
     const Key* known = find_key(key);
-    return known != nullptr && !is_read_only(key) && (known->type != Type::text || std::ranges::binary_search(kHarmlessTexts, key));
+    return known != nullptr && !is_read_only(key) &&
+           (known->type != Type::text || std::ranges::binary_search(kHarmlessTexts, key));
 }
 
 Role role_to_write(std::string_view key) {

@@ -9,7 +9,8 @@
 
 namespace motet::config {
 
-inline constexpr std::string_view kKeyfile = "motet.keyfile";  // path of the cluster's key, when crypto is on and totem.key is not given
+inline constexpr std::string_view kKeyfile =
+    "motet.keyfile";  // path of the cluster's key, when crypto is on and totem.key is not given
 inline constexpr std::size_t kKeyBytesMin = 128, kKeyBytesMax = 4096;  // as libknet has it
 
 // "" for a good one. `path` is for the message only.

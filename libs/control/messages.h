@@ -1,5 +1,5 @@
-// The fields of each control message. They fill the header's words in this order, so a new field goes to the end: a child of
-// an earlier release may be at the other end. What follows the header is named in control.h.
+// The fields of each control message. They fill the header's words in this order, so a new field goes to the end: a child
+// of an earlier release may be at the other end. What follows the header is named in control.h.
 #pragma once
 #include <array>
 #include <cstdint>

@@ -47,18 +47,24 @@ Status Children::prepare() {
 void Children::start() {
     Actions first;
     state_.start(node_.now, first);
-    act(std::move(first));
+    act(first);
 }
 
 void Children::stop(int code) {
     Actions actions;
     state_.stop(code, node_.now, actions);
-    act(std::move(actions));
+    act(actions);
 }
 
 void Children::kill_all(int code) {
     for (std::size_t i = 0; i < plan_.admin(); ++i) send_signal(children_[i].process, SIGKILL);
     stop(code);
+}
+
+void Children::hurry_admin() {
+    Actions actions;
+    state_.hurry(plan_.admin(), node_.now, actions);
+    act(actions);
 }
 
 void Children::end_admin() {
@@ -76,10 +82,10 @@ void Children::on_time() {
             MOTET_LOG(error, "%s has said nothing for 10 s after its start and is replaced", plan_[i].program);
     Actions due;
     state_.on_time(node_.now, due);
-    act(std::move(due));
+    act(due);
 }
 
-void Children::act(Actions actions) {
+void Children::act(const Actions& actions) {
     for (const Action& action : actions) {
         Child& child = children_[action.child];
         switch (action.kind) {
@@ -115,7 +121,7 @@ void Children::act(Actions actions) {
 void Children::replace(std::size_t index) {
     Actions actions;
     state_.on_broken(index, node_.now, actions);
-    act(std::move(actions));
+    act(actions);
 }
 
 bool Children::tell(std::size_t index, const control::Header& header, ByteView body, std::span<const int> fds) {
@@ -233,7 +239,7 @@ void Children::on_hello(std::size_t index, ByteView report) {
     }
     Actions actions;
     state_.on_hello(index, node_.now, actions);
-    act(std::move(actions));
+    act(actions);
 }
 
 void Children::on_child_ready(std::size_t index) {

@@ -39,6 +39,7 @@ public:
     void stop(int code);
     // At once: nobody leaves the ring in order.
     void kill_all(int code);
+    void hurry_admin();
     void end_admin();
 
     const Plan& plan() const { return plan_; }
@@ -79,7 +80,7 @@ public:
 private:
     enum Source : std::uint8_t { kControlLine, kExit, kErrors, kSources };
 
-    void act(Actions actions);
+    void act(const Actions& actions);
     void replace(std::size_t index);
     void watch(std::size_t index);
     void on_control(std::size_t index);
@@ -93,7 +94,8 @@ private:
     bool send_link(std::size_t worker);
     void cut_link(std::size_t index);
 
-    void on_exit(std::size_t index);
+    // `abandon`: also if it cannot be reaped yet.
+    void on_exit(std::size_t index, bool abandon = false);
     void hear_out(std::size_t index);
     State::Legacy judge_death(std::size_t index, const Ended& ended);
     void note_exit(std::size_t index, const Ended& ended, bool expected);
@@ -111,6 +113,8 @@ private:
     RealTime real_time_;
     KernelLog kernel_log_;
     control::Message message_;
+    std::vector<Process> abandoned_;  // killed, but a thread of theirs waits for a disk
+    Instant admin_killed_at_ = kNever;
     Instant not_hung_before_{};
     bool outdated_ = false;  // some may still run the programs from before an upgrade
 };

@@ -26,12 +26,14 @@ std::string in_hand(const WorkerState::Look& look) {
     }
 }
 
-void Children::on_exit(std::size_t index) {
+void Children::on_exit(std::size_t index, bool abandon) {
     Child& child = children_[index];
     if (!child.process.pidfd) return;
     hear_out(index);
     Ended ended = reap(child.process);
-    if (!ended.ended) return;
+    if (!ended.ended && !abandon) return;
+    if (!ended.ended)
+        ended = {.signalled = true, .code = SIGKILL, .text = "killed, but one of its threads still waits for a disk"};
     const bool renewed = std::exchange(child.renewed, false) && ended.signalled && ended.code == SIGKILL;
     if (renewed) ended.text = "replaced after an upgrade";
     for (int i = 0; i < 16; ++i) child.read_errors(plan_[index], node_.now);
@@ -52,12 +54,14 @@ void Children::on_exit(std::size_t index) {
     // A job of disk.h may hold the same files, and would keep them in the poller.
     for (const UniqueFd* fd : {&child.control, &child.process.pidfd, &child.process.errors})
         node_.poller->remove(fd->get());
+    if (!ended.ended) abandoned_.push_back(std::move(child.process));
+    if (index == plan_.admin()) admin_killed_at_ = kNever;
     child.process = {};
     child.control.reset();
     child.started = child.go_owed = false;
     Actions actions;
     state_.on_exit(index, node_.now, actions, legacy);
-    act(std::move(actions));
+    act(actions);
 }
 
 // Everything it has said still counts: connections that are gone, what its ring has agreed upon, why it could not go on.

@@ -11,6 +11,7 @@ namespace {
 constexpr Duration kStuckMax = seconds(3);  // a worker that has work and does none
 // While motetctl waits for motet-admin: its successor must answer within motetctl's 2.5 s.
 constexpr Duration kAskedMax = seconds(1);
+constexpr Duration kAdminEndMax = milliseconds(300);  // after SIGKILL
 
 }  // namespace
 
@@ -22,6 +23,7 @@ void Children::look_after() {
                                                     : node_.options.hang;
         look_for_hang(i, limit);
     }
+    std::erase_if(abandoned_, [](const Process& process) { return reap(process).ended; });
     renew_workers();
     if (node_.now - not_hung_before_ < kTick * 2) real_time_.begin_anew();
     if (children_[kMembership].started) real_time_.look(node_, children_[kMembership].process.pid);
@@ -54,7 +56,13 @@ void Children::renew_workers() {
 void Children::look_for_hang(std::size_t index, Duration limit) {
     Child& child = children_[index];
     const Instant now = node_.now;
-    if (!state_.has_links(index)) return;
+    const bool is_admin = index == plan_.admin();
+    if (is_admin && state_.phase(index) == Phase::killed) {
+        admin_killed_at_ = std::min(admin_killed_at_, now);
+        if (now - admin_killed_at_ >= kAdminEndMax) on_exit(index, true);
+        return;
+    }
+    if (!state_.has_links(index) && !(is_admin && state_.phase(index) == Phase::launched)) return;
     if (now - not_hung_before_ < kTick * 2) {
         child.silent.begin_anew();
         child.stuck.begin_anew();
@@ -81,7 +89,7 @@ void Children::look_for_hang(std::size_t index, Duration limit) {
     MOTET_LOG(error, "%s %s. It is replaced", plan_[index].program, what.c_str());
     Actions actions;
     state_.on_hung(index, now, actions);
-    act(std::move(actions));
+    act(actions);
 }
 
 }  // namespace motet::supervisor

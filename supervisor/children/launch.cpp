@@ -26,7 +26,7 @@ void Children::launch(std::size_t index) {
         child.control.reset();
         Actions actions;
         state_.on_not_started(index, node_.now, actions);
-        act(std::move(actions));
+        act(actions);
     };
     child.started = child.broken = child.broken_rules = child.go_owed = child.aborted = false;
     child.silent.begin_anew();

@@ -83,6 +83,10 @@ void State::on_ready(std::size_t child, Instant) {
     c.kept = false;
 }
 
+void State::hurry(std::size_t child, Instant now, Actions& out) {
+    if (phase(child) == Phase::waiting) launch(child, now, out);
+}
+
 void State::on_hung(std::size_t child, Instant now, Actions& out) {
     Child& c = children_[child];
     if (!running(child) || c.phase == Phase::aborting || c.phase == Phase::killed || c.phase == Phase::stopping) return;

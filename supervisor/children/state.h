@@ -81,6 +81,8 @@ public:
     // There was no process to begin with: too little memory, too many processes or descriptors, an address that is taken. Nobody has failed,
     // so it is tried again without end, and what a predecessor has left stays for a minute.
     void on_not_started(std::size_t child, Instant now, Actions& out);
+    // One that waits for its next try gets it now.
+    void hurry(std::size_t child, Instant now, Actions& out);
     void on_hung(std::size_t child, Instant now, Actions& out);
     // It broke a rule of its rings or of its control socket, or cannot be handed over to.
     void on_broken(std::size_t child, Instant now, Actions& out);

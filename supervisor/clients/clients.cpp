@@ -64,10 +64,10 @@ std::string program_of(pid_t pid) {
 
 bool shares_our_group(int socket, const ucred& peer) {
     constexpr std::size_t kGroupsMax = 1024;
-    gid_t groups[kGroupsMax];
-    socklen_t size = sizeof groups;
-    if (getsockopt(socket, SOL_SOCKET, SO_PEERGROUPS, groups, &size) != 0) size = 0;
-    return peer.gid == getegid() || std::count(groups, groups + size / sizeof(gid_t), getegid()) != 0;
+    std::vector<gid_t> groups(kGroupsMax);
+    socklen_t size = kGroupsMax * sizeof(gid_t);
+    groups.resize(getsockopt(socket, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) == 0 ? size / sizeof(gid_t) : 0);
+    return peer.gid == getegid() || std::ranges::count(groups, getegid()) != 0;
 }
 
 }  // namespace
@@ -179,6 +179,7 @@ void Clients::accept_motetctl(UniqueFd socket, const ucred& peer) {
     Role role = access_.rights(peer.uid, peer.gid).role;
     if (role == Role::none && shares_our_group(socket.get(), peer)) role = Role::read;
     if (!children_.state().has_links(admin)) {
+        children_.look_at_admin();
         const std::string& last = children_[admin].last_exit;
         const std::string line = "again motet-admin does not run" + (last.empty() ? "" : " (" + last + ")") +
                                  ". The ring and the clients do without it; see the log.\n";

@@ -18,8 +18,8 @@
 namespace motet::supervisor {
 namespace {
 
-constexpr std::size_t kTextMax = 64 * 1024;  // of what motet-config says; the rest is dropped
-constexpr int kTooEarly = 4;                 // its exit status
+constexpr std::size_t kTextMax = std::size_t{64} * 1024;  // of what motet-config says; the rest is dropped
+constexpr int kTooEarly = 4;                              // its exit status
 constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;
 
 constexpr std::string_view kInlineKey = "totem.key";

@@ -24,8 +24,6 @@ using File = control::OpenFile::File;
 constexpr std::size_t kFlightFilesMax = 10;  // half a megabyte each
 constexpr const char* kFlightPrefix = "fdata-";
 constexpr unsigned kCrashSeconds = 5;  // then a disk that hangs has kept it from ending long enough
-// A pipe without a reader must not make a job wait.
-constexpr int kLogFile = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK;
 constexpr int kOwnFile = O_RDWR | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_NOFOLLOW;
 
 Disk* g_at_crash = nullptr;
@@ -34,7 +32,7 @@ int hand_to_admin(spool::Destination destination, const std::string& path, int f
     const int file = open(path.c_str(), flags, 0640);
     struct stat st {};
     if (file < 0 || fstat(file, &st) != 0) return errno;
-    if (S_ISFIFO(st.st_mode) || (flags != kLogFile && !S_ISREG(st.st_mode))) return EOPNOTSUPP;
+    if (S_ISFIFO(st.st_mode) || (flags != logging::kLogFileFlags && !S_ISREG(st.st_mode))) return EOPNOTSUPP;
     fcntl(file, F_SETFL, O_APPEND);
     const control::OpenedFile opened{static_cast<std::uint64_t>(destination)};
     return control::send(control::kChildFd, control::header_of(opened), {}, {&file, 1}) ? 0 : errno;
@@ -48,7 +46,7 @@ int sync_directory(const std::string& path) {
 int open_file(File file, spool::Destination destination, const std::string& state_dir, const std::string& log_file) {
     const std::string events = state_dir + "/events.log", audit = state_dir + "/audit.log";
     switch (file) {
-        case File::log: return hand_to_admin(destination, log_file, kLogFile);
+        case File::log: return hand_to_admin(destination, log_file, logging::kLogFileFlags);
         case File::older_events: return hand_to_admin(destination, events + ".old", O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
         case File::next_events: (void)!rename(events.c_str(), (events + ".old").c_str()); [[fallthrough]];
         case File::events: return hand_to_admin(destination, events, kOwnFile);

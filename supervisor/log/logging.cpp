@@ -70,7 +70,9 @@ int send_to(const sockaddr_un& address, std::string_view datagram) {
 }
 
 void print(const spool::Record& line, bool to_errors, bool to_system_log) {
-    const config::Verbosity all{.level = log::Level::debug};
+    config::Verbosity all = config::verbosity_of(the_log().configuration, line.process, the_log().otherwise);
+    all.level = log::Level::debug;
+    all.terminal = true;
     const spool::Places places = spool::places_of(line.is, all);
     if (pollfd room{STDERR_FILENO, POLLOUT, 0}; to_errors && places.errors && poll(&room, 1, 0) == 1) {
         const std::string text = spool::for_file(line, "hires");
@@ -182,6 +184,16 @@ void print_the_rest() {
             if (at->record.is.kind == spool::Kind::line)
                 print(at->record, destination == spool::Destination::errors, destination != spool::Destination::errors);
     print_directly(true);
+}
+
+void write_log_file() {
+    const config::Verbosity verbosity = config::verbosity_of(the_log().configuration, "motet", the_log().otherwise);
+    const UniqueFd file(::open(verbosity.file.c_str(), kLogFileFlags, 0640));
+    for (auto at = the_log().spool->read(0); at && file; at = the_log().spool->read(at->next)) {
+        if (at->record.is.kind != spool::Kind::line || !spool::places_of(at->record.is, verbosity).file) continue;
+        const std::string text = spool::for_file(at->record, the_log().configuration.get_or("logging.timestamp", "hires"));
+        (void)!write(file.get(), text.data(), text.size());
+    }
 }
 
 void transfer(TakeOver& t) {

@@ -1,6 +1,8 @@
 // The supervisor's end of the log. Lines, events and audit entries go into the spool, and motet-admin writes them. Only
 // while there is no motet-admin to wait for does the supervisor print lines itself, and then it waits for nobody.
 #pragma once
+#include <fcntl.h>
+
 #include <string_view>
 
 #include "libs/config/snapshot.h"
@@ -14,6 +16,9 @@ class TakeOver;
 namespace motet::supervisor::logging {
 
 using spool::To;
+
+// A pipe without a reader must not make anybody wait.
+inline constexpr int kLogFileFlags = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK;
 
 // Our own lines go here from now on.
 void open(To to);
@@ -49,6 +54,8 @@ bool all_written();
 std::size_t unwritten_audit_entries();
 // At the end, if motet-admin is gone.
 void print_the_rest();
+// Of a start that fails before there is a motet-admin.
+void write_log_file();
 
 // As in release 0.3, and what has come since.
 void transfer(TakeOver& t);

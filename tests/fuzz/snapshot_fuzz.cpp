@@ -5,12 +5,12 @@
 #include "libs/config/checks.h"
 #include "libs/config/listen.h"
 #include "libs/config/live.h"
+#include "libs/config/quorum_settings.h"
 #include "libs/config/services.h"
 #include "libs/config/totem_settings.h"
 #include "tests/fuzz/driver.h"
 #include "tests/fuzz/engine_rig.h"
 #include "workers/confdb/fill.h"
-#include "libs/config/quorum_settings.h"
 
 namespace {
 

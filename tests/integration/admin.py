@@ -54,7 +54,8 @@ def under_fire(checks: Checks) -> None:
         began = time.monotonic()
         named = admin(one)
         checks.in_time("while it hangs status answers in three seconds", named and time.monotonic() - began < 3, time.monotonic() - began)
-        checks.that("and names it", named["restarts"] == kills + 1 and named["last_exit"] and one.events(process="admin", kind="hung"), named)
+        hung = one.events(process="admin", kind="hung")
+        checks.that("and names it", named["restarts"] == kills + 1 and named["last_exit"] and hung, named)
         shown = [event["subject"] for event in one.events(kind="audit")]
         checks.that("motetctl shows each entry once", shown == [f"{key} = 1" for key in [*keys, keys[0] + "y"]], shown[-5:])
         for member in members:
@@ -63,7 +64,7 @@ def under_fire(checks: Checks) -> None:
         checks.steady("no ring was formed", one.ring() == ring, (ring, one.ring()))
         checks.that("no other process was replaced", {**one.pids(), "motet-admin": 0} == before, (before, one.pids()))
 
-        os.kill(admin(one)["pid"], signal.SIGKILL)
+        os.kill(admin(one)["pid"], signal.SIGSTOP)
         one.stop()
         for place, text in (("standard error", one.log()), ("audit.log", read(f"{one.state_dir}/audit.log"))):
             found = re.findall(r'asks for \S+ \\?"(quorum\.device\.net\.x\d+) ', text)
@@ -72,7 +73,8 @@ def under_fire(checks: Checks) -> None:
         checks.that("so has a log file to which another node writes too", found == keys, collections.Counter(found).most_common(3))
         events = [json.loads(line) for line in read(f"{one.state_dir}/events.log").splitlines()]
         exits = [event for event in events if event["process"] == "admin" and event["kind"] == "exit"]
-        checks.that("events.log has each of its deaths once, and the stop", len(exits) == kills + 2 and [event["kind"] for event in events].count("stop") == 1, events[-3:])
+        stops = [event for event in events if event["kind"] == "stop"]
+        checks.that("events.log has each of its deaths once, and the stop", (len(exits), len(stops)) == (kills + 2, 1), events[-3:])
 
 
 def without_it(checks: Checks) -> None:
@@ -94,6 +96,16 @@ def without_it(checks: Checks) -> None:
         del os.environ["MOTET_LIBEXECDIR"]
 
 
+def early_failure(checks: Checks) -> None:
+    with Cluster(1, start=False) as area:
+        with open(area.config, "a") as file:
+            file.write(f"logging:\n  to_logfile: yes\n  logfile: {area.file('early.log')}\n")
+        os.remove(area.network.key)
+        done = subprocess.run(area.nodes[0].command("--foreground"), capture_output=True, text=True, timeout=60, check=False)
+        for place, text in (("standard error", done.stderr), ("the log file", read(area.file("early.log")))):
+            checks.that(f"{place} has the reason of a start that fails before any child", text.count(" error motet: ") == 1, text)
+
+
 def full_disk(checks: Checks) -> None:
     with Cluster(1, start=False) as area:
         node = area.nodes[0]
@@ -102,7 +114,7 @@ def full_disk(checks: Checks) -> None:
         node.start().wait_members(1)
         node.run("corosync-cmapctl", "-s", "totem.token", "u32", 4321)
         warned = wait_for("a warning", lambda: "audit.log" in node.ctl("health").stdout, 10)
-        checks.that("an audit log that cannot be written is a warning, and its entry is shown", warned and node.events(kind="audit"), node.log())
+        checks.that("an unwritable audit log is a warning, and its entry is shown", warned and node.events(kind="audit"), node.log())
         os.rmdir(f"{node.state_dir}/audit.log")
         wait_for("the end of the warning", lambda: node.ctl("health").returncode == 0, 10)
         wait_for("the entry", lambda: read(f"{node.state_dir}/audit.log"), 10)
@@ -127,6 +139,7 @@ def main() -> None:
     checks = Checks()
     under_fire(checks)
     without_it(checks)
+    early_failure(checks)
     full_disk(checks)
     checks.end()
 

@@ -67,7 +67,8 @@ def main() -> None:
         root, writer = pacemaker(node), greedy(node, MEMBER, "keys", 5)
         tracker = greedy(node, 0, "tracker", 6)
         writer.communicate("", timeout=120)
-        checks.that("a member's writes do not cost root's slow tracker its connection", tracker.communicate("", timeout=60) and tracker.returncode == 0)
+        said = tracker.communicate("", timeout=60)
+        checks.that("a member's writes do not cost root's slow tracker its connection", tracker.returncode == 0, said)
         beside(checks, "tracker", root)
 
         root, slow = pacemaker(node), greedy(node, MEMBER, "slow", 60)

@@ -5,8 +5,8 @@
 
 #include "libs/base/crc32c.h"
 #include "libs/config/changes.h"
-#include "libs/config/totem_settings.h"
 #include "libs/config/quorum_settings.h"
+#include "libs/config/totem_settings.h"
 
 namespace motet::quorum {
 namespace {

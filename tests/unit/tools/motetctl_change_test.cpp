@@ -64,7 +64,8 @@ QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
 TEST(QuorumRule, NodesThatAreMissedStartFromTheExpectedVotesOfTheirFile) {
     const QuorumRule low = rule(5, "quorum.expected_votes", "3");
     EXPECT_EQ(low.needed, 3U);
-    EXPECT_NE(danger_of({.before = low, .after = low, .ring = {1, 2, 3}, .stopped = {}, .missed = {4, 5}, .new_key = true}), "");
+    EXPECT_NE(danger_of({.before = low, .after = low, .ring = {1, 2, 3}, .stopped = {}, .missed = {4, 5}, .new_key = true}),
+              "");
 }
 
 TEST(QuorumRule, RefusesWhatCostsQuorumOrAllowsTwo) {

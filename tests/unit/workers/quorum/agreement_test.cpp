@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <random>
 
-#include "tests/unit/workers/quorum/core_fixture.h"
 #include "libs/config/quorum_settings.h"
+#include "tests/unit/workers/quorum/core_fixture.h"
 
 namespace motet::quorum::test {
 namespace {

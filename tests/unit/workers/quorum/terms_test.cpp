@@ -3,8 +3,8 @@
 
 #include <random>
 
-#include "tests/unit/workers/quorum/core_fixture.h"
 #include "libs/config/quorum_settings.h"
+#include "tests/unit/workers/quorum/core_fixture.h"
 
 namespace motet::quorum::test {
 namespace {
