@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import dataclasses
+import glob
 import math
 import signal
 from collections.abc import Iterable
 
 from .node import Node
-from .processes import name_of, signal_all, tree
+from .processes import alive, name_of, signal_all, tree
+from .verdict import wait_for
 
 
 class Replica:
@@ -34,8 +36,11 @@ class Replica:
         signal_all([pid for pid in tree(self.process.pid) if name_of(pid) == "rsmload"], number)
 
     def kill(self) -> None:
-        signal_all(tree(self.process.pid), signal.SIGKILL)
+        """In a namespace it is a grandchild, whose last thread may hold the directory after our child has gone."""
+        pids = tree(self.process.pid)
+        signal_all(pids, signal.SIGKILL)
         self.process.wait()
+        wait_for("the replica's end", lambda: not any(alive(pid) or glob.glob(f"/proc/{pid}/task/*")[1:] for pid in pids), 30)
 
 
 @dataclasses.dataclass
