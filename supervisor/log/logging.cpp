@@ -89,6 +89,14 @@ std::uint64_t position_of(spool::Destination destination) {
     return position;
 }
 
+// The position is motet-admin's word and may lie inside a record, so it is only compared with where records begin.
+std::optional<spool::Spool::Read> first_unwritten(spool::Destination destination) {
+    const std::uint64_t position = position_of(destination);
+    auto at = the_log().spool->read(0);
+    while (at && at->position < position) at = the_log().spool->read(at->next);
+    return at;
+}
+
 std::uint64_t written_up_to() {
     std::uint64_t least = the_log().spool->head();
     for (std::size_t i = 0; i < spool::kDestinations; ++i)
@@ -172,7 +180,7 @@ bool all_written() { return written_up_to() == the_log().spool->head(); }
 
 std::size_t unwritten_audit_entries() {
     std::size_t count = 0;
-    for (auto at = the_log().spool->read(position_of(spool::Destination::audit)); at; at = the_log().spool->read(at->next))
+    for (auto at = first_unwritten(spool::Destination::audit); at; at = the_log().spool->read(at->next))
         count += at->record.is.kind == spool::Kind::audit ? 1 : 0;
     return count;
 }
@@ -180,7 +188,7 @@ std::size_t unwritten_audit_entries() {
 void print_the_rest() {
     if (!the_log().spool) return;
     for (const auto destination : {spool::Destination::errors, spool::Destination::system_log})
-        for (auto at = the_log().spool->read(position_of(destination)); at; at = the_log().spool->read(at->next))
+        for (auto at = first_unwritten(destination); at; at = the_log().spool->read(at->next))
             if (at->record.is.kind == spool::Kind::line)
                 print(at->record, destination == spool::Destination::errors, destination != spool::Destination::errors);
     print_directly(true);
