@@ -1,7 +1,7 @@
 // motetctl's editor of configuration files, on any text. It may refuse, or write what the reader refuses, since each
 // result is read before it is used. But where the reader accepts a file before and after, the edit has changed what was
 // asked for and nothing else. First byte: which edit.
-#include "tools/motetctl/file_edit.h"
+#include "tools/motetctl/config/file_edit.h"
 
 #include <exception>
 #include <map>

@@ -7,16 +7,16 @@
 #include <cstdio>
 
 #include "libs/health/health.h"
-#include "tools/motetctl/agent.h"
-#include "tools/motetctl/change.h"
-#include "tools/motetctl/confdb.h"
-#include "tools/motetctl/config.h"
-#include "tools/motetctl/create.h"
+#include "tools/motetctl/change/change.h"
+#include "tools/motetctl/change/create.h"
+#include "tools/motetctl/confdb/confdb.h"
+#include "tools/motetctl/config/config.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/lock/command.h"
-#include "tools/motetctl/timing.h"
-#include "tools/motetctl/top.h"
-#include "tools/motetctl/why.h"
+#include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/view/timing.h"
+#include "tools/motetctl/view/top.h"
+#include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "libs/health/fields.h"
-#include "tools/motetctl/text.h"
+#include "tools/motetctl/view/text.h"
 
 namespace motet::ctl {
 

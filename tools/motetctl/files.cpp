@@ -14,8 +14,7 @@
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
-#include "tools/motetctl/config.h"
-#include "tools/motetctl/programs.h"
+#include "tools/motetctl/config/reading.h"
 
 namespace motet::ctl {
 namespace {
@@ -23,19 +22,12 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kKeyBytes = 256;
-constexpr std::chrono::seconds kReaderLimit{30};
 
 Error failure(const std::string& path) { return Error{path + ": " + std::strerror(errno)}; }
 
 std::string from_environment(const char* name) {
     const char* value = secure_getenv(name);
     return value == nullptr ? "" : value;
-}
-
-std::string with_folder(std::string text, const std::string& trial, const std::string& real) {
-    for (std::size_t at = 0; (at = text.find(trial, at)) != std::string::npos; at += real.size())
-        text.replace(at, trial.size(), real);
-    return text;
 }
 
 }  // namespace
@@ -97,31 +89,6 @@ Scratch::Scratch()
 Scratch::~Scratch() {
     std::error_code ignored;
     if (!path_.empty()) fs::remove_all(path_, ignored);
-}
-
-Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node, Scrutiny scrutiny) {
-    const Scratch scratch;
-    if (scratch.path().empty()) return failure("no folder for temporary files");
-    std::error_code ignored;
-    const fs::path real = fs::absolute(path, ignored);
-    const std::string folder = real.parent_path(), trial = scratch.path() + "/" + real.filename().string();
-    for (const char* beside : {"/authkey", "/uidgid.d"})
-        fs::create_symlink(folder + beside, scratch.path() + beside, ignored);
-    if (const Status written = replace_file(trial, text, 0600); !written) return written.error();
-
-    Program reader{{reader_path(), "--check", "--config", trial}};
-    if (node != 0) reader.words.insert(reader.words.end(), {"--node", std::to_string(node)});
-    Outcome read =
-        scrutiny == Scrutiny::machine ? run_one(reader, kReaderLimit) : Outcome{.status = 0, .output = {}, .errors = {}};
-    reader.words.insert(reader.words.end(), {"--snapshot-fd", "1"});
-    if (read.status == 0) read = run_one(reader, kReaderLimit);
-    if (read.status != 0)
-        return Error{with_folder(read.errors.substr(0, read.errors.find_last_not_of('\n') + 1), scratch.path(), folder)};
-    Result<config::Snapshot> snapshot = config::Snapshot::decode(as_bytes(read.output));
-    if (snapshot && snapshot->get(config::kKeyfile))
-        snapshot->set(std::string(config::kKeyfile),
-                      with_folder(std::string(snapshot->get_or(config::kKeyfile, "")), scratch.path(), folder));
-    return snapshot;
 }
 
 bool under_proxmox() { return access("/usr/bin/pmxcfs", F_OK) == 0; }

@@ -38,13 +38,6 @@ private:
     std::string path_;
 };
 
-enum class Scrutiny : std::uint8_t { text, machine };  // the second also looks at key, addresses and log files here
-
-// What motet-config makes of `text` if it stood at `path`, for `node` (0: whichever this machine is). The error has its
-// lines.
-Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node,
-                                 Scrutiny scrutiny = Scrutiny::text);
-
 bool under_proxmox();
 inline constexpr const char* kUnderProxmox =
     "Proxmox VE keeps this cluster's files itself: use pvecm (create, add, delnode), or edit /etc/pve/corosync.conf. "

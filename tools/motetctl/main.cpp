@@ -13,7 +13,7 @@
 #include "libs/base/version.h"
 #include "tools/motetctl/commands.h"
 #include "tools/motetctl/request.h"
-#include "tools/motetctl/sam.h"
+#include "tools/motetctl/sam/sam.h"
 
 namespace {
 

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "libs/base/text.h"
-#include "tools/motetctl/file_edit.h"
+#include "tools/motetctl/change/quorum_rule.h"
+#include "tools/motetctl/config/file_edit.h"
 #include "tools/motetctl/programs.h"
-#include "tools/motetctl/quorum_rule.h"
 
 namespace motet::ctl {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "libs/base/json.h"
 #include "tools/motetctl/request.h"
-#include "tools/motetctl/text.h"
+#include "tools/motetctl/view/text.h"
 
 namespace motet::ctl {
 namespace {

@@ -1,5 +1,5 @@
 // What motetctl timing advises from what a node has measured.
-#include "tools/motetctl/timing.h"
+#include "tools/motetctl/view/timing.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // What motetctl top draws: figures between two samples, the width of a terminal, processes that hang or say nonsense.
-#include "tools/motetctl/top.h"
+#include "tools/motetctl/view/top.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The causes that motetctl why finds in what several nodes have recorded.
-#include "tools/motetctl/why.h"
+#include "tools/motetctl/view/why.h"
 
 #include <gtest/gtest.h>
 

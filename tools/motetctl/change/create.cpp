@@ -1,0 +1,190 @@
+// See create.h. Nothing is put in place before everything is known to be good, and no file of an existing cluster
+// is lost.
+#include "tools/motetctl/change/create.h"
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+
+#include "libs/config/address.h"
+#include "libs/config/host.h"
+#include "libs/config/new_cluster.h"
+#include "tools/motetctl/change/change.h"
+#include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::ctl {
+namespace {
+
+constexpr int kOk = 0, kFailed = 1, kUsage = 2;
+constexpr const char* kCreateHelp =
+    "Usage: motetctl create [OPTION]... NODE...\n"
+    "Writes motet.yaml and the cluster's key for a new cluster, and tells what to do next.\n"
+    "  NODE                NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link\n"
+    "  --name NAME         of the cluster (default: motet)\n"
+    "  --transport NAME    udps, for Motet nodes (default), or knet, which Corosync nodes can join\n"
+    "  --directory DIR     write the files there, for a cluster that this machine is no node of (default: " MOTET_SYSCONFDIR
+    "/motet)\n"
+    "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
+    "  --dry-run           show what would be done\n"
+    "  --replace           when the files are there already; the old ones are kept as *.old\n"
+    "Example: motetctl create --name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3\n";
+
+struct CreateOptions {
+    std::vector<std::string> nodes;  // as config::parse_new_node() takes them
+    std::string name = "motet", transport = "udps";
+    std::string directory;  // where motet.yaml and authkey go; empty: motet's own
+    bool replace = false;   // files that are there already
+    bool start = false;
+    Manner manner;
+};
+
+int complain(int code, const std::string& what) {
+    std::fprintf(stderr, "motetctl create: %s\n", printable_lines(what).c_str());
+    return code;
+}
+
+// The address by which others reach the host: Debian's /etc/hosts gives the machine itself a loopback address first.
+Result<std::string> look_up(const std::string& name) {
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_DGRAM;
+    addrinfo* list = nullptr;
+    if (const int why = getaddrinfo(name.c_str(), nullptr, &hints, &list); why != 0)
+        return error("%s: %s; write %s=ADDRESS", name.c_str(), gai_strerror(why), name.c_str());
+    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(list, freeaddrinfo);
+    for (const addrinfo* i = list; i != nullptr; i = i->ai_next) {
+        std::array<char, NI_MAXHOST> text{};
+        if (getnameinfo(i->ai_addr, i->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) continue;
+        const auto address = config::parse_address(text.data());
+        if (address && !address->loopback()) return std::string(text.data());
+    }
+    return error("%s has a loopback address only, which no other machine reaches; write %s=ADDRESS", name.c_str(),
+                 name.c_str());
+}
+
+bool has_address(const config::NewNode& node, const config::Host& host) {
+    return std::any_of(node.addresses.begin(), node.addresses.end(), [&host](const std::string& text) {
+        return std::any_of(host.addresses.begin(), host.addresses.end(), [&text](const std::string& own) {
+            return config::parse_address(own) == config::parse_address(text);
+        });
+    });
+}
+
+std::string next_steps(const config::NewCluster& cluster, const std::string& directory, std::size_t here) {
+    const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
+    std::string out = "Cluster " + cluster.name + ": " + std::to_string(cluster.nodes.size()) +
+                      (cluster.nodes.size() == 1 ? " node" : " nodes") + ", transport " + cluster.transport +
+                      ", encrypted.\n  " + printable(file) + "\n  " + printable(key) +
+                      "   the cluster's key: whoever has it can join\n\n";
+    if (cluster.nodes.size() > 1) {
+        out += here < cluster.nodes.size() ? "Copy both to the other nodes:\n" : "Copy both to every node:\n";
+        for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
+            const config::NewNode& node = cluster.nodes[i];
+            if (i == here) continue;
+            out.append("  scp -p ").append(quoted(file)).append(" ").append(quoted(key)).append(" ");
+            out.append(scp_target(node.addresses[0], MOTET_SYSCONFDIR "/motet/")).append("\n");
+        }
+        const std::size_t links = cluster.nodes[0].addresses.size();
+        out += "Their firewalls must let UDP port 5405" +
+               (links > 1 ? " to " + std::to_string(5405 + links - 1) : std::string()) + " through between the nodes.\n\n";
+    }
+    return out + "Start " + (cluster.nodes.size() > 1 ? "every node" : "it") +
+           ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n";
+}
+
+int create(const CreateOptions& options, const Invocation& invocation) {
+    config::NewCluster cluster{options.name, options.transport, {}};
+    for (const std::string& text : options.nodes) {
+        Result<config::NewNode> node = node_with_address(text);
+        if (!node) return complain(config::parse_new_node(text) ? kFailed : kUsage, node.error().text);
+        cluster.nodes.push_back(std::move(*node));
+    }
+    if (const std::string fault = config::fault_of(cluster); !fault.empty()) return complain(kUsage, fault);
+
+    const bool elsewhere = !options.directory.empty();
+    const std::string directory = elsewhere ? options.directory : MOTET_SYSCONFDIR "/motet";
+    const config::Host host = config::this_host();
+    const auto own = std::find_if(cluster.nodes.begin(), cluster.nodes.end(),
+                                  [&host](const config::NewNode& node) { return has_address(node, host); });
+    if (own == cluster.nodes.end() && !elsewhere)
+        return complain(kFailed, "this machine (" + host.name +
+                                     ") has none of these addresses; run it on one of the nodes, or name a folder for the "
+                                     "files with --directory");
+
+    const std::string text = config::motet_yaml(cluster);
+    if (options.start) return start_cluster(invocation, text, options.manner);
+    if (!elsewhere && under_proxmox()) return complain(kFailed, kUnderProxmox);
+    const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
+    for (const std::string& path : {file, key}) {
+        if (options.replace || access(path.c_str(), F_OK) != 0) continue;
+        std::string why = path;
+        why.append(" is there already and may belong to a cluster; keep it, or say --replace, which keeps the old one as ");
+        return complain(kFailed, why.append(path).append(".old"));
+    }
+    // The key is not there yet, and other nodes may be meant: only the text is looked at.
+    if (const auto good =
+            compile(text, file, static_cast<NodeId>(own == cluster.nodes.end() ? 1 : own - cluster.nodes.begin() + 1));
+        !good)
+        return complain(kFailed, good.error().text);
+    if (options.manner.dry_run) return std::fputs(text.c_str(), stdout) < 0 ? kFailed : kOk;
+    const Result<std::string> secret = new_key();
+    Status made = secret ? keep_key(key) : secret.error();
+    for (const std::string& path : {key, file})
+        if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT)
+            made = Error{path + ": " + std::strerror(errno)};
+    if (made) made = replace_file(key, *secret, 0400);
+    if (made) made = replace_file(file, text, 0644);
+    if (!made) return complain(kFailed, made.error().text);
+    if (options.manner.json)
+        return std::puts(
+                   dumped(
+                       {{"schema", kSchema}, {"command", "create"}, {"result", "done"}, {"file", file}, {"key_file", key}})
+                       .c_str()) < 0
+                   ? kFailed
+                   : kOk;
+    std::fputs(next_steps(cluster, directory, static_cast<std::size_t>(own - cluster.nodes.begin())).c_str(), stdout);
+    return std::fflush(stdout) == 0 ? kOk : kFailed;
+}
+
+}  // namespace
+
+Result<config::NewNode> node_with_address(const std::string& word) {
+    Result<config::NewNode> node = config::parse_new_node(word);
+    if (!node || !node->addresses.empty()) return node;
+    Result<std::string> address = look_up(node->name);
+    if (!address) return address.error();
+    node->addresses.push_back(std::move(*address));
+    return node;
+}
+
+int run_create(const Invocation& invocation) {
+    CreateOptions options;
+    const Arguments given =
+        parse(invocation.words,
+              {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"start"}, {"dry-run"}, {"help"}});
+    if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
+    if (!given.refused.empty())
+        return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
+    options.nodes = given.operands;
+    options.name = given.value("name", options.name);
+    options.transport = given.value("transport", options.transport);
+    options.directory = given.value("directory", options.directory);
+    options.replace = given.has("replace");
+    options.start = given.has("start");
+    options.manner = {.dry_run = given.has("dry-run"), .force = options.replace, .json = invocation.json};
+    if (options.start && given.has("directory"))
+        return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
+    if (!options.nodes.empty()) return create(options, invocation);
+    std::fputs(kCreateHelp, stderr);
+    return kUsage;
+}
+
+}  // namespace motet::ctl

@@ -1,0 +1,19 @@
+// The text of a configuration is read and edited by motet-config alone, in its sandbox.
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "libs/base/ids.h"
+#include "libs/base/result.h"
+#include "libs/config/snapshot.h"
+
+namespace motet::ctl {
+
+enum class Scrutiny : std::uint8_t { text, machine };  // the second also looks at key, addresses and log files here
+
+// What motet-config makes of `text` if it stood at `path`, for `node` (0: whichever this machine is). The error has its
+// lines.
+Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node,
+                                 Scrutiny scrutiny = Scrutiny::text);
+
+}  // namespace motet::ctl

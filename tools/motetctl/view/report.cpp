@@ -1,0 +1,99 @@
+// motetctl report: what somebody who is asked for help wants to see, from all nodes, without a key.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "tools/motetctl/commands.h"
+#include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/site.h"
+
+namespace motet::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kOk = 0, kFailed = 1, kUsage = 2;
+constexpr std::size_t kPartsMax = 32;
+constexpr const char* kHelp =
+    "Usage: motetctl report [FILE]\n"
+    "Writes one archive (default: motet-report-DATE.tar.gz) with the configuration, status, events, flight recorder and "
+    "logs of\n"
+    "every node that ssh reaches. It holds no key, but names and addresses.\n";
+
+std::string default_name() {
+    std::string stamp = when(std::int64_t{std::time(nullptr)} * 1000).substr(0, sizeof "2000-01-01 00:00:00" - 1);
+    std::erase_if(stamp, [](char c) { return c == '-' || c == ':'; });
+    std::ranges::replace(stamp, ' ', '-');
+    return "motet-report-" + stamp + ".tar.gz";
+}
+
+// The names come from other machines.
+Status unpack(const Json& answer, const std::string& folder) {
+    const Json files = answer.value("files", Json::object());
+    if (!files.is_object() || files.size() > kPartsMax) return Error{"its answer cannot be understood"};
+    for (const auto& [name, contents] : files.items())
+        if (is_host(name) && name[0] != '.')
+            if (Status written = replace_file(std::filesystem::path(folder) / name, bytes_of(files, name.c_str()), 0600);
+                !written)
+                return written;
+    return Done{};
+}
+
+}  // namespace
+
+int run_report(const Invocation& invocation) {
+    const Arguments given = parse(invocation.words, {{"help"}});
+    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
+    if (!given.refused.empty() || given.operands.size() > 1) return std::fputs(kHelp, stderr), kUsage;
+    const std::string archive = given.operands.empty() ? default_name() : given.operands[0];
+    const auto fail = [](const std::string& why) {
+        return std::fprintf(stderr, "motetctl report: %s\n", printable(why).c_str()), kFailed;
+    };
+    if (access(archive.c_str(), F_OK) == 0) return fail(archive + " is there already; name another file");
+
+    // A report is wanted most when this node's Motet hangs and tells nothing.
+    Site site(invocation);
+    const Result<std::string> text = read_file(config_at_rest());
+    const Result<config::Snapshot> at_rest = text && !site.here().running ? compile(*text, config_at_rest(), 0) : Error{""};
+    std::vector<Machine*> machines = site.machines(at_rest ? *at_rest : site.here().in_force);
+    site.look_at_new();
+    Machine here{.id = 0, .name = "here", .address = {}, .host = {}, .local = true, .seen = {}};
+    if (std::ranges::none_of(machines, &Machine::local)) machines.push_back(&here);
+    std::vector<Site::Request> requests(machines.size());
+    std::ranges::transform(machines, requests.begin(), [](Machine* one) { return Site::Request{one, {{"do", "report"}}}; });
+    const std::vector<Json> answers = site.ask(requests, 200s);
+
+    const Scratch scratch;
+    const std::string top = scratch.path() + "/motet-report";
+    if (scratch.path().empty() || mkdir(top.c_str(), 0700) != 0) return fail("no folder for temporary files");
+    Json nodes = Json::array(), missed = Json::array();
+    std::string not_reached;
+    for (std::size_t i = 0; i < machines.size(); ++i) {
+        const Machine& one = *machines[i];
+        const Status got =
+            answers[i].contains("error")
+                ? Error{text_of(answers[i], "error")}
+                : unpack(answers[i], top + "/node" + std::to_string(one.id) + (is_host(one.name) ? "-" + one.name : ""));
+        (got ? nodes : missed).push_back(one.id);
+        if (!got) not_reached += "Not reached: " + one.called() + ": " + got.error().text + "\n";
+    }
+    if (!not_reached.empty()) (void)!replace_file(top + "/not-reached", not_reached, 0600);
+    const Outcome packed =
+        run_one({{"tar", "-czf", scratch.path() + "/packed", "-C", scratch.path(), "motet-report"}}, 200s);
+    const Result<std::string> bytes =
+        packed.status == 0 ? read_file(scratch.path() + "/packed", SIZE_MAX) : Error{"tar: " + packed.complaint()};
+    if (const Status written = bytes ? replace_file(archive, *bytes, 0600) : bytes.error(); !written)
+        return fail(written.error().text);
+    if (invocation.json)
+        std::puts(dumped({{"schema", kSchema}, {"file", archive}, {"nodes", nodes}, {"missed", missed}}).c_str());
+    else
+        std::printf("%s%s: %s, no key\n", printable_lines(not_reached).c_str(), printable(archive).c_str(),
+                    counted(static_cast<std::int64_t>(nodes.size()), "node").c_str());
+    return nodes.empty() ? kFailed : kOk;
+}
+
+}  // namespace motet::ctl

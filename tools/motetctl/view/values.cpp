@@ -1,0 +1,25 @@
+#include "tools/motetctl/view/values.h"
+
+#include <charconv>
+#include <string_view>
+
+namespace motet::ctl {
+
+Values values_of(const Answer& answer) {
+    Values out;
+    for (const auto& [process, section] : answer) {
+        const std::string_view body = section.body;
+        for (std::size_t from = 0, end = 0; (end = body.find('\n', from)) != body.npos; from = end + 1) {
+            // type name value
+            const std::string_view line = body.substr(from, end - from);
+            const std::size_t name = line.find(' '), text = line.find(' ', name == line.npos ? name : name + 1);
+            if (name == line.npos || text == line.npos) continue;
+            double number = 0;
+            const auto [stop, problem] = std::from_chars(line.data() + text + 1, line.data() + line.size(), number);
+            if (problem == std::errc{}) out[process + " " + std::string(line.substr(name + 1, text - name - 1))] = number;
+        }
+    }
+    return out;
+}
+
+}  // namespace motet::ctl
