@@ -132,6 +132,13 @@ private:
 
 }  // namespace
 
+std::string prefix_of(const Part& written) {
+    const Part part = without_old_names(written);
+    if (part.path == "totem.interface") return part.path + "." + link_of(part) + ".";
+    if (part.path == "logging.logger_subsys") return part.path + "." + last_value(part, "subsys").value_or("") + ".";
+    return part.path.empty() ? "" : part.path + ".";
+}
+
 Document canonical(const Document& document, std::vector<std::string>& remarks) {
     return Arranger(document, remarks).run();
 }

@@ -12,4 +12,8 @@ namespace motet::reader {
 // line in `remarks`.
 Document canonical(const Document& document, std::vector<std::string>& remarks);
 
+// What stands before the names of its settings in a snapshot: "totem.interface.1.". Items that are known by their place in
+// a list get the path of the list.
+std::string prefix_of(const Part& written);
+
 }  // namespace motet::reader

@@ -27,22 +27,6 @@ std::vector<std::size_t> children(const Document& document, std::size_t parent) 
     return out;
 }
 
-// A value as YAML reads it back unchanged: plain where nothing can be misunderstood, otherwise in double quotes.
-std::string yaml_scalar(const std::string& value) {
-    const auto plain = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '/' || c == '-' || c == '+';
-    };
-    const bool fine = !value.empty() && value != "~" && value != "null" && value != "Null" && value != "NULL" && value[0] != '-' && value[0] != '.' &&
-                      std::all_of(value.begin(), value.end(), plain);
-    if (fine) return value;
-    std::string out = "\"";
-    for (const char c : value) {
-        if (c == '"' || c == '\\') out += '\\';
-        out += c == '\r' ? std::string("\\r") : std::string(1, c);
-    }
-    return out + "\"";
-}
-
 // Each byte that is no UTF-8 as the letter that it is in ISO 8859-1, which YAML can hold.
 std::string in_utf8(std::string value) {
     for (std::size_t at; (at = first_foreign_byte(value)) != value.npos;) {

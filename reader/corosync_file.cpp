@@ -13,7 +13,9 @@ constexpr std::size_t kLineMax = 510;   // bytes
 
 class CorosyncParser {
 public:
-    CorosyncParser(const std::string& file, Document& out, Problems& problems) : file_(file), out_(out), problems_(problems) {
+    CorosyncParser(const std::string& file, const std::string& text, Document& out, Problems& problems)
+        : file_(file), text_(text), out_(out), problems_(problems) {
+        out_.outline.emplace_back().end = text.size();
         out_.parts.push_back({"", 0, {file, 1, 1}, {}});
         open_.push_back(0);
     }
@@ -45,6 +47,21 @@ private:
         return false;
     }
 
+    std::size_t offset(std::string_view piece) const { return static_cast<std::size_t>(piece.data() - text_.data()); }
+
+    // In the section that is open.
+    std::size_t add_element(Element::Kind kind, std::string_view line, std::string_view value) {
+        const std::size_t index = out_.outline.size(), parent = out_.parts[open_.back()].element;
+        Element& element = out_.outline.emplace_back();
+        element.kind = kind;
+        element.begin = offset(line);
+        element.inside = offset(value);
+        element.end = element.inside + value.size();
+        element.parent = parent;
+        out_.outline[parent].children.push_back(index);
+        return index;
+    }
+
     static std::string remedy(std::string_view text) {
         if (is_fence(text)) return "it came along when the text was copied, remove it";
         if (const auto odd = find_odd(text)) return "it has " + odd->what + ", remove that";
@@ -73,7 +90,9 @@ private:
         if (open_.size() >= kDepthMax) return fail(number, column, "nested deeper than " + std::to_string(kDepthMax) + " levels; close sections before");
         if (out_.parts.size() >= kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " sections; remove what is not needed");
         const std::string& outer = out_.parts[open_.back()].path;
-        out_.parts.push_back({outer.empty() ? name : outer + "." + name, open_.back(), {file_, number, column}, {}});
+        const std::size_t element = add_element(Element::Kind::lines, text, text.substr(brace));
+        out_.outline[element].path = outer.empty() ? name : outer + "." + name;
+        out_.parts.push_back({out_.outline[element].path, open_.back(), {file_, number, column}, {}, element});
         open_.push_back(out_.parts.size() - 1);
         return true;
     }
@@ -83,6 +102,7 @@ private:
             return fail(number, column, "a comment needs a line of its own; put it there");
         if (text != "}") return fail(number, column, "Extra characters before or after closing bracket '}'; put them on a line of their own");
         if (open_.size() == 1) return fail(number, column, "Unexpected closing brace; remove it or open a section before it");
+        out_.outline[out_.parts[open_.back()].element].end = offset(text) + text.size();
         open_.pop_back();
         return true;
     }
@@ -91,12 +111,15 @@ private:
         const std::string name = meant(trimmed(text.substr(0, colon)), number, column);
         if (name.empty()) return fail(number, column, "a value without a key; write the key before the colon");
         if (++settings_ > kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " keys; remove what is not needed");
-        auto& settings = out_.parts[open_.back()].settings;
-        settings.push_back({name, std::string(trimmed(text.substr(colon + 1))), {file_, number, column}});
+        const std::string_view value = trimmed(text.substr(colon + 1));
+        const std::size_t element = add_element(Element::Kind::value, text, value);
+        out_.outline[element].value = value;
+        out_.parts[open_.back()].settings.push_back({name, std::string(value), {file_, number, column}, element});
         return true;
     }
 
     const std::string& file_;
+    const std::string& text_;
     Document& out_;
     Problems& problems_;
     std::vector<std::size_t> open_;
@@ -108,7 +131,7 @@ private:
 Document parse_corosync(const std::string& file, const std::string& text, Problems& problems) {
     Document document;
     document.yaml = false;
-    CorosyncParser parser(file, document, problems);
+    CorosyncParser parser(file, text, document, problems);
     int number = 0;
     for (std::size_t begin = 0; begin < text.size();) {
         const std::size_t end = std::min(text.find('\n', begin), text.size());

@@ -43,10 +43,21 @@ bool plausible(const std::string& file, const std::string& text, Problems& probl
 
 }  // namespace
 
+Plain::Plain(std::string saved) : text(std::move(saved)), lone_cr(text.find('\n') == text.npos && text.find('\r') != text.npos) {
+    while (std::string_view(text).substr(mark.size()).starts_with(kMark)) mark += kMark;
+    text.erase(0, mark.size());
+    if (lone_cr) std::replace(text.begin(), text.end(), '\r', '\n');
+}
+
+std::string Plain::as_saved() const {
+    std::string saved = mark + text;
+    if (lone_cr) std::replace(saved.begin(), saved.end(), '\n', '\r');
+    return saved;
+}
+
 // The first line that can stand in one of them only decides. In YAML a colon stands in front of every brace.
 Syntax syntax_of(const std::string& text, Syntax otherwise) {
     std::string_view rest = text;
-    if (rest.starts_with(kMark)) rest.remove_prefix(kMark.size());
     while (!rest.empty()) {
         const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
         const std::string_view raw = rest.substr(0, end), line = trimmed(raw);
@@ -63,8 +74,7 @@ Syntax syntax_of(const std::string& text, Syntax otherwise) {
 
 Document parse(const std::string& file, std::string text, Syntax otherwise, Problems& problems) {
     if (!plausible(file, text, problems)) return {};
-    if (text.starts_with(kMark)) text.erase(0, kMark.size());
-    if (text.find('\n') == text.npos) std::replace(text.begin(), text.end(), '\r', '\n');   // line ends of old Macintoshes
+    text = Plain(std::move(text)).text;
     return syntax_of(text, otherwise) == Syntax::yaml ? parse_yaml(file, text, problems) : parse_corosync(file, text, problems);
 }
 

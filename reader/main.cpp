@@ -30,6 +30,7 @@
 #include "reader/convert.h"
 #include "reader/machine.h"
 #include "reader/print.h"
+#include "reader/requests.h"
 #include "reader/running.h"
 
 namespace motet::reader {
@@ -44,6 +45,7 @@ constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
     "       motet-config --snapshot-fd N --report-fd N --changes\n"
     "       motet-config --convert [--config FILE]\n"
+    "       motet-config --edit [--config FILE]\n"
     "       motet-config --print-man | --print-default | --refresh-page\n"
     "  --config FILE      in YAML or in Corosync's syntax, whichever its text shows\n"
     "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
@@ -54,6 +56,7 @@ constexpr const char* kUsage =
     "  --report-fd N      write what the supervisor needs to know to this descriptor, the warnings too\n"
     "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
     "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
+    "  --edit             for motetctl: a text and changes to it on standard input; FILE is only its name\n"
     "  --refresh-page     copy a manual page from standard input, with its parts from the schema printed anew\n"
     "exit: 0 valid, 1 not valid (reasons on stderr), 2 usage, 3 could not do the work,\n"
     "4 with --snapshot-fd: valid but for names of hosts that do not resolve now\n";
@@ -63,6 +66,7 @@ struct Options {
     std::string absolute;         // path of the file
     bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
     bool changes = false;
+    Request request = nullptr;
     int snapshot_fd = -1, report_fd = -1;
 };
 
@@ -70,6 +74,7 @@ bool parse_options(int argc, char** argv, Options& out) {
     static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
                                    {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
                                    {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'},
+                                   {"edit", no_argument, nullptr, 'e'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
                                    {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
     for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
@@ -79,6 +84,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         case 'k': out.check = true; break;
         case 'r': out.running = true; break;
         case 'o': out.convert = true; break;
+        case 'e': out.request = answer_edit; break;
         case 'g': out.changes = true; break;
         case 't':
         case 's': {
@@ -107,7 +113,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         std::fprintf(stderr, "motet-config: --running needs --snapshot-fd\n");
         return false;
     }
-    if (!out.check && !out.convert && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
+    if (!out.check && !out.convert && out.request == nullptr && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
         std::fprintf(stderr, "motet-config: nothing to do; give --check or --snapshot-fd\n");
         return false;
     }
@@ -233,6 +239,12 @@ std::string standard_input() {
     std::string text;
     for (int c; (c = std::getchar()) != EOF;) text += static_cast<char>(c);
     return text;
+}
+
+int serve(const Options& options) {
+    const Result<std::string> answer = in_sandbox(options.request, options.file.empty() ? default_path() : options.file);
+    if (!answer) return complain({answer.error().text}), kBadConfiguration;
+    return write_all(STDOUT_FILENO, answer->data(), answer->size()) ? kOk : kCannot;
 }
 
 // Nothing but comments and empty lines.
@@ -444,6 +456,7 @@ int main(int argc, char** argv) {
         const std::string text = options.refresh_page ? refreshed_page(standard_input()) : options.print_man ? manual_page() : default_file();
         return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
     }
+    if (options.request != nullptr) return serve(options);
     if (options.changes) return apply_changes(options);
     return options.check && options.snapshot_fd < 0 ? check(options) : run(options);
 }

@@ -5,13 +5,14 @@ reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
 	reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
 	reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
 	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \
+	reader/edit.cpp reader/edit.h reader/splices.cpp reader/splices.h reader/yaml_outline.cpp reader/yaml_outline.h \
 	reader/names.cpp reader/names.h reader/print.cpp reader/print.h \
 	reader/problems.cpp reader/problems.h reader/running.cpp reader/running.h reader/yaml_file.cpp
 reader_libreader_la_CPPFLAGS = $(AM_CPPFLAGS) $(YAML_CFLAGS)
 reader_libreader_la_LIBADD = libs/config/libconfig.la $(YAML_LIBS)
 
 pkglibexec_PROGRAMS += motet-config
-motet_config_SOURCES = reader/main.cpp
+motet_config_SOURCES = reader/main.cpp reader/requests.cpp reader/requests.h
 motet_config_LDADD = reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
 	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
 

@@ -125,4 +125,28 @@ bool is_fence(std::string_view line) {
     return line.starts_with("```") || line.starts_with("~~~");
 }
 
+std::string yaml_scalar(const std::string& value) {
+    constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/-+";
+    const bool fine = !value.empty() && value != "null" && value != "Null" && value != "NULL" && value[0] != '-' &&
+                      value[0] != '.' && value.find_first_not_of(kPlain) == value.npos;
+    return fine ? value : yaml_quoted(value);
+}
+
+std::string yaml_quoted(std::string_view value) {
+    std::string out = "\"";
+    for (const char c : value) {
+        const auto byte = static_cast<unsigned char>(c);
+        char code[8];
+        std::snprintf(code, sizeof code, "\\u%04x", byte);
+        if (c == '"' || c == '\\') out += '\\';
+        if (c == '\r' || c == '\n')
+            out += c == '\r' ? "\\r" : "\\n";
+        else if ((byte < ' ' && c != '\t') || byte == 0x7f)
+            out += code;
+        else
+            out += c;
+    }
+    return out + "\"";
+}
+
 }  // namespace motet::reader

@@ -30,4 +30,8 @@ std::string_view trimmed(std::string_view text);
 // A line of Markdown around copied text: three backquotes or tildes.
 bool is_fence(std::string_view line);
 
+// A value as YAML reads it back unchanged: plain where nothing can be misunderstood, otherwise in double quotes.
+std::string yaml_scalar(const std::string& value);
+std::string yaml_quoted(std::string_view value);
+
 }  // namespace motet::reader

@@ -13,18 +13,14 @@
 #include "reader/document.h"
 #include "reader/text.h"
 #include "reader/yaml_causes.h"
+#include "reader/yaml_outline.h"
 
 namespace motet::reader {
 namespace {
 
 constexpr std::size_t kNodesMax = 2 * kSettingsMax;   // scalars and collections of one document
 
-struct Node {
-    enum class Kind { nothing, scalar, list, mapping } kind = Kind::nothing;
-    Place at;
-    std::string text;                 // of a scalar
-    std::vector<std::size_t> items;   // of a list; of a mapping: key, value, key, value ...
-};
+using Node = YamlNode;
 
 struct Unacceptable {
     YAML::Mark mark;
@@ -64,6 +60,8 @@ public:
         return {file, static_cast<int>(line - begins_.begin()) + 1, static_cast<int>(from + at - *line) + 1};
     }
 
+    bool at_tag(const YAML::Mark& mark) const { return offset(mark) < text_.size() && text_[offset(mark)] == '!'; }
+
 private:
     std::size_t offset(const YAML::Mark& mark) const {
         if (mark.line < 0 || mark.column < 0 || static_cast<std::size_t>(mark.line) >= begins_.size()) return text_.size();
@@ -100,14 +98,14 @@ public:
         }
         nodes[add(Node::Kind::scalar, mark)].text = value;
     }
-    void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, YAML::EmitterStyle::value) override {
+    void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, YAML::EmitterStyle::value style) override {
         refuse_decoration(mark, tag, anchor);
-        open(Node::Kind::list, mark);
+        open(Node::Kind::list, mark, style);
     }
     void OnSequenceEnd() override { open_.pop_back(); }
-    void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, YAML::EmitterStyle::value) override {
+    void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, YAML::EmitterStyle::value style) override {
         refuse_decoration(mark, tag, anchor);
-        open(Node::Kind::mapping, mark);
+        open(Node::Kind::mapping, mark, style);
     }
     void OnMapEnd() override { open_.pop_back(); }
 
@@ -119,18 +117,19 @@ private:
     // yaml-cpp gives "?" to plain scalars and "!" to quoted ones: no tag of the author's.
     void refuse_decoration(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor) {
         if (anchor != YAML::NullAnchor) problems_.fail(place(mark), "", "an anchor (&name) is not allowed here; remove it");
-        if (!tag.empty() && tag != "?" && tag != "!") problems_.fail(place(mark), "", "a tag (!name) is not allowed here; remove it");
+        if (!tag.empty() && ((tag != "?" && tag != "!") || lines_.at_tag(mark))) problems_.fail(place(mark), "", "a tag (!name) is not allowed here; remove it");
     }
     std::size_t add(Node::Kind kind, const YAML::Mark& mark) {
         if (nodes.size() >= kNodesMax) throw Unacceptable{mark, "more than " + std::to_string(kNodesMax) + " values; remove what is not needed"};
         const std::size_t index = nodes.size();
-        nodes.push_back({kind, place(mark), {}, {}});
+        nodes.push_back({kind, place(mark), {}, {}, static_cast<std::size_t>(std::max(mark.pos, 0))});
         if (!open_.empty()) nodes[open_.back()].items.push_back(index);
         return index;
     }
-    void open(Node::Kind kind, const YAML::Mark& mark) {
+    void open(Node::Kind kind, const YAML::Mark& mark, YAML::EmitterStyle::value style) {
         if (open_.size() >= kDepthMax) throw Unacceptable{mark, "nested deeper than " + std::to_string(kDepthMax) + " levels; no section goes that deep, remove it"};
         open_.push_back(add(kind, mark));
+        nodes.back().flow = style == YAML::EmitterStyle::Flow;
     }
 
     const std::string& file_;
@@ -206,7 +205,7 @@ private:
     }
 
     void setting(std::size_t part, const Node& key, const std::string& value) {
-        out_.parts[part].settings.push_back({key.text, value, key.at});
+        out_.parts[part].settings.push_back({key.text, value, key.at, key.element});
     }
 
     void open_section(std::size_t parent, const std::string& path, const Node& key, const Node& value, const std::string& full) {
@@ -215,11 +214,14 @@ private:
             problems_.fail(value.at, full, glued.empty() ? "is a section; indent its keys below it, one per line" : glued);
             return;
         }
-        out_.parts.push_back({path, parent, key.at, {}});
+        out_.parts.push_back({path, parent, key.at, {}, key.element});
+        out_.outline[key.element].path = path;
         if (value.kind == Node::Kind::mapping) mapping(out_.parts.size() - 1, value, full);
     }
 
     void list(std::size_t parent, const std::string& path, const Node& key, const Node& value, const std::string& full) {
+        out_.outline[key.element].path = under(out_.parts[parent].path, key.text);
+        out_.outline[key.element].list = true;
         if (value.kind == Node::Kind::nothing) return;
         if (value.kind != Node::Kind::list) {
             const std::string glued = value.kind == Node::Kind::mapping && !value.items.empty() ? missing_blank(nodes_[value.items[0]].text)
@@ -232,7 +234,7 @@ private:
             const Node& item = nodes_[value.items[i]];
             // A node's or a service's number is its place in the list, so its name in the map is known already.
             const std::string shown = path == "nodelist.node" || path == "services" ? path + "." + std::to_string(i) : full + "[" + std::to_string(i) + "]";
-            out_.parts.push_back({path, parent, item.at, {}});   // also when broken: positions must stay true
+            out_.parts.push_back({path, parent, item.at, {}, item.element});   // also when broken: positions must stay true
             if (item.kind == Node::Kind::mapping) {
                 mapping(out_.parts.size() - 1, item, shown);
             } else {
@@ -278,6 +280,7 @@ Document parse_yaml(const std::string& file, const std::string& text, Problems& 
         problems.fail({file, 1, 1}, "", "the file is empty; write at least the totem and nodelist sections");
         return document;
     }
+    document.outline = yaml_outline(text, builder.nodes);
     Sorter(builder.nodes, document, problems).root();
     return document;
 }

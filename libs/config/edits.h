@@ -4,7 +4,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "libs/base/result.h"
 
 namespace motet::config {
 
@@ -18,6 +21,27 @@ struct Edits {
     std::vector<std::string> comments;  // each becomes a line at the end
 
     bool empty() const { return keys.empty() && removed_nodes.empty() && added_nodes.empty() && comments.empty(); }
+};
+
+inline constexpr std::size_t kEditsMax = 4096;  // of each of the four kinds, and keys of one node
+
+// A key of Edits in its parts: "totem.interface", "1", "mcastport".
+struct EditedKey {
+    std::string section, item, name;  // `item` is empty in a section that is no list
+};
+std::optional<EditedKey> edited_key(std::string_view key);
+
+// Keys of plain sections, of nodes, of links and of subsystems' logging. A subsystem's item stays until its key subsys is
+// erased; sections and links go with their last key.
+bool is_editable(std::string_view key);
+
+// What motet-config --edit reads from its standard input. It answers with the line "yaml" or "corosync" and the new text.
+struct EditRequest {
+    std::string text;
+    Edits edits;
+
+    std::string encode() const;
+    static Result<EditRequest> decode(std::string_view bytes);
 };
 
 }  // namespace motet::config

@@ -1,27 +1,19 @@
-// motetctl's editor of configuration files, on any text. It may refuse, or write what the reader refuses, since each
-// result is read before it is used. But where the reader accepts a file before and after, the edit has changed what was
-// asked for and nothing else. First byte: which edit.
-#include "tools/motetctl/config/file_edit.h"
-
-#include <exception>
-#include <map>
+// The editor of configuration files, on any text. A file that the reader accepts can always be edited, and where it accepts
+// the result too, its snapshot differs by what was asked for and by nothing else. First byte: which edit.
+#include <array>
+#include <cstdio>
 
 #include "reader/compile.h"
-#include "reader/document.h"
+#include "reader/edit.h"
 #include "tests/fuzz/driver.h"
 
 namespace {
 
 using namespace motet;
-using Keys = std::map<std::string, std::string>;
+using config::Edits;
 
 constexpr const char* kFile = "/etc/motet/motet.yaml";
-
-struct Contents {
-    Keys keys;
-    std::vector<Keys> nodes;
-    bool operator==(const Contents&) const = default;
-};
+constexpr std::size_t kLineMax = 150;  // bytes; behind more indentation a key does not fit a line of Corosync's syntax
 
 class NoNames final : public reader::Names {
     std::optional<std::string> address(std::string_view, config::IpVersion) override { return std::nullopt; }
@@ -29,75 +21,76 @@ class NoNames final : public reader::Names {
     std::optional<std::uint32_t> group(std::string_view) override { return 1; }
 };
 
-std::optional<Contents> contents_of(const std::string& text) {
-    reader::Problems problems;
-    const reader::Document document = reader::parse(kFile, text, reader::Syntax::yaml, problems);
-    if (!problems.ok()) return std::nullopt;
-    Contents contents;
-    std::map<std::string, int> seen;
-    for (const reader::Part& part : document.parts) {
-        const bool node = part.path == "nodelist.node", edited = part.path == "totem" || part.path == "quorum";
-        Keys& keys = node ? contents.nodes.emplace_back() : contents.keys;
-        const std::string prefix = node ? "" : part.path + (edited ? "" : std::to_string(seen[part.path]++)) + ".";
-        for (const reader::Setting& setting : part.settings) keys[prefix + setting.name] = setting.value;
-    }
-    return contents;
-}
-
-// As on the first node, which is never the one that is removed.
-bool accepted(const std::string& text) {
+std::optional<config::Snapshot> accepted(const std::string& text) {
     reader::Input input;
     input.main = {kFile, text};
-    input.host = {"alpha.example.net", {"127.0.0.1", "192.0.2.1"}};
+    input.anywhere = true;
     NoNames names;
     reader::Problems problems;
-    (void)reader::compile(input, names, problems);
-    return problems.ok();
+    const config::Snapshot snapshot = reader::compile(input, names, problems);
+    return problems.ok() ? std::optional(snapshot) : std::nullopt;
 }
 
-// The edits that motetctl makes, each to the text and to what it is expected to say.
-bool apply(std::uint8_t which, ctl::FileEdit& edit, Contents& wanted) {
-    const auto set = [&](const std::string& section, const std::string& key, const std::string& value) {
-        wanted.keys[section + "." + key] = value;
-        return edit.set(section, key, value);
+Edits edits_for(std::uint8_t which) {
+    const std::nullopt_t gone = std::nullopt;
+    const Edits::Node node{{"nodeid", "77"}, {"name", "new"}, {"ring0_addr", "192.0.2.77"}};
+    const auto keys = [](decltype(Edits::keys) changed) { return Edits{std::move(changed), {}, {}, {}}; };
+    const std::array all{
+        keys({{"totem.config_version", "77"}, {"totem.cluster_name", "a: #b"}}),
+        keys({{"totem.key", std::string(128, 'k')}}),
+        keys({{"quorum.two_node", "1"}, {"x-rack", "7"}}),
+        keys({{"quorum.two_node", gone}, {"quorum.provider", gone}}),
+        keys({{"quorum.device.net.host", "fd00::7"}, {"logging.debug", "on"}}),
+        keys({{"totem.interface.1.knet_link_priority", "7"}, {"totem.interface.0.mcastport", gone}}),
+        keys({{"logging.logger_subsys.CPG.subsys", "CPG"}, {"logging.logger_subsys.CPG.debug", "on"}}),
+        keys({{"nodelist.node.0.ring0_addr", "192.0.2.70"}, {"nodelist.node.0.quorum_votes", "1"}}),
+        keys({{"nodelist.node.0.ring1_addr", gone}, {"nodelist.node.1.ring1_addr", gone}, {"nodelist.node.0.name", gone}}),
+        keys({{"nodelist.node.1.nodeid", gone}, {"nodelist.node.1.ring0_addr", gone}, {"nodelist.node.1.name", gone}}),
+        keys({{"totem.version", gone}, {"totem.cluster_name", gone}, {"logging.to_syslog", gone}}),
+        Edits{{{"quorum.two_node", gone}}, {}, {node}, {}},
+        Edits{{}, {}, {}, {"removed: 2"}},
+        Edits{{}, {0}, {}, {}},
+        Edits{{}, {1}, {}, {}},
+        Edits{{}, {0, 1}, {node}, {"removed: 1"}},
     };
-    const bool counted = edit.nodes() == wanted.nodes.size();  // motetctl touches no node otherwise
-    switch (which % 8) {
-        case 0: return set("totem", "config_version", "77");
-        case 1: return set("totem", "key", std::string(128, 'k'));
-        case 2: return set("quorum", "two_node", "1");
-        case 3: wanted.keys.erase("quorum.two_node"); return edit.erase("quorum", "two_node");
-        case 4: {
-            const ctl::FileEdit::Settings node{{"nodeid", "77"}, {"name", "new"}, {"ring0_addr", "192.0.2.77"}};
-            wanted.nodes.emplace_back(node.begin(), node.end());
-            return edit.add_node(node) && counted;
-        }
-        case 5: edit.add_comment("removed: 2"); return true;
-        default: {
-            const std::size_t position = which % 8U - 5;
-            if (position < wanted.nodes.size()) wanted.nodes.erase(wanted.nodes.begin() + static_cast<long>(position));
-            return edit.remove_node(position) && counted;
+    return all[which % all.size()];
+}
+
+// Keys under "motet." follow from the others.
+bool says(const config::Snapshot& after, config::Snapshot wanted, const Edits& edits) {
+    for (const auto& [key, value] : edits.keys) value ? wanted.set(key, *value) : wanted.erase(key);
+    const bool same_nodes = edits.added_nodes.empty() && edits.removed_nodes.empty();
+    for (const config::Snapshot* one : std::array<const config::Snapshot*, 2>{&after, &wanted}) {
+        for (const auto& [key, value] : one->entries()) {
+            const bool of_node = key.starts_with("nodelist.") && (!same_nodes || key.ends_with(".nodeid"));
+            if (!of_node && !key.starts_with("motet.") && after.get(key) != wanted.get(key)) return false;
         }
     }
+    return true;
+}
+
+bool has_long_line(const std::string& text) {
+    std::size_t length = 0;
+    const reader::Plain plain(text);
+    for (const char c : plain.text)
+        if ((length = c == '\n' ? 0 : length + 1) > kLineMax) return true;
+    return false;
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;
-    const std::string before(as_text({data + 1, size - 1}));
-    ctl::FileEdit edit(before);
-    try {
-        Contents wanted = contents_of(before).value_or(Contents{});
-        if (!apply(data[0], edit, wanted)) return 0;
-        const std::string after = edit.text();
-        if (contents_of(after).value_or(wanted) == wanted) return 0;
-        if (accepted(before) && accepted(after)) {
-            std::fprintf(stderr, "edit %d has made of\n%s\nthis:\n%s\n", data[0] % 8, before.c_str(), after.c_str());
-            MOTET_ASSERT(false, "the file does not say what was asked for");
-        }
-    } catch (const std::exception&) {
-        return 0;  // motet-config says "could not be parsed" then
-    }
+    const std::string text(as_text({data + 1, size - 1}));
+    const Edits edits = edits_for(data[0]);
+    const Result<std::string> result = reader::edit(kFile, text, edits);
+    const std::optional<config::Snapshot> before = accepted(text);
+    if (!before || (before->get("motet.syntax") != "yaml" && has_long_line(text))) return 0;
+    if (!edits.removed_nodes.empty() && !before->get("nodelist.node.1.ring0_addr")) return 0;
+    const std::optional<config::Snapshot> after = result ? accepted(*result) : std::nullopt;
+    if (result && (!after || says(*after, *before, edits))) return 0;
+    std::fprintf(stderr, "edit %d has made of\n%s\nthis:\n%s\n", data[0], text.c_str(),
+                 (result ? *result : result.error().text).c_str());
+    MOTET_ASSERT(false, "the file does not say what was asked for");
     return 0;
 }

@@ -22,7 +22,35 @@ REPEATED = (
     "logging {;logging_daemon {;name: corosync;subsys: CPG;debug: on;};logger_subsys {;subsys: CPG;};};x-a: 1;"
 ).replace(";", "\n")
 DOTTED = 'x-a: "b"\nquorum.device.heuristics:\n  "exec_a": "b"\nuidgid:\n  - uid: 1\n'
-EDITS = 8  # the first byte of an input of file_edit_fuzz
+FLOW = """---
+totem: {version: 2, cluster_name: 'a', interface: [linknumber: 1]}  # why
+logging: ~
+nodelist:
+- {nodeid: 1, name: alpha, ring0_addr: 192.0.2.1, ring1_addr: "fd00::1"}
+- ring1_addr: fd00::2
+  # why
+  ? nodeid
+  : 2
+  ring0_addr: >-
+    192.0.2.2
+quorum:
+  x-note: |+
+    text
+
+  two_node: 1
+  provider: corosync_votequorum
+"""
+JSON = """{"totem": {"version": 2, "cluster_name": "a"},
+ "nodelist": [
+  {"nodeid": 1, "name": "alpha", "ring0_addr": "192.0.2.1"},  # why
+  {"nodeid": 2, "ring0_addr": "192.0.2.2"}
+ ],
+ "quorum": {
+  "provider": "corosync_votequorum",
+  "two_node": 1
+ }
+}"""
+EDITS = 16  # the first byte of an input of file_edit_fuzz
 QUORUM = "# two\nquorum:  # votes\n  provider: corosync_votequorum\n  two_node: 1  # a pair\n"
 PAIR = (
     "totem {;  version: 2;  transport: udpu;  config_version: 3;};# two;quorum {;  provider: corosync_votequorum;  two_node: 1;};"
@@ -72,7 +100,7 @@ class Seeds:
             for edit in range(EDITS):
                 self.put("file_edit", f"{file.name}.{edit}", bytes((edit,)) + lean)
         for edit in range(EDITS):
-            for name, text in (("yaml", HEAD + NODES + QUORUM), ("conf", PAIR), ("twice", PAIR + TWICE)):
+            for name, text in (("yaml", HEAD + NODES + QUORUM), ("conf", PAIR), ("twice", PAIR + TWICE), ("flow", FLOW), ("json", JSON)):
                 self.put("file_edit", f"pair.{name}.{edit}", bytes((edit,)) + text.encode())
         self.put("reader", "repeated", b"c" + REPEATED.encode())
         self.put("reader", "dotted", b"y" + (HEAD + NODES + DOTTED).encode())

@@ -33,7 +33,7 @@ ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed mem
 ROOMS_heartbeat_fuzz := libs/base libs/wire membership/detector
 ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core
-ROOMS_file_edit_fuzz := libs/base libs/config reader tools/motetctl/config
+ROOMS_file_edit_fuzz := libs/base libs/config reader
 LIBS_file_edit_fuzz := -lyaml-cpp
 LIBS_reader_fuzz := -lyaml-cpp
 LIBS_control_fuzz := -lyaml-cpp
@@ -43,12 +43,11 @@ LIBS_rdma_fuzz := -lcrypto
 LIBS_udps_fuzz := -lcrypto
 LIBS_texts_fuzz := -lcrypto
 
-# Of these rooms only a part; of all others everything but main.cpp.
+# Of these rooms only a part; of all others everything but what only a program needs.
 PART_libs/ipc := backlog overflow server server_laggards server_output
 PART_libs/worker := frame_state journal requests start
 PART_tests/fuzz := exercise
 PART_libs/rsm := store
-PART_tools/motetctl/config := file_edit
 PART_supervisor/configuration := keyfile
 PART_membership/transport := key
 PART_membership/transport/knet := notes note_reader
@@ -72,7 +71,7 @@ $(OUT)/fast/%.o: $(SRC)/%.cpp
 	$(CXX) $(FLAGS) -O2 -c -o $@ $<
 FAST := confdb_fuzz quorum_fuzz sam_fuzz restore_fuzz store_fuzz cpg_fuzz file_edit_fuzz
 
-sources = $(if $(PART_$1),$(patsubst %,$(SRC)/$1/%.cpp,$(PART_$1)),$(filter-out %/main.cpp,$(wildcard $(SRC)/$1/*.cpp)))
+sources = $(if $(PART_$1),$(patsubst %,$(SRC)/$1/%.cpp,$(PART_$1)),$(filter-out %/main.cpp %/reader/requests.cpp,$(wildcard $(SRC)/$1/*.cpp)))
 library = $(OUT)/$(if $(and $(filter libs/config,$2),$(filter $1,$(FAST))),fast,obj)/$2.a
 # A room that has moved would only show when its targets are linked.
 $(foreach target,$(TARGETS),$(foreach room,$(ROOMS_$(target)),$(if $(call sources,$(room)),,$(error $(target): $(room) has no sources))))

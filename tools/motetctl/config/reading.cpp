@@ -47,4 +47,12 @@ Result<config::Snapshot> compile(std::string_view text, const std::string& path,
     return snapshot;
 }
 
+Result<Edited> edited(std::string_view text, const std::string& path, const config::Edits& edits) {
+    const Outcome answer =
+        run_one({{reader_path(), "--edit", "--config", path}, config::EditRequest{std::string(text), edits}.encode()},
+                kReaderLimit);
+    if (answer.status != 0) return Error{answer.complaint()};
+    return Edited{answer.output.substr(answer.output.find('\n') + 1), answer.output.starts_with("yaml\n")};
+}
+
 }  // namespace motet::ctl

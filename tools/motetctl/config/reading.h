@@ -5,6 +5,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
+#include "libs/config/edits.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::ctl {
@@ -15,5 +16,14 @@ enum class Scrutiny : std::uint8_t { text, machine };  // the second also looks 
 // lines.
 Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node,
                                  Scrutiny scrutiny = Scrutiny::text);
+
+struct Edited {
+    std::string text;
+    bool yaml;
+};
+
+// `text`, which is or will be at `path`, with these changes and no others. It has to parse, not to pass the checks. With no
+// edits: the same text, whatever it is, and its syntax.
+Result<Edited> edited(std::string_view text, const std::string& path, const config::Edits& edits);
 
 }  // namespace motet::ctl
