@@ -280,7 +280,8 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
     if (options.convert) return convert(input, options.absolute);
     RemoteNames names(names_socket);
     Problems problems;
-    const config::Snapshot snapshot = compile(input, names, problems);
+    config::Snapshot snapshot = compile(input, names, problems);
+    snapshot.set(config::kFileDigest, config::key_fingerprint(as_bytes(input.main.text)));
     std::vector<std::string> lines = problems.lines();
     if (options.report_fd >= 0) {
         config::Report report = problems.ok() ? report_on(input.running ? &*input.running : nullptr, snapshot) : config::Report();

@@ -1,25 +1,74 @@
 #include "supervisor/status.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
+
+#include <cstring>
+#include <utility>
 
 #include "libs/base/json.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
-#include "supervisor/log/disk.h"
 
 namespace motet::supervisor {
+namespace {
+
+constexpr Duration kLookEvery = seconds(10);
+constexpr Duration kLookWait = milliseconds(250);  // a slower disk's answer is for the next one who asks
+constexpr std::size_t kFileMax = std::size_t{1} << 20, kUnfinishedMax = 400;
+
+// Empty if it cannot be read.
+std::string beginning_of(const std::string& path, std::size_t most, int flags = 0) {
+    const UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | flags));
+    std::string text;
+    std::array<char, 4096> part{};
+    for (ssize_t size = 0; text.size() < most && (size = read(file.get(), part.data(), part.size())) > 0;)
+        text.append(part.data(), static_cast<std::size_t>(size));
+    return text.substr(0, most);
+}
+
+bool differs(std::string_view path, std::string_view digest) {
+    return !path.empty() && !digest.empty() &&
+           config::key_fingerprint(as_bytes(beginning_of(std::string(path), kFileMax + 1))) != digest;
+}
+
+}  // namespace
 
 const char* OwnStatus::state_of(std::size_t index) const {
     const State& state = children_.state();
     return state.failed(index) && state.phase(index) != Phase::ready ? "failed" : name(state.phase(index));
 }
 
+// In a copy of this process, which has none of its descriptors.
+config::Snapshot OwnStatus::on_disk(const std::string& key) const {
+    config::Snapshot found;
+    const std::string mark = node_.options.state_dir + Disk::kAuditIncomplete;
+    const std::string change = beginning_of(node_.options.state_dir + "/change.unfinished", kUnfinishedMax, O_NOFOLLOW);
+    if (const std::string line(change.c_str(), std::strcspn(change.c_str(), "\n")); !line.empty())
+        found.set("unfinished_change", line);
+    if (const auto ignored = reloads_.ignored_file()) found.set("ignored_config", ignored->text);
+    if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.set("key_exposed", exposed);
+    if (access(mark.c_str(), F_OK) == 0) found.set("audit_incomplete", mark);
+    if (differs(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""))) found.set("file_changed", "");
+    if (differs(node_.snapshot().get_or(config::kKeyfile, ""), key)) found.set("key_changed", "");
+    return found;
+}
+
 void OwnStatus::look_at_disk() {
-    const auto ignored = reloads_.ignored_file();
-    ignored_file_ = ignored ? ignored->text : "";
-    key_exposure_ = reloads_.key_exposure();
-    audit_incomplete_ = audit_incomplete_ && access((node_.options.state_dir + Disk::kAuditIncomplete).c_str(), F_OK) == 0;
+    if (std::exchange(looked_at_, node_.now) == node_.now) return;
+    const std::string key = fingerprint(node_.key);
+    const auto take = [this, reloads = reloads_.count()](config::Snapshot found) {
+        found_ = std::move(found);
+        reloads_seen_ = reloads;
+    };
+    disk_.look([&] { return on_disk(key); }, take, kLookWait);
+}
+
+void OwnStatus::on_tick() {
+    const bool due = looked_at_ == Instant() || node_.now - looked_at_ >= kLookEvery || reloads_seen_ != reloads_.count();
+    if (due && !children_.state().stopping()) look_at_disk();
+    publish();
 }
 
 std::string OwnStatus::as_json() const {
@@ -31,9 +80,11 @@ std::string OwnStatus::as_json() const {
     json.field("config", node_.config_file)
         .field("runtime_dir", node_.options.runtime_dir)
         .field("state_dir", node_.options.state_dir);
-    if (!ignored_file_.empty()) json.field("ignored_config", ignored_file_);
-    if (audit_incomplete_) json.field("audit_incomplete", node_.options.state_dir + Disk::kAuditIncomplete);
-    if (!key_exposure_.empty()) json.field("key_exposed", key_exposure_);
+    // Those without a text are comparisons with what was in force then.
+    for (const auto& [name, text] : found_.entries()) {
+        if (!text.empty()) json.field(name, text);
+        if (text.empty() && reloads_seen_ == reloads_.count()) json.field(name, true);
+    }
     json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
     json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))
         .list("last_changes", reloads_.last_changes());
@@ -59,7 +110,6 @@ std::string OwnStatus::as_json() const {
 // motet-confdb shows the values under these names.
 void OwnStatus::publish() {
     if (!values_) {
-        look_at_disk();
         page_ = mmap(nullptr, metrics::kPageSize, PROT_READ | PROT_WRITE, MAP_SHARED, children_.own_page().fd(), 0);
         if (page_ == MAP_FAILED) return;
         values_.emplace(metrics::values_area(page_));
@@ -69,8 +119,8 @@ void OwnStatus::publish() {
     values_->u32("stats.supervisor.pid", static_cast<std::uint32_t>(getpid()));
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((node_.now - started_at).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", clients_.refused());
-    values_->u32("stats.supervisor.troubles", (children_.state().stopping() ? 1U : 0U) + (ignored_file_.empty() ? 0U : 1U) +
-                                                  (key_exposure_.empty() ? 0U : 1U));
+    values_->u32("stats.supervisor.troubles",
+                 static_cast<std::uint32_t>(found_.entries().size()) + (children_.state().stopping() ? 1U : 0U));
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const std::string base = "stats.worker." + std::string(children_.plan()[i].name) + ".";
         values_->u64(base + "restarts", children_.state().restarts(i));

@@ -3,18 +3,20 @@
 #include "libs/metrics/values.h"
 #include "supervisor/clients/clients.h"
 #include "supervisor/configuration/reloads.h"
+#include "supervisor/log/disk.h"
 
 namespace motet::supervisor {
 
 class OwnStatus {
 public:
-    OwnStatus(const Node& node, const Children& children, const Clients& clients, const Reloads& reloads)
-        : node_(node), children_(children), clients_(clients), reloads_(reloads) {}
+    OwnStatus(const Node& node, const Children& children, const Clients& clients, const Reloads& reloads, Disk& disk)
+        : node_(node), children_(children), clients_(clients), reloads_(reloads), disk_(disk) {}
 
     Instant started_at{};
 
-    // For who is about to ask. It is not done for each metric.
+    // For who is about to ask; the metric follows by itself, but more slowly.
     void look_at_disk();
+    void on_tick();
     void publish();
     void dump() const;
     // The line that `systemctl status` shows.
@@ -22,16 +24,19 @@ public:
 
 private:
     const char* state_of(std::size_t index) const;
+    config::Snapshot on_disk(const std::string& key) const;
     std::string as_json() const;
 
     const Node& node_;
     const Children& children_;
     const Clients& clients_;
     const Reloads& reloads_;
+    Disk& disk_;
     void* page_ = nullptr;  // for life
     std::optional<metrics::ValueWriter> values_;
-    std::string ignored_file_, key_exposure_;
-    bool audit_incomplete_ = true;  // until it is known not to be; only a stop makes it so
+    config::Snapshot found_;  // on the disk, by the names of the status
+    Instant looked_at_{};
+    std::uint64_t reloads_seen_ = 0;
 };
 
 }  // namespace motet::supervisor

@@ -119,7 +119,7 @@ void Supervisor::dispatch(const loop::Ready& ready) {
 void Supervisor::tick() {
     tick_due_ = node_.now + kTick;
     clients_.on_tick();
-    status_.publish();
+    status_.on_tick();
     tell_manager();
     logging::trim();
     children_.look_after();

@@ -62,7 +62,7 @@ private:
     Reloads reloads_{node_, children_, [this] { put_into_force(); }};
     Disk disk_{node_, children_};
     Feeding feeding_{node_, children_};
-    OwnStatus status_{node_, children_, clients_, reloads_};
+    OwnStatus status_{node_, children_, clients_, reloads_, disk_};
     Replacement replacement_{node_};
     Namesake namesake_;
     UniqueFd signals_;

@@ -5,6 +5,9 @@
 
 namespace motet::config {
 
+// In a snapshot: key_fingerprint() of the text that it was read from.
+inline constexpr const char* kFileDigest = "motet.digest";
+
 // motet.yaml, unless it is the packages' starter file as they wrote it and there is a corosync.conf. Empty: neither exists.
 std::string default_file(const std::string& etc = MOTET_SYSCONFDIR);
 

@@ -58,6 +58,22 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
                           " is down: " + text_of(link, "cause"));
 }
 
+// What a restart would change.
+void add_of_files(const Json& supervisor, std::vector<std::string>& out) {
+    if (flag_of(supervisor, "file_changed", false))
+        out.push_back(text_of(supervisor, "config") +
+                      " is not what is in force, and the next restart would use it; run motetctl apply");
+    if (flag_of(supervisor, "key_changed", false))
+        out.push_back(text_of(supervisor, "key_file") +
+                      " is not the key in force, and the next restart would use it; run motetctl apply");
+    std::string keys;
+    for (const Json& key : list_of(supervisor, "restart_needed_for"))
+        if (key.is_string() && key != kOutdatedMembership)
+            keys += (keys.empty() ? "" : ", ") + printable(key.get<std::string>());
+    if (!keys.empty())
+        out.push_back("changed in the file, in force after a restart: " + keys + "; run motetctl cluster restart");
+}
+
 }  // namespace
 
 Diagnosis diagnose(const Answer& answer) {
@@ -71,9 +87,11 @@ Diagnosis diagnose(const Answer& answer) {
     for (const Json& child : list_of(supervisor, "children"))
         if (const std::string state = text_of(child, "state", "?"); state != "ready")
             all.push_back(text_of(child, "name", "?") + " is not ready: " + state);
-    if (!flag_of(quorum, "quorate", true))
-        all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
-    const bool critical = !all.empty();
+    const bool quorate = flag_of(quorum, "quorate", true), critical = !all.empty() || !quorate;
+    // It may be the cause of all that follows, and no other advice about the files holds until it is finished.
+    const std::string unfinished = text_of(supervisor, "unfinished_change");
+    if (!unfinished.empty()) all.push_back(unfinished);
+    if (!quorate) all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
 
     if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
     for (const Json& process : {quorum, section(answer, "admin"), section(answer, "motet-admin")})
@@ -90,6 +108,7 @@ Diagnosis diagnose(const Answer& answer) {
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
     if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
     if (!membership.is_null()) add_of_ring(membership, all);
+    if (unfinished.empty()) add_of_files(supervisor, all);
     out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +
                   text_of(quorum, "why", "no quorum service");

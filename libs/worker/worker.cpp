@@ -210,10 +210,12 @@ void Worker::publish_quorum_state() {
     ring::Word& shared = started_.submit.page()->quorum;
     if (word != 0) started_.submit.page()->votes_needed.store(engine_->votes_needed().word(), std::memory_order_relaxed);
     if (word == 0 || word == shared.load(std::memory_order_relaxed)) return;
-    shared.store(word, std::memory_order_release);
+    const std::uint64_t before = shared.exchange(word, std::memory_order_release);
     status_dirty_ = true;
     const char token = 'w';
     ::send(started_.link, &token, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    // Who has been told of quorum, or that motet is ready, may ask for health next.
+    if (wire::QuorumState::of(before).quorate != wire::QuorumState::of(word).quorate) publish_status(loop::monotonic_now());
 }
 
 // A process that has stood still must not answer, or decide, by a lease that has run out meanwhile.

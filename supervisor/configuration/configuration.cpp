@@ -28,6 +28,8 @@ constexpr std::string_view kInlineKey = "totem.key";
 constexpr Duration kBeyondPatience = seconds(2);
 constexpr Duration kUnknownPatience = seconds(600);
 
+}  // namespace
+
 UniqueFd memory_with(ByteView bytes) {
     UniqueFd memory(ring::memory_file("motet-config", MFD_CLOEXEC | MFD_ALLOW_SEALING));
     if (!memory || fchmod(memory.get(), 0600) != 0 ||
@@ -45,8 +47,6 @@ Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
         return error("configuration: the snapshot cannot be read");
     return config::Snapshot::decode(bytes);
 }
-
-}  // namespace
 
 Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file,
                                                  const std::string& node, Instant now, ByteView running,

@@ -12,6 +12,10 @@
 
 namespace motet::supervisor {
 
+// How a snapshot gets to a child and back. Invalid: there is no memory.
+UniqueFd memory_with(ByteView bytes);
+Result<config::Snapshot> snapshot_in(const UniqueFd& file);
+
 struct Configuration {
     config::Snapshot snapshot;
     UniqueFd file;                       // sealed, read-only; handed to every child

@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -153,6 +154,20 @@ void Disk::mark_audit_incomplete() {
         return UniqueFd(open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW, 0600)) ? 0 : errno;
     };
     run(kMark, logging::spool_fd(), work, [](int) {});
+}
+
+void Disk::look(const std::function<config::Snapshot()>& work, std::function<void(config::Snapshot)> done, Duration wait) {
+    if (jobs_[kLook].process.pidfd) return;
+    found_ = memory_with({});
+    const auto write_down = [&work] {
+        const Bytes bytes = work().encode();
+        return write(control::kChildFd, bytes.data(), bytes.size()) < 0 ? errno : 0;
+    };
+    run(kLook, found_.get(), write_down, [this, done = std::move(done)](int) {
+        if (Result<config::Snapshot> found = snapshot_in(std::exchange(found_, {})); found) done(std::move(*found));
+    });
+    pollfd end{jobs_[kLook].process.pidfd.get(), POLLIN, 0};
+    if (end.fd >= 0 && poll(&end, 1, static_cast<int>(wait.ms())) == 1) on_ready(kLook);
 }
 
 // The writer finds the spool and the children's pages waiting on its socket.

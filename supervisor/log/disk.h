@@ -1,5 +1,6 @@
-// What needs root and may have to wait for a disk: opening motet-admin's files, saving the flight recorder, and keeping the
-// highest expected votes. Each job is a short-lived copy of this process, so a disk that hangs holds up nothing else.
+// What needs root and may have to wait for a disk: opening motet-admin's files, saving the flight recorder, keeping the
+// highest expected votes, and looking at files for the status. Each job is a short-lived copy of this process, so a disk
+// that hangs holds up nothing else.
 #pragma once
 #include <array>
 #include <functional>
@@ -28,12 +29,16 @@ public:
     static constexpr const char* kAuditIncomplete = "/audit.incomplete";
     void mark_audit_incomplete();
 
+    // `done` gets what `work` has found, before this returns if that takes less than `wait`. Nothing happens while an
+    // earlier look lasts.
+    void look(const std::function<config::Snapshot()>& work, std::function<void(config::Snapshot)> done, Duration wait);
+
     void on_ready(std::size_t number);
     bool busy() const;
 
 private:
     // The first ones are numbered as spool::Destination.
-    static constexpr std::size_t kFlightData = 5, kVotes = 6, kMark = 7, kJobs = 8;
+    static constexpr std::size_t kFlightData = 5, kVotes = 6, kMark = 7, kLook = 8, kJobs = 9;
     struct Job {
         Process process;
         std::function<void(int failure)> done;
@@ -47,6 +52,7 @@ private:
     Node& node_;
     Children& children_;
     std::array<Job, kJobs> jobs_;
+    UniqueFd found_;           // by the look
     std::uint32_t votes_ = 0;  // the file may be behind
 };
 

@@ -42,6 +42,7 @@ integration_tests = \
 	tests/integration/mixed_member.sh \
 	tests/integration/mixed_representative.sh \
 	tests/integration/monitoring.py \
+	tests/integration/on_disk.py \
 	tests/integration/pacemaker.py \
 	tests/integration/poison.py \
 	tests/integration/promises.py \

@@ -39,6 +39,16 @@ TEST(Motetctl, StatusTellsWhatAnAdministratorAsks) {
     EXPECT_FALSE(has(p, "has not answered"));
 }
 
+TEST(Motetctl, AnUnfinishedChangeIsTheOneAdviceAboutTheFiles) {
+    const auto found = [](const std::string& more, const char* quorate) {
+        const std::string files = R"({"config":"f","file_changed":true,"restart_needed_for":["the program motet-membership"])";
+        return health::diagnose({{"supervisor", {files + more + "}", 0}}, {"quorum", {std::string(R"({"quorate":)") + quorate + "}", 0}}});
+    };
+    EXPECT_EQ(found("", "true").line(), "WARNING: f is not what is in force, and the next restart would use it; run motetctl apply");
+    EXPECT_EQ(found(R"(,"unfinished_change":"Go on.")", "true").line(), "WARNING: Go on.");
+    EXPECT_EQ(found(R"(,"unfinished_change":"Go on.")", "false").line(), "CRITICAL: Go on. (and 1 more: motetctl status)");
+}
+
 TEST(Motetctl, AnOldPageIsToldAsAHang) {
     EXPECT_TRUE(has(print_status(answer(5000), false), "membership has not answered for 5 s"));
     EXPECT_TRUE(has(print_members(answer(5000), false), "membership has not answered for 5 s"));

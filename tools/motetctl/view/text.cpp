@@ -100,11 +100,8 @@ Printed print_status(const Answer& answer, bool json) {
     for (const std::string& one : unenforced)   // what a child misses, the supervisor may have said with the reason
         if (std::none_of(unenforced.begin(), unenforced.end(), [&one](const std::string& other) { return other.starts_with(one + ": "); }))
             notices += "not enforced: " + one + "\n";
-    std::string changed;
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
-        if (key == "the program motet-membership") notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
-        else if (key.is_string()) changed += (changed.empty() ? "" : ", ") + printable(key.get<std::string>());
-    if (!changed.empty()) notices += "changed in the file, in force after a restart: " + changed + "\n";
+        if (key == health::kOutdatedMembership) notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
     if (number_of(supervisor, "refused_clients") > 0)
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";
     if (!notices.empty()) {
