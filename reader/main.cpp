@@ -258,7 +258,7 @@ bool is_blank(std::string_view text) {
 int convert(const Input& input, const std::string& path) {
     Problems problems;
     const Document document = parse(input.main.name, input.main.text, syntax_by_name(input.main.name), problems);
-    if (problems.ok() && is_blank(input.main.text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
+    if (problems.ok() && is_blank(Plain(input.main.text).text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
     std::string lines;
     for (const std::string& line : problems.lines()) lines += line + "\n";
     Converted converted;

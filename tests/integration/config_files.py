@@ -74,6 +74,11 @@ def convert(checks: Checks, folder: str) -> None:
     back = write(f"{folder}/any-name", conf.stdout)
     p = motetctl("config", "check", back)
     checks.that("the result is valid", p.returncode == 0 and p.stderr == "", p)
+    for text in (HERE, conf.stdout):
+        clean = motetctl("config", "convert", write(back, text)).stdout
+        for mark, end in (("", "\r"), ("", "\r\n"), ("\ufeff", "\n"), ("\ufeff", "\r")):
+            p = motetctl("config", "convert", write(back, f"{mark}# ours\n{text}".replace("\n", end)))
+            checks.that(f"saved with {mark + end!a} it converts alike", p.returncode == 0 and p.stdout == clean, p)
 
 
 def create(checks: Checks, folder: str) -> None:
