@@ -81,6 +81,51 @@ NodeId local_id(const Snapshot& snapshot) {
     return settings ? settings->self().id : 0;
 }
 
+// `merged` has the file's value and gets the running one; the file's is kept beside it.
+void hold_back(Snapshot& merged, const std::string& key, std::optional<std::string_view> running) {
+    if (merged.get(key) == running) return;
+    merged.set(std::string(kRestartPrefix) + key, std::string(merged.get_or(key, "")));
+    if (running) merged.set(key, std::string(*running));
+    else merged.erase(key);
+}
+
+// Cipher and hash belong to their transport, which gives their defaults and may bear no others. Over rdma a corosync.conf takes its default
+// from allow_unencrypted too.
+void hold_back_encryption(const Snapshot& running, const Snapshot& fresh, Merged& out) {
+    const Transport transport = derive(running).transport;
+    const bool other_default = transport == Transport::rdma && running.get("allow_unencrypted") != fresh.get("allow_unencrypted") &&
+                               !(running.get("totem.crypto_cipher") && fresh.get("totem.crypto_cipher"));
+    if (transport != derive(fresh).transport || other_default)
+        for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth"}) hold_back(out.snapshot, key, running.get(key));
+    const bool needs_key = derive(out.snapshot).needs_key();
+    if (needs_key == derive(fresh).needs_key() || fresh.get("totem.key")) return;
+    hold_back(out.snapshot, std::string(kKeyfile), running.get(kKeyfile));
+    if (needs_key && !running.get(kKeyfile))
+        out.findings.push_back({false, "totem.key", "is needed until the restart; leave it in the file so long"});
+}
+
+// Names in the file were looked up for the family of addresses that the file asks for, or its transport.
+void hold_back_addresses(const Snapshot& running, Snapshot& merged) {
+    const TotemSettings was = derive(running), is = derive(merged);
+    const auto written = [](const Snapshot& snapshot, std::size_t node, std::size_t link) {
+        return snapshot.get(std::string(kNode) + std::to_string(node) + ".ring" + std::to_string(link) + "_addr");
+    };
+    for (std::size_t node = 0; node < is.nodes.size(); ++node) {
+        const auto same = std::ranges::find(was.nodes, is.nodes[node].id, &NodeSettings::id);
+        const auto before = static_cast<std::size_t>(same - was.nodes.begin());
+        for (std::size_t link = 0; same != was.nodes.end() && link < kLinksMax; ++link)
+            if (written(running, before, link) == written(merged, node, link)) hold_back(merged, address_key(node, link), running.get(address_key(before, link)));
+    }
+}
+
+// Also those that the reader derives.
+std::vector<std::string> held_back_keys(const Snapshot& snapshot) {
+    std::vector<std::string> out;
+    for (auto i = snapshot.entries().lower_bound(kRestartPrefix); i != snapshot.entries().end() && i->first.starts_with(kRestartPrefix); ++i)
+        out.push_back(i->first.substr(kRestartPrefix.size()));
+    return out;
+}
+
 }  // namespace
 
 std::vector<Change> changes(const Snapshot& before, const Snapshot& after) {
@@ -111,17 +156,17 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
         if (change.when != Reload::never && change.when != Reload::restart) continue;
         if (of_absent_link(running, change.key) || of_absent_link(fresh, change.key)) continue;
         held_back = true;
-        out.snapshot.set(std::string(kRestartPrefix) + change.key, change.after.value_or(""));
-        if (change.before) out.snapshot.set(change.key, *change.before);
-        else out.snapshot.erase(change.key);
+        hold_back(out.snapshot, change.key, change.before);
         out.findings.push_back({true, change.key, (change.after ? "is " + shown(change.key, *change.after) + " in the file" : std::string("is no longer in the file")) +
                                                       " but cannot change while the node runs; restart motet to use it"});
     }
+    if (held_back) hold_back_encryption(running, fresh, out);
+    if (held_back && derive(running).ip_version != derive(fresh).ip_version) hold_back_addresses(running, out.snapshot);
     if (const NodeId was = local_id(running), is = local_id(fresh); was != is && was != 0)
         out.findings.push_back({false, "nodelist", "this node would become node " + std::to_string(is) + " instead of " + std::to_string(was) +
                                                        ", which is not possible while it runs; give it its id " + std::to_string(was) + " back"});
     if (const TotemSettings was = derive(running); was.transport == Transport::rdma) {
-        if (addresses(running) != addresses(fresh))
+        if (addresses(running) != addresses(out.snapshot))
             out.findings.push_back({false, "nodelist", "nodes and addresses cannot change over rdma while the node runs; restart motet on all nodes to use them"});
         if (was.encrypted != derive(out.snapshot).encrypted)
             out.findings.push_back({false, "totem.crypto_cipher", "encryption over rdma cannot be turned on or off while the node runs; restart motet on all nodes to do it"});
@@ -138,16 +183,16 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
 }
 
 std::vector<std::string> waiting_for_restart(const Snapshot& snapshot) {
-    std::vector<std::string> out;
-    for (auto i = snapshot.entries().lower_bound(kRestartPrefix); i != snapshot.entries().end() && i->first.starts_with(kRestartPrefix); ++i)
-        out.push_back(i->first.substr(kRestartPrefix.size()));
+    std::vector<std::string> out = held_back_keys(snapshot);
+    std::erase_if(out, [](const std::string& key) { return key.starts_with(kDerived); });
     return out;
 }
 
 Snapshot as_written(const Snapshot& snapshot) {
     Snapshot out = snapshot;
-    for (const std::string& key : waiting_for_restart(snapshot)) {
+    for (const std::string& key : held_back_keys(snapshot)) {
         const std::string wanted(snapshot.get_or(std::string(kRestartPrefix) + key, ""));
+        out.erase(std::string(kRestartPrefix) + key);
         if (wanted.empty()) out.erase(key);
         else out.set(key, wanted);
     }

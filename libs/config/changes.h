@@ -14,6 +14,7 @@
 namespace motet::config {
 
 // A key that takes effect at a restart only keeps its value; what the file says is kept beside it under this prefix.
+// So do the keys that follow from it.
 // An empty text: the key has gone from the file.
 inline constexpr std::string_view kRestartPrefix = "motet.restart.";
 

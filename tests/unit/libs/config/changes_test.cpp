@@ -115,8 +115,9 @@ TEST(Merge, OverRdmaNodesAddressesAndEncryptionStay) {
 TEST(Merge, NewValuesThatDoNotFitTheOldTransportAreRefused) {
     Snapshot fresh = cluster();
     fresh.set("totem.transport", "knet");
-    fresh.set("totem.crypto_cipher", "aes256");
-    fresh.set("totem.crypto_hash", "sha256");
+    EXPECT_FALSE(refused(merge(cluster(), fresh)));
+    fresh.set("nodelist.node.0.ring1_addr", "127.0.1.1");
+    fresh.set("nodelist.node.1.ring1_addr", "127.0.1.2");
     EXPECT_TRUE(refused(merge(cluster(), fresh)));
 }
 
