@@ -50,10 +50,11 @@ private:
     std::size_t offset(std::string_view piece) const { return static_cast<std::size_t>(piece.data() - text_.data()); }
 
     // In the section that is open.
-    std::size_t add_element(Element::Kind kind, std::string_view line, std::string_view value) {
+    std::size_t add_element(Element::Kind kind, const std::string& name, std::string_view line, std::string_view value) {
         const std::size_t index = out_.outline.size(), parent = out_.parts[open_.back()].element;
         Element& element = out_.outline.emplace_back();
         element.kind = kind;
+        element.name = name;
         element.begin = offset(line);
         element.inside = offset(value);
         element.end = element.inside + value.size();
@@ -90,7 +91,7 @@ private:
         if (open_.size() >= kDepthMax) return fail(number, column, "nested deeper than " + std::to_string(kDepthMax) + " levels; close sections before");
         if (out_.parts.size() >= kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " sections; remove what is not needed");
         const std::string& outer = out_.parts[open_.back()].path;
-        const std::size_t element = add_element(Element::Kind::lines, text, text.substr(brace));
+        const std::size_t element = add_element(Element::Kind::lines, name, text, text.substr(brace));
         out_.outline[element].path = outer.empty() ? name : outer + "." + name;
         out_.parts.push_back({out_.outline[element].path, open_.back(), {file_, number, column}, {}, element});
         open_.push_back(out_.parts.size() - 1);
@@ -112,7 +113,7 @@ private:
         if (name.empty()) return fail(number, column, "a value without a key; write the key before the colon");
         if (++settings_ > kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " keys; remove what is not needed");
         const std::string_view value = trimmed(text.substr(colon + 1));
-        const std::size_t element = add_element(Element::Kind::value, text, value);
+        const std::size_t element = add_element(Element::Kind::value, name, text, value);
         out_.outline[element].value = value;
         out_.parts[open_.back()].settings.push_back({name, std::string(value), {file_, number, column}, element});
         return true;

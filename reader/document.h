@@ -26,7 +26,7 @@ struct Element {
     std::optional<std::size_t> comma;   // behind it, in brackets
     std::size_t parent = 0;
     std::vector<std::size_t> children;
-    std::string value;
+    std::string name, value;
 };
 
 struct Setting {

@@ -45,7 +45,7 @@ constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
     "       motet-config --snapshot-fd N --report-fd N --changes\n"
     "       motet-config --convert [--config FILE]\n"
-    "       motet-config --edit [--config FILE]\n"
+    "       motet-config --edit | --censor [--config FILE]\n"
     "       motet-config --print-man | --print-default | --refresh-page\n"
     "  --config FILE      in YAML or in Corosync's syntax, whichever its text shows\n"
     "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
@@ -57,6 +57,7 @@ constexpr const char* kUsage =
     "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
     "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
     "  --edit             for motetctl: a text and changes to it on standard input; FILE is only its name\n"
+    "  --censor           likewise: the secrets of a text, an empty line, and the text without them\n"
     "  --refresh-page     copy a manual page from standard input, with its parts from the schema printed anew\n"
     "exit: 0 valid, 1 not valid (reasons on stderr), 2 usage, 3 could not do the work,\n"
     "4 with --snapshot-fd: valid but for names of hosts that do not resolve now\n";
@@ -74,7 +75,7 @@ bool parse_options(int argc, char** argv, Options& out) {
     static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
                                    {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
                                    {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'},
-                                   {"edit", no_argument, nullptr, 'e'},
+                                   {"edit", no_argument, nullptr, 'e'}, {"censor", no_argument, nullptr, 'x'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
                                    {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
     for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
@@ -85,6 +86,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         case 'r': out.running = true; break;
         case 'o': out.convert = true; break;
         case 'e': out.request = answer_edit; break;
+        case 'x': out.request = answer_censor; break;
         case 'g': out.changes = true; break;
         case 't':
         case 's': {

@@ -1,7 +1,7 @@
 # motet-config. Its parts are a library of their own so that the tests can have them without main().
 noinst_LTLIBRARIES += reader/libreader.la
 reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
-	reader/canonical.cpp reader/canonical.h \
+	reader/canonical.cpp reader/canonical.h reader/censor.cpp reader/censor.h \
 	reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
 	reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
 	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \

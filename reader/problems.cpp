@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libs/base/text.h"
+#include "libs/config/secrets.h"
 
 namespace motet::reader {
 
@@ -39,8 +40,7 @@ void Problems::append(std::vector<std::string>& out, std::vector<Problem> proble
         std::string line = p.at.file;
         if (p.at.line > 0) line += ":" + std::to_string(p.at.line) + ":" + std::to_string(p.at.column);
         line += std::string(": ") + mark;
-        if (!p.key.empty()) line += p.key + ": ";
-        line += p.text;
+        line += config::without_random_words(p.key.empty() ? p.text : p.key + ": " + p.text);
         // A key or value of the file may stand in the text: nothing of it may start a new line.
         out.push_back(printable(line));
     }

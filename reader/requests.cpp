@@ -4,6 +4,7 @@
 #include <exception>
 
 #include "libs/sandbox/sandbox.h"
+#include "reader/censor.h"
 #include "reader/compile.h"
 #include "reader/edit.h"
 
@@ -19,6 +20,13 @@ Result<std::string> answer_edit(const std::string& file, const std::string& inpu
     const Result<std::string> text = request ? edit(file, request->text, request->edits) : request.error();
     if (!text) return text.error();
     return (syntax_of(Plain(*text).text, syntax_by_name(file)) == Syntax::yaml ? "yaml\n" : "corosync\n") + *text;
+}
+
+Result<std::string> answer_censor(const std::string& file, const std::string& input) {
+    const Censored censored = censor(file, input);
+    std::string answer;
+    for (const std::string& secret : censored.secrets) answer += secret + "\n";
+    return answer + "\n" + censored.text;
 }
 
 Result<std::string> in_sandbox(Request request, const std::string& file) {

@@ -10,6 +10,8 @@ namespace motet::reader {
 using Request = Result<std::string> (*)(const std::string& file, const std::string& input);
 
 Result<std::string> answer_edit(const std::string& file, const std::string& input);
+// The secrets, one a line; an empty line; the censored text.
+Result<std::string> answer_censor(const std::string& file, const std::string& input);
 
 // The process stays in the sandbox.
 Result<std::string> in_sandbox(Request request, const std::string& file);

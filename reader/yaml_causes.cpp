@@ -4,6 +4,7 @@
 #include <cctype>
 #include <vector>
 
+#include "libs/config/secrets.h"
 #include "reader/text.h"
 
 namespace motet::reader {
@@ -13,6 +14,13 @@ bool is_name(std::string_view word) {
     return !word.empty() && std::all_of(word.begin(), word.end(), [](unsigned char c) {
         return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
     });
+}
+
+// Messages reach the log. A line without a colon may be the rest of a key that was wrapped.
+std::string shown(std::string_view line) {
+    constexpr std::size_t kShownMax = 40;  // bytes
+    return std::string(config::may_hold_key(line) || line.find(':') == line.npos ? config::kLeftOut
+                                                                                 : line.substr(0, kShownMax));
 }
 
 std::string_view without_comment(std::string_view line) {
@@ -73,8 +81,7 @@ std::string misplaced(const std::vector<std::string_view>& lines, std::size_t in
             if (first_below.empty()) return "";
             text = first_below;
         }
-        return "stands in another column than the lines it belongs to; begin it below \"" +
-               std::string(text.substr(0, 40)) + "\"";
+        return "stands in another column than the lines it belongs to; begin it below \"" + shown(text) + "\"";
     }
     return "";
 }
@@ -102,7 +109,7 @@ std::string missing_blank(std::string_view text) {
     text = text.substr(0, text.find('\n'));
     if (text.size() > 1 && text[0] == '-' && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
         text.find(':') != text.npos)
-        return "a blank is missing behind the dash; write \"- " + std::string(text.substr(1, 40)) + "\"";
+        return "a blank is missing behind the dash; write \"- " + shown(text.substr(1)) + "\"";
     if (text.starts_with("- ")) text.remove_prefix(2);
     const std::size_t colon = text.find(':');
     if (colon == text.npos || colon + 1 >= text.size() || text[colon + 1] == ' ' || !is_name(text.substr(0, colon)))
@@ -111,7 +118,7 @@ std::string missing_blank(std::string_view text) {
     std::string_view value = text.substr(colon + 1);
     if (const std::size_t next = value.find(':'); next != value.npos) value = value.substr(0, value.rfind(' ', next));
     return "a blank is missing behind the colon; write \"" + std::string(text.substr(0, colon)) + ": " +
-           std::string(value.substr(0, 40)) + "\"";
+           std::string(config::may_hold_key(text) ? config::kLeftOut : value.substr(0, 40)) + "\"";
 }
 
 }  // namespace motet::reader

@@ -87,7 +87,10 @@ private:
             out_[parent].children.push_back(index);
             out_.emplace_back().parent = parent;
             at = out_[index].begin = next_token(at);
-            if (!list) at = end_of_scalar(first);
+            if (!list) {
+                out_[index].name = first.text;
+                at = end_of_scalar(first);
+            }
             if (!(list && brackets) && is(next_token(at), list ? '-' : ':')) at = next_token(at) + 1;
             measure(index, nodes_[node.items[i + step - 1]], at);
             at = out_[index].end;

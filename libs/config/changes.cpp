@@ -5,6 +5,8 @@
 #include <charconv>
 #include <map>
 
+#include "libs/config/key_file.h"
+#include "libs/config/secrets.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::config {
@@ -16,7 +18,8 @@ constexpr std::size_t kShownMax = 80;   // bytes of one value in a message
 bool secret(std::string_view key) { return key == "totem.key"; }
 
 std::string shown(std::string_view key, const std::string& value) {
-    if (secret(key)) return "(not shown)";
+    const bool misspelt = value.size() >= kKeyBytesMin && find_key(key) == nullptr;
+    if (misspelt || may_hold_key(std::string(key) + ": " + value)) return "(not shown)";
     return value.empty() ? "(empty)" : value.size() > kShownMax ? value.substr(0, kShownMax) + "..." : value;
 }
 

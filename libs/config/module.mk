@@ -8,4 +8,4 @@ libs_config_libconfig_la_SOURCES = libs/config/snapshot.cpp libs/config/snapshot
 	libs/config/services.cpp libs/config/services.h libs/config/roles.cpp libs/config/roles.h \
 	libs/config/listen.cpp libs/config/listen.h libs/config/live.cpp libs/config/live.h libs/config/voting.cpp libs/config/voting.h \
 	libs/config/key_access.cpp libs/config/key_access.h libs/config/quorum_settings.cpp libs/config/quorum_settings.h \
-	libs/config/report.h libs/config/verbosity.cpp libs/config/verbosity.h
+	libs/config/report.h libs/config/secrets.cpp libs/config/secrets.h libs/config/verbosity.cpp libs/config/verbosity.h

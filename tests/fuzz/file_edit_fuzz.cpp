@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 
+#include "reader/censor.h"
 #include "reader/compile.h"
 #include "reader/edit.h"
 #include "tests/fuzz/driver.h"
@@ -82,6 +83,7 @@ bool has_long_line(const std::string& text) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;
     const std::string text(as_text({data + 1, size - 1}));
+    (void)reader::censor(kFile, text);  // it goes by the same outline, also that of a damaged file
     const Edits edits = edits_for(data[0]);
     const Result<std::string> result = reader::edit(kFile, text, edits);
     const std::optional<config::Snapshot> before = accepted(text);

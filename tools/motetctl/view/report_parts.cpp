@@ -1,6 +1,10 @@
 // This node's part of a report. It holds no key.
+#include <iterator>
+#include <set>
 #include <sstream>
 
+#include "libs/config/secrets.h"
+#include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
@@ -12,25 +16,33 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kPartMax = std::size_t{2} << 20;  // of a longer part the end is kept
-constexpr std::size_t kSecretMin = 16;
-constexpr const char* kLeftOut = "(left out)";
+constexpr std::size_t kPieceMin = 8;                    // bytes of a secret that are recognised elsewhere
 
-// Whatever follows "key:" on a line, in a comment too, and the lines that a value of YAML goes on in.
-std::string without_keys(const std::string& text) {
-    std::istringstream lines(text);
+using Pieces = std::set<std::string, std::less<>>;
+
+void add_pieces(Pieces& pieces, const std::string& secret) {
+    for (std::size_t at = 0; at + kPieceMin <= secret.size(); ++at) pieces.insert(secret.substr(at, kPieceMin));
+}
+
+// The text as motet-config lets others see it. What it has kept back as secret goes to `pieces`.
+std::string censored(const std::string& text, const std::string& file, Pieces& pieces) {
+    const Outcome answer = run_one({{reader_path(), "--censor", "--config", file}, text}, 10s);
+    if (answer.status != 0) return answer.complaint() + "\n";
+    std::istringstream lines(answer.output);
+    for (std::string secret; std::getline(lines, secret) && !secret.empty();) add_pieces(pieces, secret);
+    return {std::istreambuf_iterator<char>(lines), {}};
+}
+
+// Logs may quote a file that has been mended since, or had another key, so the known secrets are not enough.
+std::string without_secrets(std::string_view part, const Pieces& pieces) {
+    const std::string text = config::without_random_words(part);
     std::string out;
-    std::size_t inside = std::string::npos;  // the indentation of such a line
-    for (std::string line; std::getline(lines, line);) {
-        const std::size_t indent = line.find_first_not_of(" \t\r");
-        if (inside != std::string::npos && indent > inside) continue;
-        inside = std::string::npos;
-        for (std::size_t at = 0; (at = line.find("key", at)) != std::string::npos; at += 3) {
-            const std::size_t colon = line.find_first_not_of(" \t\"'", at + 3);
-            if (colon == std::string::npos || line[colon] != ':') continue;
-            line.replace(colon + 1, std::string::npos, std::string(" ") + kLeftOut);
-            inside = indent;
+    for (std::size_t at = 0, hidden_to = 0; at < text.size(); ++at) {
+        if (pieces.contains(std::string_view(text).substr(at, kPieceMin))) {
+            if (at >= hidden_to) out += config::kLeftOut;
+            hidden_to = at + kPieceMin;
         }
-        out += line + "\n";
+        if (at >= hidden_to) out += text[at];
     }
     return out;
 }
@@ -41,7 +53,10 @@ Json collect_report(const Invocation& invocation, const std::string& config_file
     std::map<std::string, std::string> parts;
     const Result<std::string> text = read_file(config_file);
     const Result<config::Snapshot> config = text ? compile(*text, config_file, 0) : text.error();
-    parts["configuration"] = text ? "# " + printable(config_file) + "\n" + without_keys(*text) : text.error().text + "\n";
+    Pieces pieces;
+    if (config) add_pieces(pieces, std::string(config->get_or("totem.key", "")));
+    parts["configuration"] =
+        text ? "# " + printable(config_file) + "\n" + censored(*text, config_file, pieces) : text.error().text + "\n";
 
     std::vector<std::pair<std::string, Program>> programs;
     const auto own = [&](const char* name, std::vector<std::string> words) {
@@ -56,8 +71,8 @@ Json collect_report(const Invocation& invocation, const std::string& config_file
     own("cmap", {"confdb", "dump"});
     setenv("MOTET_RUNTIME_DIR", invocation.runtime_dir.c_str(), 1);
     programs.emplace_back("flight-recorder", Program{{"corosync-blackbox"}});
-    programs.emplace_back("journal",
-                          Program{{"journalctl", "--no-pager", "-o", "short-iso-precise", "-n", "10000", "-u", "motet"}});
+    programs.emplace_back("journal", Program{{"journalctl", "--no-pager", "-o", "short-iso-precise", "-n", "10000", "-u",
+                                              "corosync", "-u", "motet"}});
     programs.emplace_back("addresses", Program{{"ip", "address"}});
     programs.emplace_back("kernel", Program{{"uname", "-a"}});
     for (const auto& [name, program] : programs) {
@@ -68,11 +83,9 @@ Json collect_report(const Invocation& invocation, const std::string& config_file
             config ? read_file(std::string(config->get_or("logging.logfile", "")), kPartMax) : config.error())
         parts["logfile"] = *log;
 
-    const std::string secret(config ? config->get_or("totem.key", "") : "");
     Json out = Json::object();
-    for (auto& [name, part] : parts) {
-        for (std::size_t at = 0; secret.size() >= kSecretMin && (at = part.find(secret)) != std::string::npos;)
-            part.replace(at, secret.size(), kLeftOut);
+    for (const auto& [name, whole] : parts) {
+        const std::string part = without_secrets(whole, pieces);
         out[name] = hex(std::string_view(part).substr(part.size() - std::min(part.size(), kPartMax)));
     }
     return out;
