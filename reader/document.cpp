@@ -66,7 +66,7 @@ Syntax syntax_of(const std::string& text, Syntax otherwise) {
         if (line[0] == '{') return otherwise;     // YAML written as JSON, or a section without a name
         if (line[0] == '-' || line[0] == '%' || line[0] == '?' || line[0] == '[') return Syntax::yaml;
         const std::size_t colon = line.find(':'), brace = line.find('{');
-        if (brace < colon) return Syntax::corosync;
+        if (brace < colon) return line.find(',') < brace ? Syntax::yaml : Syntax::corosync;   // "}, {a: 1}" goes on in a list
         if (colon == line.size() - 1 || (colon != line.npos && trimmed(line.substr(colon + 1)).starts_with('#'))) return Syntax::yaml;
     }
     return otherwise;

@@ -77,6 +77,8 @@ TEST(Editor, YamlKeepsItsStyle) {
     EXPECT_EQ(with("nodelist:\n  - name: a\n    nodeid: 1\n  - name: b\n",
                    {{"nodelist.node.0.name", kGone}, {"nodelist.node.1.name", kGone}}),
               "nodelist:\n  - nodeid: 1\n  - {}\n");
+    EXPECT_EQ(after("nodelist: [{nodeid: 1\n  }]", {{}, {}, {{{"nodeid", "2"}}}, {}}),
+              "nodelist: [{nodeid: 1\n  }, {nodeid: 2}]");
     EXPECT_EQ(with("nodelist: [nodeid: 1]", {{"nodelist.node.0.name", "a"}}), "nodelist: [{nodeid: 1, name: a}]");
 }
 
