@@ -71,6 +71,14 @@ TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
     EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside: it has bad links")) << explain({w});
 }
 
+TEST(MotetctlWhy, NobodyWaitsForARemovedNode) {
+    const std::string removed = explain({here()}, {{1, "a"}, {2, "b"}});
+    EXPECT_TRUE(has(removed, "node 3 left, and is no longer in the nodelist.\n")) << removed;
+    EXPECT_FALSE(has(removed, "no end recorded")) << removed;
+    EXPECT_TRUE(has(explain({here()}, {{1, "a"}, {2, "b"}, {3, ""}}), "node 3 was away, with no end recorded"));
+    EXPECT_TRUE(has(explain({here()}), "node 3 was away, with no end recorded"));
+}
+
 TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
     History w = here();
     w.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));

@@ -199,6 +199,8 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
 struct Absence {
     std::int64_t from_ms = 0, until_ms = -1;  // -1: it lasts
     std::string what, why;
+    std::int64_t node = 0;  // that was away
+    bool removed = false;
 };
 
 std::vector<Absence> absences(const std::vector<History>& all, const Names& names) {
@@ -232,9 +234,14 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
         for (const Departure& one : change->left) {
             std::string why = "  " + departure(here, one, *change, names);
             if (history_of(all, one.node) != nullptr) why += about_node(all, one.node, at);
-            begin(one.node, {at, -1, called(one.node, names) + " was away", why});
+            begin(one.node, {at, -1, called(one.node, names) + " was away", why, one.node});
         }
         for (const std::int64_t node : change->members) end(node, at);
+    }
+    // `names` has all nodes of the list, or none if that is not known.
+    for (Absence& one : out) {
+        one.removed = one.node != 0 && one.until_ms < 0 && !names.empty() && !names.contains(one.node);
+        if (one.removed) one.what = called(one.node, names) + " left, and is no longer in the nodelist";
     }
     std::ranges::stable_sort(out, {}, &Absence::from_ms);
     return out;
@@ -255,8 +262,10 @@ std::string explain_hours(const std::vector<History>& all, const Names& names, c
         out += "  " + std::to_string(found.size() - kAbsencesMax) + " earlier ones are in motetctl events.\n";
     for (const Absence& one : std::span(found).last(std::min(found.size(), kAbsencesMax)))
         out += "  " + when(one.from_ms) + "  " + one.what +
-               (one.until_ms < 0 ? ", with no end recorded" : " for " + duration(one.until_ms - one.from_ms)) + ".\n" +
-               one.why;
+               (one.removed        ? ""
+                : one.until_ms < 0 ? ", with no end recorded"
+                                   : " for " + duration(one.until_ms - one.from_ms)) +
+               ".\n" + one.why;
     return out;
 }
 

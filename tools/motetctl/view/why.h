@@ -17,7 +17,7 @@ struct History {
     std::vector<Json> events;
     bool silent = false;  // it was asked and has not answered
 };
-using Names = std::map<std::int64_t, std::string>;  // of nodes
+using Names = std::map<std::int64_t, std::string>;  // of all nodes of the list; empty if that is not known
 
 // The events of `motetctl events`, as text of the daemon or as JSON of another motetctl.
 std::vector<Json> events_of(const std::string& text);
