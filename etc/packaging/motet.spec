@@ -2,6 +2,8 @@
 %{!?version_motet: %global version_motet 0}
 %global provided 3.1.9
 %global documents %{_datadir}/doc/motet
+%global unit %{_prefix}/lib/systemd/system/corosync.service
+%global was_enabled %{_localstatedir}/lib/rpm-state/motet-was-enabled
 
 Name:           motet
 Version:        %{version_motet}
@@ -61,6 +63,17 @@ cp -R docs/README.md docs/guide docs/reference docs/internals %{buildroot}%{docu
 # The starter file names this path, and it is recognised by its checksum.
 ln -s docs/guide/installation.md %{buildroot}%{documents}
 
+%pre
+# In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
+rm -f %{was_enabled}
+if [ "$1" = 1 ] && [ "$(systemctl is-enabled corosync.service 2>/dev/null)" = enabled ]; then
+    mkdir -p %{_localstatedir}/lib/rpm-state && touch %{was_enabled} || :
+fi
+
+%posttrans
+[ ! -e %{was_enabled} ] || systemctl enable corosync.service >/dev/null 2>&1 || :
+rm -f %{was_enabled}
+
 %post
 systemd-sysusers motet.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create motet.conf >/dev/null 2>&1 || :
@@ -74,7 +87,11 @@ fi
 [ "$1" -lt 2 ] || systemctl kill --kill-who=main --signal=USR2 motet.service >/dev/null 2>&1 || :
 
 %preun
-[ "$1" != 0 ] || systemctl disable --now corosync.service >/dev/null 2>&1 || :
+if [ "$1" = 0 ]; then
+    systemctl stop corosync.service >/dev/null 2>&1 || :
+    # On the way back the unit is Corosync's by now.
+    ! grep -qs '^ExecStart=.*/motet' %{unit} || systemctl disable corosync.service >/dev/null 2>&1 || :
+fi
 
 %post libs -p /sbin/ldconfig
 %postun libs -p /sbin/ldconfig
