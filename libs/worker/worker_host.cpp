@@ -234,6 +234,9 @@ void Worker::adopt_clients(control::Message& message) {
     }
     message.fds.clear();  // the server owns them now
     status_dirty_ = true;
+    // A client that lists the connections expects its own among them. With many that would make each new one slow.
+    constexpr std::size_t kFewConnections = 256;
+    if (serving_ && connections_.size() < kFewConnections) publish_values(loop::monotonic_now());
 }
 
 void Worker::send_drops() {
