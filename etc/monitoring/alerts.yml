@@ -105,4 +105,4 @@ groups:
           severity: warning
         annotations:
           summary: "Clients of {{ $labels.worker }} on {{ $labels.instance }} do not read their events ({{ $value | humanize1024 }}B wait)"
-          description: "A client with 32 MiB waiting is disconnected. `corosync-cmapctl -m stats stats.ipcs.` shows under queued which one it is."
+          description: "A client with 192 MiB waiting (ipc.client_backlog_bytes) is disconnected. `corosync-cmapctl -m stats stats.ipcs.` shows under queued which one it is."
