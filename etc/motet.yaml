@@ -159,7 +159,9 @@ nodelist:
     # Name of the node, unique; a node finds itself by its host name, else by its address.
     name: node1
     # Address or host name of the node on link 0 to 7. All nodes have the same links; more than one needs
-    # knet, udps or rdma, and so does a list without link 0.
+    # knet, udps or rdma, and so does a list without link 0. A peer whose name does not resolve counts as
+    # down, but needs a nodeid. While a link is down its name is looked up again, at least every 30 s; an
+    # address stays until the name gives another.
     ring0_addr: 127.0.0.1
     # Votes of the node. [0 to 65535 votes]
     #quorum_votes: 1

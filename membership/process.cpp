@@ -675,6 +675,7 @@ void Process::publish_status() {
         if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
     transport_->on_time(now_);
     if (transport_->take_reopened()) ask_for_buffers();
+    ask_for_addresses();
     limit_frames();
     status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_), now_.ns);
     values_->begin();

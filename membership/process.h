@@ -17,6 +17,7 @@
 #include "membership/grant_file.h"
 #include "membership/heard.h"
 #include "membership/link.h"
+#include "membership/lookups.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
 #include "membership/status.h"
@@ -88,6 +89,7 @@ private:
     Status reconfigure_transport(const config::TotemSettings& settings);
     void change_keys();
     void ask_for_buffers();
+    void ask_for_addresses();
     void answer_config(std::uint64_t number, const Status& done);
     void tell(const control::Header& header);
     void tell_owed();
@@ -119,6 +121,7 @@ private:
     MemberLog members_;
     totem::State told_state_{};         // in a debug line
     Heard heard_;
+    Lookups lookups_;
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.

@@ -54,6 +54,30 @@ void Process::ask_for_buffers() {
     if (!sockets.empty()) control::send(control::kChildFd, control::header_of(control::Type::buffers), {}, sockets);
 }
 
+// A peer that does not answer may have moved, and its name with it. A new address comes as a new configuration.
+void Process::ask_for_addresses() {
+    Lookups::Links named, up, down;
+    for (const config::NodeSettings& node : settings_.nodes)
+        for (std::size_t link = 0; link < node.addresses.size() && node.id != settings_.self().id; ++link)
+            if (node.by_name(link)) named.emplace_back(node.id, link);
+    const std::span<const transport::LinkState> links = transport_->links();
+    for (const transport::LinkState& link : links)
+        if (!named.empty() && link.connected && !link.one_way) up.emplace_back(link.peer, link.link);
+    for (const auto& link : named)   // of a transport that does not watch links
+        if (links.empty() && members_.joined(link.first)) up.push_back(link);
+    std::ranges::sort(named);
+    std::ranges::sort(up);
+    std::ranges::set_difference(named, up, std::back_inserter(down));
+    if (!lookups_.due(down, now_)) return;
+    Bytes body;
+    Writer out(body);
+    for (const auto& [peer, link] : down) {
+        out.u32(peer);
+        out.u8(static_cast<std::uint8_t>(link));
+    }
+    control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
+}
+
 // All or nothing: what can fail comes first.
 Status Process::reconfigure(const config::Snapshot& snapshot) {
     Result<config::TotemSettings> settings = config::totem_settings(snapshot, options_.node);

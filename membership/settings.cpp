@@ -1,6 +1,26 @@
 #include "membership/settings.h"
 
 namespace motet {
+namespace {
+
+// A link to a name that does not resolve is not there for the transport.
+std::string numeric(const config::NodeSettings& node, std::size_t link) {
+    return link >= node.addresses.size() || node.unresolved(link) ? std::string() : node.addresses[link];
+}
+
+// The same for a node that has no other link.
+template <class Node>
+void add_node(const config::NodeSettings& settings, std::vector<Node>& nodes) {
+    Node node{.id = settings.id, .addresses = {}};
+    bool any = false;
+    for (std::size_t i = 0; i < settings.addresses.size(); ++i) {
+        node.addresses[i] = numeric(settings, i);
+        any = any || !node.addresses[i].empty();
+    }
+    if (any) nodes.push_back(std::move(node));
+}
+
+}  // namespace
 
 node::Config node_config(const config::TotemSettings& s) {
     node::Config c;
@@ -39,7 +59,7 @@ node::Config node_config(const config::TotemSettings& s) {
 transport::UdpConfig udp_config(const config::TotemSettings& s) {
     transport::UdpConfig c;
     c.self = s.self().id;
-    for (const config::NodeSettings& n : s.nodes) c.nodes.push_back({n.id, n.addresses.empty() ? std::string() : n.addresses[0]});
+    for (const config::NodeSettings& n : s.nodes) c.nodes.push_back({n.id, numeric(n, 0)});
     c.port = s.link0.port;
     c.use_multicast = s.transport == config::Transport::udp;
     c.group = s.link0.group;
@@ -56,11 +76,7 @@ transport::UdpsConfig udps_config(const config::TotemSettings& s, const std::str
     c.self = s.self().id;
     c.cluster_name = s.cluster_name;
     c.state_dir = state_dir;
-    for (const config::NodeSettings& n : s.nodes) {
-        transport::UdpsConfig::Node node{.id = n.id, .addresses = {}};
-        for (std::size_t i = 0; i < n.addresses.size(); ++i) node.addresses[i] = n.addresses[i];
-        c.nodes.push_back(std::move(node));
-    }
+    for (const config::NodeSettings& n : s.nodes) add_node(n, c.nodes);
     const config::KnetSettings& k = s.knet;
     for (std::size_t i = 0; i < config::kLinksMax; ++i) {
         const config::KnetLinkSettings& l = k.links[i];
@@ -83,11 +99,7 @@ transport::KnetConfig knet_config(const config::TotemSettings& s) {
     static_assert(transport::kKnetLinksMax == config::kLinksMax && transport::Key::kBytesMax == config::kKeyBytesMax);
     transport::KnetConfig c;
     c.self = s.self().id;
-    for (const config::NodeSettings& n : s.nodes) {
-        transport::KnetNode node{.id = n.id, .addresses = {}};
-        for (std::size_t i = 0; i < n.addresses.size(); ++i) node.addresses[i] = n.addresses[i];
-        c.nodes.push_back(std::move(node));
-    }
+    for (const config::NodeSettings& n : s.nodes) add_node(n, c.nodes);
     const config::KnetSettings& k = s.knet;
     for (std::size_t i = 0; i < config::kLinksMax; ++i) {
         const config::KnetLinkSettings& l = k.links[i];

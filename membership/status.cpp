@@ -14,18 +14,39 @@ constexpr std::size_t kLinksShown = 128, kLinkTextMax = 4096;
 constexpr std::size_t kPageForLinks = metrics::kStatusPageSize - 4 * kLinkTextMax;
 static_assert(kNodesMax * (2 * (kNodeTextMax + 8) + 80) + 3 * kTextMax < metrics::kStatusPageSize, "the largest cluster must fit");
 
+// The transport knows nothing of these, or not why they are down.
+std::vector<transport::LinkState> unresolved_links(const config::TotemSettings& settings) {
+    std::vector<transport::LinkState> out;
+    for (const config::NodeSettings& node : settings.nodes)
+        for (unsigned link = 0; link < node.addresses.size(); ++link) {
+            if (!node.unresolved(link)) continue;
+            transport::LinkState& state = out.emplace_back();
+            state.peer = node.id;
+            state.link = link;
+            state.address = node.addresses[link];
+            state.cause = "the name " + state.address + " does not resolve";
+        }
+    return out;
+}
+
 // What stats.knet.node<id>.link<n>.* shows, and more. Beyond kLinksShown, and where the page would not hold them, links are only counted.
-void links(JsonWriter& out, const transport::Transport& transport, Instant now) {
+void links(JsonWriter& out, const transport::Transport& transport, const std::vector<transport::LinkState>& unresolved, Instant now) {
     static constexpr const char* kKinds[] = {"data", "ping", "pong", "pmtu"};
+    std::vector<const transport::LinkState*> all;
+    for (const transport::LinkState& l : unresolved) all.push_back(&l);
+    for (const transport::LinkState& l : transport.links())
+        if (std::ranges::none_of(unresolved, [&l](const auto& other) { return other.peer == l.peer && other.link == l.link; })) all.push_back(&l);
     std::size_t shown = 0;
     out.open("links", '[');
-    for (const transport::LinkState& l : transport.links()) {
+    for (const transport::LinkState* link : all) {
+        const transport::LinkState& l = *link;
         if (shown++ >= kLinksShown || out.str().size() + kLinkTextMax > kPageForLinks) break;
         out.open('{');
         out.field("node", l.peer);
         out.field("link", l.link);
         out.key("address").value(l.address, kNodeTextMax).field("enabled", l.enabled).field("connected", l.connected);
         out.field("one_way", l.one_way).field("unauthenticated", l.unauthenticated).key("cause").value(l.cause, 2 * kNodeTextMax);
+        if (shown <= unresolved.size()) out.field("unresolved", true);
         out.field("changed_ms_ago", l.changed.ns == 0 ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>((now - l.changed).ms(), 0)));
         out.field("mtu", l.mtu);
         out.field("latency_ave", l.latency_us);
@@ -124,8 +145,8 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     out.field("datagrams_unlisted", t.dropped_unlisted);
     out.field("datagrams_truncated", t.dropped_truncated);
     out.close();
-    if (!transport.links().empty()) {
-        links(out, transport, now);
+    if (const auto unresolved = unresolved_links(settings); !unresolved.empty() || !transport.links().empty()) {
+        links(out, transport, unresolved, now);
         out.open("rejected", '{');
         const transport::Rejected r = transport.rejected();
         out.field("unauthenticated", r.unauthenticated);

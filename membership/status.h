@@ -15,6 +15,7 @@ class MemberLog {
 public:
     void note(const node::Event& event);
     const char* state(NodeId node) const;
+    bool joined(NodeId node) const { return joined_.contains(node) && joined_.at(node); }
 
 private:
     std::map<NodeId, bool> joined_;

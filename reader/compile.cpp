@@ -11,6 +11,7 @@
 #include "libs/config/key_access.h"
 #include "libs/config/schema.h"
 #include "reader/defaults.h"
+#include "reader/host_names.h"
 #include "reader/text.h"
 
 namespace motet::reader {
@@ -107,6 +108,7 @@ private:
     void keyfile();
     void old_names();
     void addresses();
+    void unresolved_names();
     void relations();
     void local_node();
     void while_running();
@@ -464,16 +466,32 @@ void Compiler::old_names() {
 }
 
 void Compiler::addresses() {
-    const config::TotemSettings settings = config::derive(snapshot_);
-    std::map<std::string, std::optional<std::string>> known;     // a name is looked up once
-    for (std::size_t i = 0; i < settings.nodes.size(); ++i) {
-        for (std::size_t link = 0; link < settings.nodes[i].addresses.size(); ++link) {
-            const std::string& text = settings.nodes[i].addresses[link];
-            if (text.empty() || config::parse_address(text)) continue;
-            auto found = known.find(text);
-            if (found == known.end()) found = known.emplace(text, text.size() <= kNameMax ? names_.address(text, settings.ip_version) : std::nullopt).first;
-            if (found->second && config::parse_address(*found->second)) snapshot_.set(config::address_key(i, link), *found->second);
-        }
+    std::vector<HostName> hosts = host_names(snapshot_);
+    if (hosts.empty()) return;
+    // The time may not be enough for all, and only this node's are needed.
+    if (const auto known = config::totem_settings(snapshot_, input_.node_wanted, input_.host))
+        std::stable_partition(hosts.begin(), hosts.end(), [&known](const HostName& host) { return host.node == known->local; });
+    const config::IpVersion version = config::derive(snapshot_).ip_version;
+    std::vector<Host> questions;
+    for (const HostName& host : hosts) questions.push_back({host.name, version});
+    const std::vector<std::string> found = names_.addresses(questions);
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (config::parse_address(found[i])) snapshot_.set(config::address_key(hosts[i].node, hosts[i].link), found[i]);
+    if (!input_.running) return;
+    for (const HostName& host : keep_addresses(*input_.running, snapshot_))
+        problems_.warn(place(host.key()), host.key(), "\"" + host.name.substr(0, 80) + "\" does not resolve now; its last address " + host.address + " stays in use");
+}
+
+// A peer's is only a link that is down. Where no node is this machine, any of the names may be the reason.
+void Compiler::unresolved_names() {
+    const auto local = snapshot_.number(config::kLocalPosition);
+    for (const HostName& host : host_names(snapshot_)) {
+        if (!host.address.empty()) continue;
+        const std::string name = "\"" + host.name.substr(0, 80) + "\"", remedy = "; correct it or add the name to /etc/hosts";
+        if (local ? *local == host.node : !input_.anywhere)
+            problems_.fail_for_now(place(host.key()), host.key(), name + " is neither an IP address nor the name of a host" + remedy);
+        else
+            problems_.warn(place(host.key()), host.key(), name + " does not resolve, and until it does node " + std::to_string(host.id) + " counts as down on this link" + remedy);
     }
 }
 
@@ -516,10 +534,12 @@ void Compiler::local_node() {
     } else if (input_.node_wanted.empty() && config::nodes_here(config::derive(snapshot_), input_.host) == 0) {
         // A check needs no node here; at a start the address of this one may still come.
         if (input_.anywhere) problems_.warn(place("nodelist"), "", settings.error().text);
-        else problems_.fail_for_now(place("nodelist"), "", settings.error().text);
+        else if (std::ranges::none_of(host_names(snapshot_), [](const HostName& host) { return host.address.empty(); }))
+            problems_.fail_for_now(place("nodelist"), "", settings.error().text);
     } else {
         problems_.fail(place("nodelist"), "", settings.error().text);
     }
+    unresolved_names();
 }
 
 // What can be taken over by a node that runs, and what has to wait.

@@ -28,6 +28,7 @@
 #include "libs/sandbox/sandbox.h"
 #include "reader/compile.h"
 #include "reader/convert.h"
+#include "reader/host_names.h"
 #include "reader/machine.h"
 #include "reader/print.h"
 #include "reader/requests.h"
@@ -43,7 +44,7 @@ constexpr unsigned kTotalTimeout_s = 20;              // then the kernel ends us
 
 constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
-    "       motet-config --snapshot-fd N --report-fd N --changes\n"
+    "       motet-config --snapshot-fd N --report-fd N --changes | --look-up\n"
     "       motet-config --convert [--config FILE]\n"
     "       motet-config --edit | --censor [--config FILE]\n"
     "       motet-config --print-man | --print-default | --refresh-page\n"
@@ -55,6 +56,7 @@ constexpr const char* kUsage =
     "  --running          the descriptor holds the configuration of a running node that is to take this one over\n"
     "  --report-fd N      write what the supervisor needs to know to this descriptor, the warnings too\n"
     "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
+    "  --look-up          the same, but the second holds links that are down; their host names are looked up again\n"
     "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
     "  --edit             for motetctl: a text and changes to it on standard input; FILE is only its name\n"
     "  --censor           likewise: the secrets of a text, an empty line, and the text without them\n"
@@ -66,7 +68,7 @@ struct Options {
     std::string file, node;
     std::string absolute;         // path of the file
     bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
-    bool changes = false;
+    bool changes = false, look_up = false;
     Request request = nullptr;
     int snapshot_fd = -1, report_fd = -1;
 };
@@ -75,7 +77,7 @@ bool parse_options(int argc, char** argv, Options& out) {
     static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
                                    {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
                                    {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'},
-                                   {"edit", no_argument, nullptr, 'e'}, {"censor", no_argument, nullptr, 'x'},
+                                   {"edit", no_argument, nullptr, 'e'}, {"censor", no_argument, nullptr, 'x'}, {"look-up", no_argument, nullptr, 'l'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
                                    {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
     for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
@@ -88,6 +90,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         case 'e': out.request = answer_edit; break;
         case 'x': out.request = answer_censor; break;
         case 'g': out.changes = true; break;
+        case 'l': out.look_up = true; break;
         case 't':
         case 's': {
             int& fd = c == 's' ? out.snapshot_fd : out.report_fd;
@@ -225,13 +228,14 @@ void complain(const std::vector<std::string>& lines) {
     write_all(STDERR_FILENO, text.data(), text.size());
 }
 
-int apply_changes(const Options& options) {
+int apply_changes(const Options& options, int names_socket = -1) {
     const auto entered = sandbox::enter({.profile = sandbox::Profile::config, .user = "motet-config"});
     const Result<Bytes> messages = entered ? take_contents(options.report_fd) : entered.error();
     const Result<config::Snapshot> running = messages ? take_running(options.snapshot_fd) : messages.error();
     if (!running) return complain({"motet-config: " + running.error().text}), kCannot;
     std::vector<std::string> errors;
-    const config::Snapshot fresh = with_client_changes(*running, *messages, errors);
+    RemoteNames names(names_socket);
+    const config::Snapshot fresh = options.look_up ? with_new_addresses(*running, *messages, names) : with_client_changes(*running, *messages, errors);
     complain(errors);
     const int written = write_result(options.report_fd, report_on(&*running, fresh).encode());
     return written != kOk ? written : write_result(options.snapshot_fd, fresh.encode());
@@ -305,7 +309,7 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
 
 int child(const Input& input, int names_socket, const Options& options) {
     try {
-        return parse_in_sandbox(input, names_socket, options);
+        return options.look_up ? apply_changes(options, names_socket) : parse_in_sandbox(input, names_socket, options);
     } catch (const std::exception& e) {
         std::fprintf(stderr, "%s: could not be parsed: %s; check it for damage\n", input.main.name.c_str(), e.what());
         return kBadConfiguration;
@@ -347,6 +351,8 @@ void prepare_signals() {
     sigprocmask(SIG_UNBLOCK, &ours, nullptr);
 }
 
+int beside_resolver(const Input& input, const Options& options);
+
 int run(Options options) {
     Input input;
     input.main.name = options.file.empty() ? default_path() : options.file;
@@ -375,7 +381,11 @@ int run(Options options) {
         }
         input.running = std::move(*running);
     }
+    return beside_resolver(input, options);
+}
 
+// This process looks up names for a child, which does the work.
+int beside_resolver(const Input& input, const Options& options) {
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
         std::fprintf(stderr, "motet-config: no socket pair: %s\n", std::strerror(errno));
@@ -399,14 +409,16 @@ int run(Options options) {
     if (options.snapshot_fd >= 0) close(options.snapshot_fd);
     if (options.report_fd >= 0) close(options.report_fd);
     // What is left here is looking up names for a parser that may have been taken over by what it read.
-    if (const auto bare = sandbox::enter({.profile = sandbox::Profile::lookup, .user = "motet-config"}); !bare) {
+    setenv("RES_OPTIONS", "timeout:2 attempts:1", 0);      // before the first lookup: a dead name server must not hold us up
+    const sandbox::Options confined{.profile = sandbox::Profile::lookup, .user = "motet-config", .open_files_max = 8 * kLookupsAtOnce,
+                                    .start_threads = [&pair] { start_lookup_threads(pair[0]); }};
+    if (const auto bare = sandbox::enter(confined); !bare) {
         std::fprintf(stderr, "motet-config: %s\n", bare.error().text.c_str());
         return kCannot;
     }
-    setenv("RES_OPTIONS", "timeout:2 attempts:1", 0);      // before the first lookup: a dead name server must not hold us up
     SystemNames names;
     serve_names(pair[0], names);
-    close(pair[0]);                                        // so that nobody waits for an answer any more
+    shutdown(pair[0], SHUT_RDWR);                          // so that nobody waits for an answer any more
     for (;;) pause();                                      // until on_child_ended() or the alarm
 }
 
@@ -460,6 +472,7 @@ int main(int argc, char** argv) {
         return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
     }
     if (options.request != nullptr) return serve(options);
+    if (options.look_up) return beside_resolver({}, options);
     if (options.changes) return apply_changes(options);
     return options.check && options.snapshot_fd < 0 ? check(options) : run(options);
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libs/config/totem_settings.h"
 
@@ -12,10 +13,18 @@ namespace motet::reader {
 
 inline constexpr int kNamesTimeoutMs = 5'000;
 
+inline constexpr std::size_t kLookupsAtOnce = 32;
+
+struct Host {
+    std::string name;
+    config::IpVersion version = config::IpVersion::ipv4;
+};
+
 class Names {
 public:
     virtual ~Names() = default;
     virtual std::optional<std::string> address(std::string_view host, config::IpVersion version) = 0;   // numeric
+    virtual std::vector<std::string> addresses(const std::vector<Host>& hosts);   // of each; empty: it has none
     virtual std::optional<std::uint32_t> user(std::string_view name) = 0;
     virtual std::optional<std::uint32_t> group(std::string_view name) = 0;
 };
@@ -33,11 +42,14 @@ class RemoteNames final : public Names {
 public:
     explicit RemoteNames(int socket) : socket_(socket) {}
     std::optional<std::string> address(std::string_view host, config::IpVersion version) override;
+    // Side by side, both families too: what waits for a dead name server must not cost the names of /etc/hosts.
+    std::vector<std::string> addresses(const std::vector<Host>& hosts) override;
     std::optional<std::uint32_t> user(std::string_view name) override;
     std::optional<std::uint32_t> group(std::string_view name) override;
 
 private:
     std::optional<std::string> ask(char kind, char detail, std::string_view name);
+    std::optional<std::string> answer();
     int socket_;
     int left_ms_ = kNamesTimeoutMs;
 };
@@ -47,5 +59,7 @@ inline constexpr std::size_t kQuestionsMax = 4096;
 
 // Answers until the other side closes or has asked too much; refuses questions that are not well formed. The asker is not trusted.
 void serve_names(int socket, Names& names, std::size_t questions_max = kQuestionsMax);
+// Threads that do the same beside the caller, until the process ends; as many as can be had of kLookupsAtOnce.
+void start_lookup_threads(int socket);
 
 }  // namespace motet::reader

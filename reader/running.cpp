@@ -5,6 +5,7 @@
 #include "libs/config/key_access.h"
 #include "libs/config/live.h"
 #include "libs/config/totem_settings.h"
+#include "reader/host_names.h"
 
 namespace motet::reader {
 namespace {
@@ -24,11 +25,13 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     config::Snapshot public_part = fresh;  // the supervisor takes the key out of what it runs with
     public_part.erase("totem.key");
     report.encryption_changed = config::encryption_changed(*running, public_part);
-    const std::vector<config::Change> changed = config::changes(*running, public_part);
-    for (std::size_t i = 0; i < changed.size() && i < kChangesShown; ++i)
-        report.changes.push_back(config::describe(changed[i]));
-    if (changed.size() > kChangesShown)
-        report.changes.push_back("and " + std::to_string(changed.size() - kChangesShown) + " more changes");
+    std::vector<std::string>& lines = report.changes;
+    lines = address_changes(*running, fresh);
+    for (const config::Change& change : config::changes(*running, public_part)) lines.push_back(config::describe(change));
+    if (const std::size_t all = lines.size(); all > kChangesShown) {
+        lines.resize(kChangesShown);
+        lines.push_back("and " + std::to_string(all - kChangesShown) + " more changes");
+    }
     return report;
 }
 

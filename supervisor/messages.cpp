@@ -95,6 +95,7 @@ void Supervisor::on_message(std::size_t index, control::Message& message) {
             return;
         case control::Type::cancel_wait_for_all: cancel_owed_ = true; return cancel_wait_for_all();
         case control::Type::change: return reloads_.change(message.body);
+        case control::Type::look_up: return reloads_.look_up(message.body);
         case control::Type::shutdown: {
             const std::uint64_t code = message.as<control::Shutdown>().exit_code;
             MOTET_LOG(notice, "stopping: %s", text.c_str());

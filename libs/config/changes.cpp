@@ -5,6 +5,7 @@
 #include <charconv>
 #include <map>
 
+#include "libs/config/address.h"
 #include "libs/config/key_file.h"
 #include "libs/config/secrets.h"
 #include "libs/config/totem_settings.h"
@@ -34,6 +35,14 @@ std::map<NodeId, std::vector<std::string>> addresses(const Snapshot& snapshot) {
     std::map<NodeId, std::vector<std::string>> out;
     for (const NodeSettings& node : derive(snapshot).nodes) out[node.id] = node.addresses;
     return out;
+}
+
+// The same, but a peer's host name stands for whatever address it has.
+std::map<NodeId, std::vector<std::string>> names_or_addresses(Snapshot snapshot) {
+    const std::size_t nodes = derive(snapshot).nodes.size();
+    for (std::size_t i = 0; i < nodes; ++i)
+        for (std::size_t link = 0; link < kLinksMax && snapshot.number(kLocalPosition) != i; ++link) snapshot.erase(address_key(i, link));
+    return addresses(snapshot);
 }
 
 std::string on_link(const std::vector<std::string>& addresses, std::size_t link) { return link < addresses.size() ? addresses[link] : ""; }
@@ -169,7 +178,7 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
         out.findings.push_back({false, "nodelist", "this node would become node " + std::to_string(is) + " instead of " + std::to_string(was) +
                                                        ", which is not possible while it runs; give it its id " + std::to_string(was) + " back"});
     if (const TotemSettings was = derive(running); was.transport == Transport::rdma) {
-        if (addresses(running) != addresses(out.snapshot))
+        if (addresses(running) != addresses(out.snapshot) && names_or_addresses(running) != names_or_addresses(out.snapshot))
             out.findings.push_back({false, "nodelist", "nodes and addresses cannot change over rdma while the node runs; restart motet on all nodes to use them"});
         if (was.encrypted != derive(out.snapshot).encrypted)
             out.findings.push_back({false, "totem.crypto_cipher", "encryption over rdma cannot be turned on or off while the node runs; restart motet on all nodes to do it"});
@@ -226,12 +235,17 @@ std::string shared_settings(const Snapshot& snapshot) {
 
 bool moved(const Snapshot& before, const Snapshot& after) {
     const auto was = addresses(before), is = addresses(after);
+    const auto was_named = names_or_addresses(before), is_named = names_or_addresses(after);
     return std::any_of(was.begin(), was.end(), [&](const auto& node) {
         const auto now = is.find(node.first);
         if (now == is.end()) return false;
-        // A link that comes or goes is no move.
-        for (std::size_t link = 0; link < std::min(node.second.size(), now->second.size()); ++link)
-            if (!node.second[link].empty() && !now->second[link].empty() && node.second[link] != now->second[link]) return true;
+        // A link that comes or goes is no move, nor is a name that begins or ceases to resolve.
+        for (std::size_t link = 0; link < std::min(node.second.size(), now->second.size()); ++link) {
+            const std::string &from = node.second[link], &to = now->second[link];
+            if (from.empty() || to.empty() || from == to) continue;
+            if (parse_address(from) && parse_address(to)) return true;
+            if (!was_named.contains(node.first) || !is_named.contains(node.first) || on_link(was_named.at(node.first), link) != on_link(is_named.at(node.first), link)) return true;
+        }
         return false;
     });
 }

@@ -316,7 +316,9 @@ void Checks::node_addresses(std::size_t index) {
                 fail(key, "\"%.80s\" %s", text.c_str(), fault.c_str());
                 continue;
             }
-            fail(key, "\"%.80s\" is neither an IP address nor the name of a host; correct it or add the name to /etc/hosts", text.c_str());
+            // A peer without an address is one that is down. But nothing can be decided about a node without an id.
+            if (node.id != 0 || link != 0 || knet() || udps()) continue;
+            fail(key, "\"%.80s\" is neither an IP address nor the name of a host, and the node's id follows from it; correct it, add the name to /etc/hosts or write nodeid", text.c_str());
             found_.back().for_now = true;
             continue;
         }

@@ -137,6 +137,7 @@ void derive_nodes(const Snapshot& in, TotemSettings& out) {
             if (written.empty()) continue;
             node.addresses.resize(link + 1);
             node.addresses[link] = in.get_or(address_key(i, link), written);
+            if (!parse_address(written)) node.named |= static_cast<std::uint8_t>(1U << link);
         }
         node.id = set_or32(in, prefix + "nodeid", 0);
         if (node.id == 0 && out.transport != Transport::knet && !node.addresses.empty()) node.id = id_from(node.addresses[0], clear_high_bit);
@@ -241,6 +242,8 @@ const char* name(Transport transport) {
     }
     return "knet";
 }
+
+bool NodeSettings::unresolved(std::size_t link) const { return by_name(link) && !parse_address(addresses[link]); }
 
 std::string address_key(std::size_t node, std::size_t link) {
     return "motet.address." + std::to_string(node) + "." + std::to_string(link);

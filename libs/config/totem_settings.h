@@ -25,8 +25,12 @@ const char* name(Transport transport);   // as written in the file
 struct NodeSettings {
     NodeId id = 0;                        // given, or derived from the IPv4 address of link 0
     std::string name;                     // may be empty
-    std::vector<std::string> addresses;   // numeric, by link number; empty text: no such link
+    std::vector<std::string> addresses;   // by link number; numeric, or a peer's host name that does not resolve; empty text: no such link
     std::uint32_t votes = 1;
+    std::uint8_t named = 0;               // bit n: the file has a host name for link n
+
+    bool by_name(std::size_t link) const { return (named >> link & 1U) != 0; }
+    bool unresolved(std::size_t link) const;
 };
 
 // Link 0 as udp and udpu use it.

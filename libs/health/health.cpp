@@ -21,6 +21,8 @@ std::string about_absent(const Json& membership, const Json& member) {
         const bool up = flag_of(link, "connected", false);
         alone = alone && !up;
         if (number_of(link, "node") != number_of(member, "id")) continue;
+        if (flag_of(link, "unresolved", false))
+            return node + " is not in the ring: " + text_of(link, "cause") + "; correct that, or remove the node";
         if (up && number_of(link, "changed_ms_ago") > kJoinMs)
             return differs(" answers but does not join the ring: unless its links are bad, its nodelist may differ");
         if (!up && flag_of(link, "unauthenticated", false))

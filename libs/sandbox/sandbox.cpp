@@ -117,7 +117,7 @@ Status set_limits(const Options& options) {
     const bool worker = options.profile == Profile::worker || options.profile == Profile::metrics, membership = options.profile == Profile::membership || options.profile == Profile::membership_devices;
     std::vector<Limit> limits = {{RLIMIT_CORE, "core size", 0}, {RLIMIT_MSGQUEUE, "message queues", 0}};
     if (options.profile != Profile::admin) {   // which has threads to start, and log files of any length
-        limits.push_back({RLIMIT_NPROC, "processes", 0});
+        if (!options.start_threads) limits.push_back({RLIMIT_NPROC, "processes", 0});
         limits.push_back({RLIMIT_FSIZE, "file size", worker || options.profile == Profile::lookup ? 0 : kFileMax});
     }
     if (!membership) {   // which pins its memory and has its class already
@@ -203,14 +203,16 @@ Result<Report> enter(const Options& options) {
     if (getppid() != parent) return error("sandbox: the supervisor is gone");
 
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return error("sandbox: PR_SET_NO_NEW_PRIVS: %s", std::strerror(errno));
-    if (keeps_files(options.profile)) return report;
-    prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);   // Linux before 6.3: the filter alone refuses PROT_EXEC
-    const bool devices = options.profile == Profile::membership_devices;
-    landlock_everything(devices ? std::span<const Reachable>(kDevices) : std::span<const Reachable>(), report);
+    if (!keeps_files(options.profile)) {
+        prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);   // Linux before 6.3: the filter alone refuses PROT_EXEC
+        const bool devices = options.profile == Profile::membership_devices;
+        landlock_everything(devices ? std::span<const Reachable>(kDevices) : std::span<const Reachable>(), report);
+    }
     if (options.start_threads) {
         options.start_threads();
         if (const Status set = limit(RLIMIT_NPROC, "processes", 0); !set) return set.error();
     }
+    if (keeps_files(options.profile)) return report;
     if (!has_filter(options.profile) || !options.list) {
         report.missing.emplace_back(options.list ? "system-call list (built with sanitizers)" : "system-call list (not asked for)");
         return report;

@@ -38,6 +38,7 @@ constexpr Row kRows[] = {
     {Type::operation, Who::membership},
     {Type::config_taken, Who::membership},
     {Type::buffers, Who::membership},
+    {Type::look_up, Who::membership},
     // What clients have set through cmap.
     {Type::change, Who::administrator},
     {Type::access, Who::administrator},

@@ -49,16 +49,16 @@ Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
 }
 
 Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file,
-                                                 const std::string& node, Instant now, ByteView running,
-                                                 std::optional<ByteView> changes) {
+                                                 const std::string& node, Instant now, ByteView running, const char* mode,
+                                                 ByteView changes) {
     ConfigurationRun run;
     run.file_ = file;
     run.deadline_ = now + kLimit;
     run.snapshot_ = memory_with(running);
-    run.report_ = memory_with(changes.value_or(ByteView()));
+    run.report_ = memory_with(changes);
     if (!run.snapshot_ || !run.report_) return error("configuration: no memory for a snapshot: %s", std::strerror(errno));
     std::vector<std::string> arguments = {"--config", file, "--snapshot-fd", "3", "--report-fd", "4"};
-    if (!running.empty()) arguments.emplace_back(changes ? "--changes" : "--running");
+    if (mode != nullptr) arguments.emplace_back(mode);
     if (!node.empty()) arguments.insert(arguments.end(), {"--node", node});
     Result<Process> process = spawn({.program = libexec + "/motet-config",
                                      .arguments = arguments,

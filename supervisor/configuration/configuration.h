@@ -51,9 +51,9 @@ public:
     static constexpr Duration kLimit = seconds(10);
 
     // `running`: the encoded snapshot of the node that is to take the new one over while it runs; empty at the start.
-    // With `changes` that one is changed, and no file is read.
+    // `mode`: motet-config's option for what to do with it; `changes` are for the modes that read no file.
     static Result<ConfigurationRun> begin(const std::string& libexec, const std::string& file, const std::string& node, Instant now,
-                                          ByteView running = {}, std::optional<ByteView> changes = {});
+                                          ByteView running = {}, const char* mode = nullptr, ByteView changes = {});
     ConfigurationRun(ConfigurationRun&&) = default;
     ConfigurationRun& operator=(ConfigurationRun&&) = default;
 

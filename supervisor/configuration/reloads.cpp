@@ -77,8 +77,13 @@ void Reloads::change(ByteView keys) {
     if (!joins) add(std::move(task));
 }
 
+void Reloads::look_up(ByteView links) {
+    if (tasks_.empty()) add({Step::look_up, 0, Bytes(links.begin(), links.end())});
+}
+
 void Reloads::add(Task task) {
     if (children_.state().stopping()) return;
+    if (run_ && tasks_.front().step == Step::look_up) run_->give_up();
     if (tasks_.size() == kTasksMax) {
         MOTET_LOG(error, "a change of the configuration is dropped: %zu others wait for motet-config", kTasksMax);
         return;
@@ -110,13 +115,10 @@ void Reloads::begin(const Task& task) {
         MOTET_LOG(notice, "reading %s again", node_.config_file.c_str());
     }
     const Bytes running = node_.snapshot().encode();
-    const auto changes = task.step == Step::change ? std::optional<ByteView>(task.changes) : std::nullopt;
-    Result<ConfigurationRun> run =
-        ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now, running, changes);
-    if (!run) {
-        Reading failed{.errors = {run.error().text}};
-        return changes ? finish_change(std::move(failed)) : finish_prepare(task.number, std::move(failed));
-    }
+    const char* mode = task.step == Step::prepare ? "--running" : task.step == Step::change ? "--changes" : "--look-up";
+    Result<ConfigurationRun> run = ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now,
+                                                           running, mode, task.changes);
+    if (!run) return finish(task, {.errors = {run.error().text}});
     run_.emplace(std::move(*run));
     node_.watch(run_->pidfd(), Part::reloads, 0);
     node_.watch(run_->errors_fd(), Part::reloads, 1);
@@ -134,7 +136,7 @@ void Reloads::on_ready(const loop::Ready& ready) {
     run_.reset();
     const Task task = std::move(tasks_.front());
     tasks_.pop_front();
-    task.step == Step::change ? finish_change(std::move(*reading)) : finish_prepare(task.number, std::move(*reading));
+    finish(task, std::move(*reading));
     work();
 }
 
@@ -143,13 +145,15 @@ void Reloads::on_time() {
     if (node_.now >= taking_due_) on_taken({taking_, 0}, "membership has not confirmed it within 5 s");
 }
 
-void Reloads::finish_change(Reading reading) {
-    reading.log_problems();
-    if (!reading.configuration) return;
+void Reloads::finish(const Task& task, Reading reading) {
+    if (task.step == Step::prepare) return finish_prepare(task.number, std::move(reading));
+    const bool by_names = task.step == Step::look_up;
+    if (!by_names || !reading.early) reading.log_problems();
+    if (!reading.configuration || (by_names && reading.configuration->report.changes.empty())) return;
     node_.configuration = std::move(*reading.configuration);
     put_into_force_();
     for (const std::string& change : node_.configuration.report.changes)
-        MOTET_LOG(notice, "changed by a client: %s", change.c_str());
+        MOTET_LOG(notice, "%s: %s", by_names ? "a host name has another address" : "changed by a client", change.c_str());
     if (!node_.configuration.report.changes.empty()) (void)spread(0, true);
 }
 

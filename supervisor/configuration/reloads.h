@@ -24,6 +24,8 @@ public:
     void commit(std::uint64_t number) { add({Step::commit, number}); }
     void discard(std::uint64_t number) { add({Step::discard, number}); }
     void change(ByteView keys);
+    // Host names of links that are down. It gives way to all of the above; membership asks again.
+    void look_up(ByteView links);
 
     // The ring is asked to reload, as a client would.
     void on_hup();
@@ -47,7 +49,7 @@ public:
     void resume();
 
 private:
-    enum class Step : std::uint8_t { prepare, commit, discard, change };
+    enum class Step : std::uint8_t { prepare, commit, discard, change, look_up };
     struct Task {
         Step step = Step::prepare;
         std::uint64_t number = 0;
@@ -69,8 +71,8 @@ private:
     void add(Task task);
     void work();
     void begin(const Task& task);
+    void finish(const Task& task, Reading reading);
     void finish_prepare(std::uint64_t number, Reading reading);
-    void finish_change(Reading reading);
     void refuse(std::uint64_t number, const std::string& why);
     void switch_over(std::uint64_t number);
     void look_after_key();

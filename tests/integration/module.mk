@@ -22,6 +22,7 @@ integration_tests = \
 	tests/integration/fencing.py \
 	tests/integration/foreign_service.py \
 	tests/integration/garbage.py \
+	tests/integration/host_names.py \
 	tests/integration/hostile_client.py \
 	tests/integration/hostile_worker.py \
 	tests/integration/inline_key.py \

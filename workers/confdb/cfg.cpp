@@ -213,6 +213,7 @@ static bool has_links(config::Transport transport) { return transport == config:
 // What membership publishes about a link, else what its being a member says.
 LinkView Core::link_to(const config::NodeSettings& node, unsigned link) const {
     if (node.id == self_) return {true, true, 65535};
+    if (node.unresolved(link)) return {true, false, 0};
     if (has_links(settings_.transport)) return world_.link(node.id, link).value_or(LinkView{true, is_member(node.id), 0});
     constexpr std::uint32_t kFrameHeader = 90;   // what Corosync takes off
     return {true, is_member(node.id), settings_.netmtu - std::min(settings_.netmtu, kFrameHeader)};

@@ -152,6 +152,14 @@ Link::Peer* Link::holder(Ticket ticket) {
     return it == peers_.end() ? nullptr : &*it;
 }
 
+void Link::set_address(NodeId id, const std::string& address) {
+    Peer* const peer = find(id);
+    if (peer == nullptr || peer->address == address) return;
+    peer->address = address;
+    if (open_) act(*peer, Query::Do::abandon, {});
+    peer->query.reset();
+}
+
 void Link::act(Peer& peer, Query::Do what, Instant now) {
     bool possible = true;
     switch (what) {

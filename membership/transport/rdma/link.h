@@ -83,6 +83,8 @@ public:
 
     // The key of this slot goes.
     void drop_key(unsigned slot);
+    std::size_t number() const { return config_.number; }
+    void set_address(NodeId id, const std::string& address);   // of a peer
     void set_probe_period(Duration period) { config_.probe_period = period; }
 
     bool up() const { return open_ && !port_down_; }

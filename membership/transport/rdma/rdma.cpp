@@ -120,10 +120,18 @@ public:
     }
     Status reconfigure(const Configs& all, int key) override {
         const RdmaConfig& wanted = all.rdma;
-        if (wanted.nodes != config_.nodes) return error("nodes and addresses cannot change over rdma while the node runs; restart motet to use them");
+        // Only a peer's address may, as it does with its host name.
+        const auto stays = [this](const RdmaConfig::Node& a, const RdmaConfig::Node& b) {
+            return a.id == config_.self ? a == b : a.id == b.id && a.addresses.size() == b.addresses.size();
+        };
+        if (!std::ranges::equal(wanted.nodes, config_.nodes, stays)) return error("nodes and addresses cannot change over rdma while the node runs; restart motet to use them");
         if (wanted.encrypted != config_.encrypted || (key >= 0 && !config_.encrypted)) return install_key({.cipher = "none"}, -1);
         if (key >= 0)
             if (const Status installed = install_key({.cipher = "aes256"}, key); !installed) return installed;
+        config_.nodes = wanted.nodes;
+        for (Watched& w : links_)
+            for (const RdmaConfig::Node& node : wanted.nodes)
+                if (w.link->number() < node.addresses.size()) w.link->set_address(node.id, node.addresses[w.link->number()]);
         config_.probe_period = wanted.probe_period;
         for (Watched& w : links_) w.link->set_probe_period(wanted.probe_period);
         return Done{};

@@ -104,6 +104,7 @@ public:
     Status open() {
         Address own;
         for (const Peer& node : config_.nodes) {
+            if (node.address.empty()) continue;
             Result<Address> address = parse_address(node.address, config_.port);
             if (!address) return error("node %u: %s", node.id, address.error().text.c_str());
             if (node.id == config_.self) own = *address;
@@ -124,6 +125,7 @@ public:
         std::vector<Remote> peers;
         Address own, before;
         for (const Peer& node : config.nodes) {
+            if (node.address.empty()) continue;
             Result<Address> address = parse_address(node.address, config_.port);
             if (!address) return error("node %u: %s", node.id, address.error().text.c_str());
             if (node.id == config_.self) own = *address;
@@ -289,7 +291,8 @@ Received Udp::receive(const std::function<void(ByteView)>& handler) {
                 ++counters_.dropped_truncated;
                 continue;
             }
-            if (config_.block_unlisted && !config_.use_multicast) {
+            // A node without an address must not be heard: no token could be sent to it, and no ring would form.
+            if ((config_.block_unlisted && !config_.use_multicast) || peers_.size() + 1 < config_.nodes.size()) {
                 Address from;
                 std::memcpy(&from.storage, &names[i], sizeof names[i]);
                 from.length = m.msg_namelen;

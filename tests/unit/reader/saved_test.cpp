@@ -312,10 +312,13 @@ TEST(Saved, NamesOnLoopbackAreNotedAndNamesWithoutAddressAreForNow) {
     EXPECT_TRUE(loopback.ok);
     EXPECT_NE(loopback.said.find("alpha is 127.0.1.1 here, and that is a loopback address"), std::string::npos)
         << loopback.said;
-    const Outcome unknown = read("motet.yaml", replaced(kYaml, "192.0.2.2", "gamma"));
+    const Outcome peer = read("motet.yaml", replaced(kYaml, "192.0.2.2", "gamma"));
+    EXPECT_TRUE(peer.ok);
+    EXPECT_NE(peer.said.find("\"gamma\" does not resolve"), std::string::npos) << peer.said;
+    const Outcome unknown = read("motet.yaml", replaced(kYaml, "192.0.2.1", "gamma"));
     EXPECT_FALSE(unknown.ok);
     EXPECT_TRUE(unknown.for_now) << unknown.said;
-    EXPECT_FALSE(read("motet.yaml", replaced(replaced(kYaml, "192.0.2.2", "gamma"), "version: 2", "version: 3")).for_now);
+    EXPECT_FALSE(read("motet.yaml", replaced(replaced(kYaml, "192.0.2.1", "gamma"), "version: 2", "version: 3")).for_now);
 }
 
 TEST(Saved, AMachineOutsideTheClusterMayCheckItsFile) {

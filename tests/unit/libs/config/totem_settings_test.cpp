@@ -278,6 +278,7 @@ TEST(TotemSettings, WhatTheChecksRefuseIsRefused) {
     EXPECT_NE(failure(unencrypted).find("allow_unencrypted: yes"), std::string::npos);
     Snapshot unresolved = cluster(2);
     unresolved.set("nodelist.node.1.ring0_addr", "beta");
+    unresolved.erase("nodelist.node.1.nodeid");
     EXPECT_NE(failure(unresolved).find("/etc/hosts"), std::string::npos);
     EXPECT_NE(failure(cluster(0)).find("no nodes"), std::string::npos);
     EXPECT_EQ(settings(cluster(kNodesMax - 130)).nodes.size(), kNodesMax - 130);

@@ -284,10 +284,19 @@ TEST_F(RdmaTransport, ChangesItsKeyInThreeSteps) {
     close(good), close(bad);
 }
 
-TEST_F(RdmaTransport, SaysWhatCannotChangeWhileItRuns) {
+TEST_F(RdmaTransport, FollowsAPeerToAnotherAddress) {
     const auto transport = make(true);
     RdmaConfig moved = config_;
     moved.nodes[1].addresses[0] = "10.0.0.9";
+    ASSERT_TRUE(transport->reconfigure({.rdma = moved}, -1));
+    transport->on_time(Instant{} + seconds(2));
+    EXPECT_EQ(transport->links()[0].address, "10.0.0.9");
+}
+
+TEST_F(RdmaTransport, SaysWhatCannotChangeWhileItRuns) {
+    const auto transport = make(true);
+    RdmaConfig moved = config_;
+    moved.nodes[0].addresses[0] = "10.0.0.9";
     const Status refused = transport->reconfigure({.rdma = moved}, -1);
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().text.find("restart motet"), std::string::npos);

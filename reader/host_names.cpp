@@ -1,0 +1,133 @@
+#include "reader/host_names.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "libs/config/address.h"
+
+namespace motet::reader {
+namespace {
+
+// Gives addresses to names, but none that the checks would refuse.
+class Giver {
+public:
+    explicit Giver(config::Snapshot& snapshot) : snapshot_(snapshot) {
+        for (const config::NodeSettings& node : config::derive(snapshot).nodes)
+            for (std::size_t link = 0; link < node.addresses.size(); ++link)
+                if (const auto address = config::parse_address(node.addresses[link])) note(link, *address);
+    }
+
+    bool give(const HostName& host, const std::string& text) {
+        const auto address = config::parse_address(text);
+        if (!address || address->unspecified() || address->multicast() || address->broadcast()) return false;
+        const auto other = on_link_.find(host.link);
+        // A loopback address among others is what a resolver makes up, and never a peer's.
+        if (other != on_link_.end() &&
+            (other->second.ipv6 != address->ipv6 || (address->loopback() && !other->second.loopback())))
+            return false;
+        if (std::ranges::count(taken_, *address) != 0) return false;
+        note(host.link, *address);
+        snapshot_.set(config::address_key(host.node, host.link), text);
+        return true;
+    }
+
+private:
+    void note(std::size_t link, const config::Address& address) {
+        taken_.push_back(address);
+        on_link_.emplace(link, address);
+    }
+
+    config::Snapshot& snapshot_;
+    std::vector<config::Address> taken_;
+    std::map<std::size_t, config::Address> on_link_;  // the first of each
+};
+
+// By name, for places in the list change.
+std::map<std::string, std::string> addresses_in(const config::Snapshot& snapshot) {
+    std::map<std::string, std::string> out;
+    for (const HostName& host : host_names(snapshot)) out[host.name] = host.address;
+    return out;
+}
+
+// A node whose id follows from its address would be another node at another one.
+std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down, std::size_t local) {
+    std::set<std::pair<NodeId, std::size_t>> links;
+    for (Reader in(down); in.ok() && in.remaining() != 0;) {
+        const NodeId id = in.u32();
+        links.emplace(id, in.u8());
+    }
+    std::vector<HostName> hosts = host_names(running);
+    std::erase_if(hosts, [&](const HostName& host) {
+        return host.node == local || !links.contains({host.id, host.link}) ||
+               running.get(config::derived_id_key(host.node));
+    });
+    return hosts;
+}
+
+}  // namespace
+
+std::string HostName::key() const {
+    return "nodelist.node." + std::to_string(node) + ".ring" + std::to_string(link) + "_addr";
+}
+
+std::vector<HostName> host_names(const config::Snapshot& snapshot) {
+    const std::vector<config::NodeSettings> nodes = config::derive(snapshot).nodes;
+    std::vector<HostName> out;
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+        for (std::size_t link = 0; link < nodes[i].addresses.size(); ++link) {
+            if (!nodes[i].by_name(link)) continue;
+            HostName& host = out.emplace_back(HostName{i, link, nodes[i].id, {}, {}});
+            host.name = snapshot.get_or(host.key(), "");
+            host.address = snapshot.get_or(config::address_key(i, link), "");
+        }
+    }
+    return out;
+}
+
+std::vector<HostName> keep_addresses(const config::Snapshot& running, config::Snapshot& fresh) {
+    std::map<std::string, std::string> last = addresses_in(running);
+    std::vector<HostName> kept;
+    Giver giver(fresh);
+    for (HostName host : host_names(fresh)) {
+        if (!host.address.empty() || !giver.give(host, last[host.name])) continue;
+        host.address = last[host.name];
+        kept.push_back(std::move(host));
+    }
+    return kept;
+}
+
+config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Names& names) {
+    const std::vector<config::NodeSettings> nodes = config::derive(running).nodes;
+    const std::uint64_t local = running.number_or(config::kLocalPosition, UINT64_MAX);
+    if (local >= nodes.size()) return running;
+    const std::vector<std::string>& own = nodes[static_cast<std::size_t>(local)].addresses;
+    const std::vector<HostName> hosts = asked_for(running, down, static_cast<std::size_t>(local));
+    std::vector<Host> questions;
+    for (const HostName& host : hosts) {
+        const bool ipv6 = host.link < own.size() && own[host.link].find(':') != std::string::npos;
+        questions.push_back({host.name, ipv6 ? config::IpVersion::ipv6 : config::IpVersion::ipv4});
+        running.erase(config::address_key(host.node, host.link));
+    }
+    const std::vector<std::string> found = names.addresses(questions);
+    // What names say now comes first: two of them may have exchanged their addresses.
+    Giver giver(running);
+    std::vector<HostName> without;
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (!giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
+    for (const HostName& host : without) giver.give(host, host.address);
+    return running;
+}
+
+std::vector<std::string> address_changes(const config::Snapshot& before, const config::Snapshot& after) {
+    const auto shown = [](const std::string& address) { return address.empty() ? "no address" : address; };
+    const std::map<std::string, std::string> last = addresses_in(before);
+    std::vector<std::string> out;
+    for (const HostName& host : host_names(after))
+        if (const auto was = last.find(host.name); was != last.end() && was->second != host.address)
+            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
+                          "): " + shown(was->second) + " -> " + shown(host.address));
+    return out;
+}
+
+}  // namespace motet::reader
