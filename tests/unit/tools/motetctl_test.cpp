@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "libs/health/health.h"
 #include "libs/base/json.h"
 #include "tools/motetctl/request.h"
 #include "tools/motetctl/view/text.h"
