@@ -48,6 +48,7 @@ def grows(site: Site) -> None:
     does(site, 1, "create", "--start", *three)
     health(site, 3, 0)
     site.edit(2, "nodelist:\n", "# the racks\nnodelist:\n")
+    does(site, 2, "apply")
     dry = site.report(2, "node", "add", "--dry-run", "d=10.9.0.4")
     checks.that("a dry run tells change and quorum", "3 of 4" in dry["quorum"][0] and not site.file(4).exists(), dry)
     does(site, 2, "node", "add", "d=10.9.0.4")
@@ -69,7 +70,7 @@ def misses_changes(site: Site) -> None:
     site.off(4)
     old = site.key(1).read_bytes()
     does(site, 3, "key", "rotate")
-    checks.that("the old key is kept", [path.read_bytes() for path in site.key(2).parent.glob("authkey.old-*")] == [old])
+    checks.that("the old key is gone", old not in [path.read_bytes() for path in site.key(2).parent.iterdir()])
     # The old key is answered for 200 ms more. A node that gets such an answer stops asking, and then nobody sees its key.
     time.sleep(0.5)
     site.on(4)
@@ -90,6 +91,38 @@ def misses_changes(site: Site) -> None:
     refuses(site, 1, "would cost quorum", "node", "add", "e=10.9.0.5")
     does(site, 1, "node", "replace", "c", "e=10.9.0.5")
     checks.that("a new name has a new id", site.ring(1) == [1, 2, 6] and site.alike(1, 2, 5), site.ring(1))
+
+
+def takes_back(site: Site) -> None:
+    """What a node has of its own stays, and what cannot work is refused or taken back."""
+    own = "metrics:\n  listen: 127.0.0.1:19664\n"
+    site.file(2).write_text(site.file(2).read_text() + own)
+    site.edit(1, "  token: 2000\n", "  token: 2100\n")
+    checks.that("a node's own settings are named", "b keeps its own metrics.listen" in does(site, 1, "apply"))
+    does(site, 1, "key", "rotate")
+    checks.that("and stay", own in site.file(2).read_text() and "token: 2100" in site.file(2).read_text(), site.file(2).read_text())
+    does(site, 1, "apply", "--overwrite")
+    site.edit(1, "10.9.0.2", "10.9.0.22")
+    refuses(site, 1, "does not have the address", "apply")
+    health(site, 1, 1, "motetctl apply")
+    site.edit(1, "10.9.0.22", "10.9.0.2")
+    site.edit(1, 'cluster_name: "motet"', 'cluster_name: "other"')
+    refuses(site, 1, "would not meet the others", "apply")
+    site.edit(1, 'cluster_name: "other"', 'cluster_name: "motet"')
+
+
+def restarts(site: Site) -> None:
+    """From knet to udps in one command, and the whole cluster down and up."""
+    site.wipe()
+    does(site, 1, "create", "--start", "--transport", "knet", "a=10.9.0.1", "b=10.9.0.2", "c=10.9.0.3")
+    site.edit(2, "transport: knet", "transport: udps")
+    does(site, 2, "apply", "--restart")
+    transports = [site.report(n, "status")["membership"]["transport"] for n in (1, 2, 3)]
+    checks.that("all speak udps", site.alike(1, 2, 3) and all(one.startswith("udps") for one in transports), transports)
+    for word, state in (("stop", "stopped"), ("start", "good"), ("restart", "good")):
+        does(site, 3, "cluster", word)
+        rows = site.report(1, "cluster", "status")["nodes"]
+        checks.that(f"all are {state}", [row["health"] for row in rows] == [state] * 3, rows)
 
 
 def shrinks(site: Site) -> None:
@@ -156,6 +189,6 @@ def lists(site: Site) -> None:
 
 
 with Site(5) as machines:
-    for part in (lists, grows, misses_changes, shrinks, tells, migrated):
+    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts):
         part(machines)
 checks.end()

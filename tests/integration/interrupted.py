@@ -41,14 +41,16 @@ def interrupted(checks: Checks, site: Site, name: str, moment: int) -> bool:
     if first.returncode != -signal.SIGKILL:
         checks.that(f"{name} succeeds undisturbed", first.returncode == 0, first.stdout + first.stderr)
         return False
+    told = {n: site.troubles(n) for n in set(after) & {1, 2, 3} if name != "create"}
+    checks.that("every node says that it has not finished", all("has not finished" in text for text in told.values()), told)
     again = site.ctl(1, *words)
     good = again.returncode == 0 and site.alike(*after) and all(len(site.ring(n)) == len(after) for n in after)
     checks.that(f"{name}, killed at moment {moment}, is finished by a second run", good, again.stdout + again.stderr)
     losses = [loss for n in after for loss in site.losses(n)]
     checks.steady("and quorum was never lost", not losses, losses)
     if name == "rotate":
-        kept = all(first_key in [path.read_bytes() for path in site.key(n).parent.iterdir()] for n in after)
-        checks.that("nor the first key", kept)
+        kept = [path for n in after for path in site.key(n).parent.iterdir() if path.read_bytes() == first_key]
+        checks.that("and the first key is gone", not kept, kept)
     return True
 
 

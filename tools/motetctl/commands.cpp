@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "libs/health/health.h"
-#include "tools/motetctl/change/change.h"
+#include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/create.h"
 #include "tools/motetctl/confdb/confdb.h"
 #include "tools/motetctl/config/config.h"
@@ -69,7 +69,10 @@ int run_health(const Invocation& invocation) {
 int run_words(const Invocation& invocation);
 int run_synopsis(const Invocation& invocation);
 
-constexpr std::string_view kChanging = "--dry-run --force";
+constexpr std::string_view kChanging =
+    "--dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --force";
+constexpr std::string_view kApplying =
+    "--restart --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --force";
 constexpr std::array kCommands{
     Command{"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
             "this node, its ring, members, processes, and what needs attention"},
@@ -92,10 +95,12 @@ constexpr std::array kCommands{
     Command{"report", run_report, "[FILE]", "one archive about all nodes for whoever is asked for help, without keys", "",
             "", true},
     Command{"create", run_create, "NODE...", "configuration and key of a new cluster; with --start the running cluster", "",
-            "--name --transport --directory --replace --start --dry-run", true},
-    Command{"apply", run_apply, "[FILE]", "put an edited file into force on all nodes", "", kChanging, true},
-    Command{"node", run_node, "NODE...", "change the nodes of the cluster", "add remove replace", kChanging, true},
+            "--name --transport --directory --replace --start --drop-resources --dry-run", true},
+    Command{"apply", run_apply, "[FILE]", "put an edited file into force on all nodes", "", kApplying, true},
+    Command{"node", run_node, "[NODE]...", "change the nodes of the cluster", "add remove replace reset", kChanging, true},
     Command{"key", run_key, "", "give all nodes a new key", "rotate", kChanging, true},
+    Command{"cluster", run_cluster, "", "all nodes at once, with their Pacemaker", "status start stop restart", kChanging,
+            true},
     Command{"config", run_config, "[ARGUMENT]...", "explain keys, check and convert files", "explain check convert default",
             "--node", true},
     Command{"lock", run_lock, "NAME -- COMMAND", "run a command on one node at a time", "",

@@ -6,9 +6,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <map>
+#include <sstream>
 
 #include "libs/base/unique_fd.h"
 #include "libs/config/default_file.h"
@@ -30,6 +33,61 @@ std::string from_environment(const char* name) {
     return value == nullptr ? "" : value;
 }
 
+Status put_file(const std::string& path, std::string_view contents, mode_t mode, bool secret) {
+    std::error_code problem;
+    fs::path target = fs::weakly_canonical(fs::absolute(path, problem), problem);
+    if (problem) target = path;
+    if (mkdir(target.parent_path().c_str(), 0755) != 0 && errno != EEXIST) return failure(target.parent_path());
+    // Always the same name, so that an interrupted attempt leaves nothing that the next does not take away.
+    const std::string fresh = target.parent_path() / ("." + target.filename().string() + ".new");
+    (void)unlink(fresh.c_str());
+    const UniqueFd file(open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    struct stat old {};
+    struct stat around {};
+    const bool had = stat(target.c_str(), &old) == 0 &&
+                     (!secret || (stat(target.parent_path().c_str(), &around) == 0 && around.st_uid == old.st_uid));
+    if (!file || (had && fchown(file.get(), old.st_uid, secret ? getegid() : old.st_gid) != 0) ||
+        fchmod(file.get(), !had ? mode : old.st_mode & (secret ? 0600 : 0777)) != 0 ||
+        write(file.get(), contents.data(), contents.size()) != static_cast<ssize_t>(contents.size()) ||
+        fsync(file.get()) != 0 || rename(fresh.c_str(), target.c_str()) != 0) {
+        const Error why = failure(path);
+        (void)unlink(fresh.c_str());
+        return why;
+    }
+    const UniqueFd folder(open(target.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!folder || fsync(folder.get()) != 0) return failure(path);
+    return Done{};
+}
+
+// The value of an option in COROSYNC_OPTIONS or MOTET_OPTIONS, from the files that the unit reads.
+std::string from_unit(const std::string& option, const std::string& letter = "") {
+    std::map<std::string, std::string> variables;
+    for (const char* path : {"/etc/sysconfig/corosync", "/etc/default/corosync", "/etc/default/motet"}) {
+        const Result<std::string> text = read_file(path);
+        std::istringstream lines(text ? *text : "");
+        for (std::string name, value; std::getline(lines >> std::ws, value);) {
+            name = value.substr(0, value.find_first_of("= \t"));
+            std::ranges::replace_if(
+                value, [](char c) { return c == '"' || c == '\'' || c == '='; }, ' ');
+            variables[name] = value;
+        }
+    }
+    std::istringstream words(variables["COROSYNC_OPTIONS"] + " " + variables["MOTET_OPTIONS"]);
+    std::string found;
+    for (std::string word; words >> word;) {
+        if (word == option || word == letter)
+            words >> found;
+        else if (!letter.empty() && word.starts_with(letter))
+            found = word.substr(letter.size());
+    }
+    return found;
+}
+
+std::string named_config() {
+    const std::string named = from_environment("MOTET_CONFIG");
+    return named.empty() ? from_unit("--config", "-c") : named;
+}
+
 }  // namespace
 
 Result<std::string> read_file(const std::string& path, std::size_t most) {
@@ -45,35 +103,10 @@ Result<std::string> read_file(const std::string& path, std::size_t most) {
 }
 
 Status replace_file(const std::string& path, std::string_view contents, mode_t mode) {
-    std::error_code problem;
-    fs::path target = fs::weakly_canonical(fs::absolute(path, problem), problem);
-    if (problem) target = path;
-    if (mkdir(target.parent_path().c_str(), 0755) != 0 && errno != EEXIST) return failure(target.parent_path());
-    // Always the same name, so that an interrupted attempt leaves nothing that the next does not take away.
-    const std::string fresh = target.parent_path() / ("." + target.filename().string() + ".new");
-    (void)unlink(fresh.c_str());
-    const UniqueFd file(open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    struct stat old {};
-    const bool had = stat(target.c_str(), &old) == 0;
-    if (!file || (had && fchown(file.get(), old.st_uid, old.st_gid) != 0) ||
-        fchmod(file.get(), had ? old.st_mode & 0777 : mode) != 0 ||
-        write(file.get(), contents.data(), contents.size()) != static_cast<ssize_t>(contents.size()) ||
-        fsync(file.get()) != 0 || rename(fresh.c_str(), target.c_str()) != 0) {
-        const Error why = failure(path);
-        (void)unlink(fresh.c_str());
-        return why;
-    }
-    const UniqueFd folder(open(target.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!folder || fsync(folder.get()) != 0) return failure(path);
-    return Done{};
+    return put_file(path, contents, mode, false);
 }
 
-Status keep_key(const std::string& path) {
-    if (access(path.c_str(), F_OK) != 0) return Done{};
-    const Result<std::string> key = read_file(path);
-    if (!key) return key.error();
-    return replace_file(path + ".old-" + config::key_fingerprint(as_bytes(*key)), *key, 0400);
-}
+Status write_secret(const std::string& path, std::string_view contents) { return put_file(path, contents, 0600, true); }
 
 Result<std::string> new_key() {
     std::string key(kKeyBytes, '\0');
@@ -94,19 +127,25 @@ Scratch::~Scratch() {
 bool under_proxmox() { return access("/usr/bin/pmxcfs", F_OK) == 0; }
 
 std::string config_at_rest() {
-    const std::string named = from_environment("MOTET_CONFIG");
+    const std::string named = named_config();
     return named.empty() ? config::default_file() : access(named.c_str(), F_OK) == 0 ? named : "";
 }
 
 std::string place_for_config(bool yaml) {
-    const std::string named = from_environment("MOTET_CONFIG");
+    const std::string named = named_config();
     return !named.empty() ? named
            : yaml         ? MOTET_SYSCONFDIR "/motet/motet.yaml"
                           : MOTET_SYSCONFDIR "/corosync/corosync.conf";
 }
 
+std::vector<std::string> fallback_configs() {
+    return named_config().empty() ? std::vector{place_for_config(true), place_for_config(false)}
+                                  : std::vector<std::string>();
+}
+
 std::string state_dir_at_rest() {
     if (std::string named = from_environment("MOTET_STATE_DIR"); !named.empty()) return named;
+    if (std::string named = from_unit("--state-dir"); !named.empty()) return named;
     const Result<std::string> text = read_file(config_at_rest());
     if (!text || text->find("state_dir") == std::string::npos) return MOTET_STATEDIR;
     const Result<config::Snapshot> config = compile(*text, config_at_rest(), 0);

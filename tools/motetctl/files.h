@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
@@ -21,8 +22,9 @@ Result<std::string> read_file(const std::string& path, std::size_t most = kFileB
 // permissions, and a link stays a link; a new one gets `mode`.
 Status replace_file(const std::string& path, std::string_view contents, mode_t mode);
 
-// Keeps the key that is there beside it, under a name that no other key has.
-Status keep_key(const std::string& path);
+// The same for whatever holds a key, or may: only its owner can read it, whatever stood there before. That is this user, or
+// the one who owns the file and its folder, as motet may run as that user.
+Status write_secret(const std::string& path, std::string_view contents);
 Result<std::string> new_key();
 
 // A folder that only this user can enter; it goes with all that is in it.
@@ -39,13 +41,13 @@ private:
 };
 
 bool under_proxmox();
-inline constexpr const char* kUnderProxmox =
-    "Proxmox VE keeps this cluster's files itself: use pvecm (create, add, delnode), or edit /etc/pve/corosync.conf. "
-    "Nothing was changed";
 
-// Where they are when Motet does not run to tell: $MOTET_CONFIG and $MOTET_STATE_DIR, else the usual places.
+// Where they are when Motet does not run to tell: $MOTET_CONFIG and $MOTET_STATE_DIR, else what the options of
+// its unit name, else the usual places.
 std::string config_at_rest();  // empty: there is none
 std::string place_for_config(bool yaml);
+// Those that motet would choose from; none if one is named.
+std::vector<std::string> fallback_configs();
 std::string state_dir_at_rest();
 
 }  // namespace motet::ctl

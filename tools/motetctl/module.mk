@@ -5,8 +5,15 @@ tools_libmotetctl_la_SOURCES = tools/motetctl/view/text.cpp tools/motetctl/view/
 	tools/motetctl/view/why.cpp tools/motetctl/view/why.h tools/motetctl/view/old_events.cpp tools/motetctl/view/old_events.h \
 	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/view/timing.cpp tools/motetctl/view/timing.h \
 	tools/motetctl/view/values.cpp tools/motetctl/view/values.h tools/motetctl/view/top.cpp tools/motetctl/view/top.h
-tools_libmotetctl_la_SOURCES += tools/motetctl/config/file_edit.cpp tools/motetctl/config/file_edit.h \
-	tools/motetctl/change/quorum_rule.cpp tools/motetctl/change/quorum_rule.h
+tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/motetctl/change/quorum_rule.h \
+	tools/motetctl/change/settings.cpp tools/motetctl/change/settings.h \
+	tools/motetctl/change/survey.cpp tools/motetctl/change/survey.h \
+	tools/motetctl/change/wanted.cpp tools/motetctl/change/wanted.h \
+	tools/motetctl/change/node_files.cpp tools/motetctl/change/node_files.h \
+	tools/motetctl/change/services.cpp tools/motetctl/change/services.h \
+	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
+	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
+	tools/motetctl/change/agents.h tools/motetctl/change/request.h
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
@@ -23,9 +30,16 @@ motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confd
 motetctl_LDADD += libs/client/libconfdb.la libs/client/libcorosync_common.la -lpthread
 motetctl_SOURCES += tools/motetctl/sam/sam.cpp tools/motetctl/sam/sam.h tools/motetctl/sam/sam_run.cpp tools/motetctl/sam/sam_run.h libs/client/sam/api.cpp
 motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/client/libcmap.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
-motetctl_SOURCES += tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h tools/motetctl/change/change.cpp tools/motetctl/change/change.h \
-	tools/motetctl/change/change_commands.cpp tools/motetctl/commands.cpp tools/motetctl/commands.h tools/motetctl/files.cpp tools/motetctl/files.h \
-	tools/motetctl/view/report.cpp tools/motetctl/remote/site.cpp tools/motetctl/remote/site.h
+motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
+	tools/motetctl/files.cpp tools/motetctl/files.h \
+	tools/motetctl/change/commands.cpp tools/motetctl/change/commands.h \
+	tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h \
+	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
+	tools/motetctl/remote/own_files.cpp tools/motetctl/remote/own_files.h \
+	tools/motetctl/remote/pacemaker.cpp tools/motetctl/remote/pacemaker.h \
+	tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \
+	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
+	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/view/report_parts.cpp
 motetctl_LDADD += libs/client/libcfg.la
 # Flags of its own, so that the library's source is not shared with libtool's objects.

@@ -41,36 +41,23 @@ Running start(const Program& program, Outcome& outcome) {
         failed = errno;
     UniqueFd output(ends[0]);
     const UniqueFd theirs(ends[1]);
-    if (failed == 0) {
-        posix_spawn_file_actions_t actions;
-        posix_spawn_file_actions_init(&actions);
-        posix_spawn_file_actions_adddup2(&actions, input.get(), STDIN_FILENO);
-        posix_spawn_file_actions_adddup2(&actions, theirs.get(), STDOUT_FILENO);
-        posix_spawn_file_actions_adddup2(&actions, running.errors.get(), STDERR_FILENO);
-        std::vector<std::string> words = program.words;
-        std::vector<char*> argv(words.size() + 1);
-        std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
-        failed = posix_spawnp(&running.pid, argv[0], &actions, nullptr, argv.data(), environ);
-        posix_spawn_file_actions_destroy(&actions);
-    }
-    if (failed == 0)
+    const Result<pid_t> pid = failed == 0 ? spawn(program.words, input.get(), theirs.get(), running.errors.get())
+                                          : Error{program.words[0] + " cannot be started: " + std::strerror(failed)};
+    if (pid) {
+        running.pid = *pid;
         running.output = std::move(output);
-    else
-        outcome.errors = program.words[0] + " cannot be started: " + std::strerror(failed);
+    } else {
+        outcome.errors = pid.error().text;
+    }
     return running;
 }
 
 void finish(Running& running, Outcome& outcome, const char* why_ended) {
     running.output = UniqueFd();
     if (why_ended != nullptr) kill(running.pid, SIGKILL);
-    int status = 0;
-    while (waitpid(running.pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    outcome.errors.resize(kErrorsMax);
-    outcome.errors.resize(
-        static_cast<std::size_t>(std::max<ssize_t>(pread(running.errors.get(), outcome.errors.data(), kErrorsMax, 0), 0)));
-    if (why_ended != nullptr) outcome.errors += std::string("\n") + why_ended;
-    if (why_ended == nullptr && WIFEXITED(status)) outcome.status = WEXITSTATUS(status);
+    const Outcome end = collect(running.pid, running.errors.get());
+    outcome.errors = why_ended == nullptr ? end.errors : end.errors + "\n" + why_ended;
+    if (why_ended == nullptr) outcome.status = end.status;
 }
 
 void take(Running& running, Outcome& outcome) {
@@ -105,6 +92,30 @@ void run_together(std::span<const Program> programs, std::span<Outcome> outcomes
 
 }  // namespace
 
+Result<pid_t> spawn(std::vector<std::string> words, int input, int output, int errors) {
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
+    std::vector<char*> argv(words.size() + 1);
+    std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
+    pid_t pid = 0;
+    const int failed = posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
+    posix_spawn_file_actions_destroy(&actions);
+    return failed == 0 ? Result<pid_t>(pid) : Error{words[0] + " cannot be started: " + std::strerror(failed)};
+}
+
+Outcome collect(pid_t pid, int errors) {
+    int status = 0;
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    Outcome outcome{WIFEXITED(status) ? WEXITSTATUS(status) : -1, {}, std::string(kErrorsMax, '\0')};
+    outcome.errors.resize(
+        static_cast<std::size_t>(std::max<ssize_t>(pread(errors, outcome.errors.data(), kErrorsMax, 0), 0)));
+    return outcome;
+}
+
 std::string Outcome::complaint() const {
     const std::string said = errors.substr(0, errors.find_last_not_of("\r\n ") + 1);
     return said.empty() ? "it ended with status " + std::to_string(status) : printable(said.substr(said.rfind('\n') + 1));
@@ -123,11 +134,14 @@ bool is_host(const std::string& text) {
     return !text.empty() && text.size() <= 255 && text[0] != '-' && text.find_first_not_of(kPlain) == std::string::npos;
 }
 
-Program over_ssh(const std::string& host, const char* words, std::string input) {
+Program over_ssh(const std::string& host, const std::string& words, bool may_prompt) {
     if (!is_host(host)) return {{"false"}};
-    return {{"ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=4", "-o", "StrictHostKeyChecking=yes", "--", host,
-             std::string("motetctl ") + words},
-            std::move(input)};
+    Program ssh{{"ssh", "-T"}};
+    for (const char* option : {may_prompt ? "BatchMode=no" : "BatchMode=yes", "ConnectTimeout=5", "RemoteCommand=none",
+                               "ClearAllForwardings=yes", "ServerAliveInterval=10"})
+        ssh.words.insert(ssh.words.end(), {"-o", option});
+    ssh.words.insert(ssh.words.end(), {"--", host, "motetctl " + words});
+    return ssh;
 }
 
 std::string quoted(const std::string& word) {

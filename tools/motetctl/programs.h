@@ -1,8 +1,12 @@
 // Runs other programs, all at once and with a limit on the waiting. No shell is involved.
 #pragma once
+#include <sys/types.h>
+
 #include <chrono>
 #include <string>
 #include <vector>
+
+#include "libs/base/result.h"
 
 namespace motet::ctl {
 
@@ -24,12 +28,16 @@ inline constexpr std::size_t kOutputMax = std::size_t{64} << 20;  // bytes of on
 std::vector<Outcome> run_all(const std::vector<Program>& programs, std::chrono::seconds limit);
 inline Outcome run_one(Program program, std::chrono::seconds limit) { return run_all({std::move(program)}, limit).front(); }
 
+// The parts of that, for a program that is talked to. `errors` is a file.
+Result<pid_t> spawn(std::vector<std::string> words, int input, int output, int errors);
+Outcome collect(pid_t pid, int errors);
+
 // Names and addresses that ssh may be given: they come from files and pages of others, and must not look like options.
 bool is_host(const std::string& text);
 
-// motetctl on another machine. Keys and known hosts are the user's; nobody is asked for a password. A shell reads `words`
-// there, so they are constants, and everything else travels as input. For what is no host, a program that fails.
-Program over_ssh(const std::string& host, const char* words, std::string input = {});
+// motetctl on another machine, by the user's own configuration of ssh. A shell reads `words` there, so they are constants.
+// For what is no host, a program that fails.
+Program over_ssh(const std::string& host, const std::string& words, bool may_prompt = false);
 
 // As a word that can be pasted into a shell.
 std::string quoted(const std::string& word);

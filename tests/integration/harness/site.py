@@ -25,24 +25,22 @@ n=$1; shift
 export MACHINE=$n MOTET_CONFIG=$SITE/$n/etc/$FILE MOTET_RUNTIME_DIR=$SITE/$n/run MOTET_STATE_DIR=$SITE/$n/state
 exec nsenter --net=/run/netns/m$n "$@"
 """
-# With $SITE/kill-at the command that calls it is killed at the so-manieth call that changes something, before or after that is done.
+# With $SITE/kill-at the command that calls it is killed at the so-manieth call that changes something, before or just behind it.
 SSH = """#!/bin/sh
 while [ "$1" != -- ]; do shift; done
 n=${2##*.}
 [ -d $SITE/$n ] && [ ! -e $SITE/$n/off ] || { echo "ssh: connect to host $2 port 22: No route to host" >&2; exit 255; }
 [ -e $SITE/kill-at ] || exec on $n sh -c "$3"
-request=$(cat)
 moment() {
-    case $request in *'"do":"look"'* | *'"do":"check"'*) return ;; esac
+    case $request in *'"do":"write"'* | *'"do":"join"'* | *'"do":"stop-units"'* | *'"do":"retire"'*) ;; *) return ;; esac
     echo >>$SITE/moments
     [ $(wc -l <$SITE/moments) -lt $(cat $SITE/kill-at) ] || { kill -9 $PPID; exit 255; }
 }
-moment
-printf %s "$request" | on $n sh -c "$3"
-moment
+while IFS= read -r request; do moment; printf '%s\\n' "$request"; moment; done | on $n sh -c "$3"
 """
 SYSTEMCTL = """#!/bin/sh
 home=$SITE/$MACHINE
+[ "${2:-motet}" = motet ] || exit 0
 case $1 in stop | restart)
     if [ -e $home/pid ]; then
         kill $(cat $home/pid)
@@ -81,6 +79,8 @@ class Site:
         self.env = dict(os.environ, SITE=str(self.dir), FILE=file, MOTET_LIBEXECDIR=BUILD, LD_LIBRARY_PATH=LIBRARIES, TMPDIR=str(self.dir))
         self.env["PATH"] = f"{programs}:{os.environ['PATH']}"
         script = "mkdir -p /run/netns; mount -t tmpfs none /run/netns; ip link add br0 up type bridge\n"
+        # The commands put a machine's CIB aside.
+        script += "for d in /var/lib/pacemaker /etc/pacemaker /etc/corosync/qdevice; do [ ! -d $d ] || mount -t tmpfs none $d; done\n"
         for n in range(1, count + 1):
             script += f"ip netns add m{n}; ip link add h{n} master br0 up type veth peer name eth0 netns m{n}\n"
             script += f"ip -n m{n} address add 10.9.0.{n}/24 dev eth0; ip -n m{n} link set eth0 up; ip -n m{n} link set lo up\n"

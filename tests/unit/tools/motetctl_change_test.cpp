@@ -1,56 +1,12 @@
-// What the commands that change a cluster decide without asking anybody: edits, the effect on quorum, and pasted words.
+// What the commands that change a cluster decide without asking anybody: the effect on quorum and pasted words.
 #include <gtest/gtest.h>
 
 #include "libs/base/text.h"
 #include "tools/motetctl/change/quorum_rule.h"
-#include "tools/motetctl/config/file_edit.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
 namespace {
-
-std::string edited(const std::string& text) {
-    FileEdit edit(text);
-    EXPECT_EQ(edit.nodes(), 2U);
-    EXPECT_TRUE(edit.add_node({{"nodeid", "3"}, {"name", "c"}}) && edit.remove_node(0));
-    EXPECT_TRUE(edit.set("totem", "config_version", "8") && edit.set("totem", "token", "9") &&
-                edit.erase("quorum", "two_node"));
-    return edit.text();
-}
-
-TEST(FileEdit, KeepsCommentsAndManners) {
-    EXPECT_EQ(
-        edited("# top\r\ntotem: # here\r\n    interface:\r\n    - token: 1\r\n    config_version: 7  # "
-               "raise\r\n\r\nnodelist:\r\n"
-               "- nodeid: 1\r\n  # rack 4\r\n  name: a\r\n- {nodeid: 2, name: b}\r\n# votes\r\nquorum:\r\n  two_node: "
-               "1\r\n  provider: p"),
-        "# top\r\ntotem: # here\r\n    interface:\r\n    - token: 1\r\n    config_version: 8  # raise\r\n    token: "
-        "9\r\n\r\nnodelist:\r\n"
-        "  # rack 4\r\n- {nodeid: 2, name: b}\r\n- nodeid: 3\r\n  name: \"c\"\r\n# votes\r\nquorum:\r\n  provider: p\r\n");
-}
-
-TEST(FileEdit, SpeaksCorosyncsSyntax) {
-    EXPECT_EQ(edited("totem {\n\tinterface {\n\t\ttoken: 1\n\t}\n\t# {\n}\nnodelist {\n\tnode {\n\t\tnodeid: "
-                     "1\n\t}\n\tnode {\n\t\tnodeid: 2\n\t}\n}\n"
-                     "quorum {\ntwo_node: 1\n}\n"),
-              "totem {\n\tinterface {\n\t\ttoken: 1\n\t}\n\tconfig_version: 8\n\ttoken: 9\n\t# {\n}\nnodelist {\n\tnode "
-              "{\n\t\tnodeid: 2\n\t}\n"
-              "\tnode {\n\t\tnodeid: 3\n\t\tname: c\n\t}\n}\nquorum {\n}\n");
-}
-
-TEST(FileEdit, ErasesAKeyWhereverItIsRepeated) {
-    FileEdit edit("quorum {\ntwo_node: 1\ntwo_node: 1\n}\nother {\ntwo_node: 1\n}\nquorum {\nwait_for_all: 1\n}\n");
-    EXPECT_TRUE(edit.erase("quorum", "two_node"));
-    EXPECT_EQ(edit.text(), "quorum {\n}\nother {\ntwo_node: 1\n}\nquorum {\nwait_for_all: 1\n}\n");
-}
-
-TEST(FileEdit, LeavesASectionOnOneLineAlone) {
-    const std::string text = "totem: {version: 2}\nnodelist: [{nodeid: 1}]\n";
-    FileEdit edit(text);
-    EXPECT_FALSE(edit.set("totem", "token", "1") || edit.add_node({}) || edit.remove_node(0) ||
-                 edit.set("quorum", "a", "b"));
-    EXPECT_EQ(edit.text(), text);
-}
 
 QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
     config::Snapshot file;

@@ -16,8 +16,10 @@
 #include "libs/config/address.h"
 #include "libs/config/host.h"
 #include "libs/config/new_cluster.h"
-#include "tools/motetctl/change/change.h"
+#include "tools/motetctl/change/commands.h"
+#include "tools/motetctl/change/plan.h"
 #include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
 
@@ -36,6 +38,7 @@ constexpr const char* kCreateHelp =
     "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
     "  --dry-run           show what would be done\n"
     "  --replace           when the files are there already; the old ones are kept as *.old\n"
+    "  --drop-resources    with --start: also where Pacemaker has resources; its CIB is put aside\n"
     "Example: motetctl create --name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3\n";
 
 struct CreateOptions {
@@ -43,8 +46,7 @@ struct CreateOptions {
     std::string name = "motet", transport = "udps";
     std::string directory;  // where motet.yaml and authkey go; empty: motet's own
     bool replace = false;   // files that are there already
-    bool start = false;
-    Manner manner;
+    bool start = false, dry_run = false, drop_resources = false;
 };
 
 int complain(int code, const std::string& what) {
@@ -100,6 +102,15 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
            ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n";
 }
 
+int start(const CreateOptions& options, const Invocation& invocation, const std::string& text) {
+    change::Request request{.action = change::Action::create, .text = text, .dry_run = options.dry_run};
+    request.words = {"create", "--start", "--name", options.name, "--transport", options.transport};
+    request.words.insert(request.words.end(), options.nodes.begin(), options.nodes.end());
+    if (options.replace) request.allowed = {change::Risk::overwrite, change::Risk::stop_members};
+    if (options.drop_resources) request.allowed.insert(change::Risk::drop_resources);
+    return run_change(invocation, "create", request);
+}
+
 int create(const CreateOptions& options, const Invocation& invocation) {
     config::NewCluster cluster{options.name, options.transport, {}};
     for (const std::string& text : options.nodes) {
@@ -120,8 +131,8 @@ int create(const CreateOptions& options, const Invocation& invocation) {
                                      "files with --directory");
 
     const std::string text = config::motet_yaml(cluster);
-    if (options.start) return start_cluster(invocation, text, options.manner);
-    if (!elsewhere && under_proxmox()) return complain(kFailed, kUnderProxmox);
+    if (options.start) return start(options, invocation, text);
+    if (!elsewhere && under_proxmox()) return complain(kFailed, change::kUnderProxmox);
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
     for (const std::string& path : {file, key}) {
         if (options.replace || access(path.c_str(), F_OK) != 0) continue;
@@ -134,16 +145,16 @@ int create(const CreateOptions& options, const Invocation& invocation) {
             compile(text, file, static_cast<NodeId>(own == cluster.nodes.end() ? 1 : own - cluster.nodes.begin() + 1));
         !good)
         return complain(kFailed, good.error().text);
-    if (options.manner.dry_run) return std::fputs(text.c_str(), stdout) < 0 ? kFailed : kOk;
+    if (options.dry_run) return std::fputs(text.c_str(), stdout) < 0 ? kFailed : kOk;
     const Result<std::string> secret = new_key();
-    Status made = secret ? keep_key(key) : secret.error();
+    Status made = secret ? Status(Done{}) : secret.error();
     for (const std::string& path : {key, file})
         if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT)
             made = Error{path + ": " + std::strerror(errno)};
-    if (made) made = replace_file(key, *secret, 0400);
+    if (made) made = write_secret(key, *secret);
     if (made) made = replace_file(file, text, 0644);
     if (!made) return complain(kFailed, made.error().text);
-    if (options.manner.json)
+    if (invocation.json)
         return std::puts(
                    dumped(
                        {{"schema", kSchema}, {"command", "create"}, {"result", "done"}, {"file", file}, {"key_file", key}})
@@ -167,9 +178,16 @@ Result<config::NewNode> node_with_address(const std::string& word) {
 
 int run_create(const Invocation& invocation) {
     CreateOptions options;
-    const Arguments given =
-        parse(invocation.words,
-              {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"start"}, {"dry-run"}, {"help"}});
+    const Arguments given = parse(invocation.words, {{"name", true},
+                                                     {"transport", true},
+                                                     {"directory", true},
+                                                     {"replace"},
+                                                     {"start"},
+                                                     {"dry-run"},
+                                                     {"drop-resources"},
+                                                     {"overwrite"},
+                                                     {"stop-members"},
+                                                     {"help"}});
     if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
     if (!given.refused.empty())
         return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
@@ -179,7 +197,9 @@ int run_create(const Invocation& invocation) {
     options.directory = given.value("directory", options.directory);
     options.replace = given.has("replace");
     options.start = given.has("start");
-    options.manner = {.dry_run = given.has("dry-run"), .force = options.replace, .json = invocation.json};
+    options.dry_run = given.has("dry-run");
+    options.drop_resources = given.has("drop-resources");
+    options.replace = options.replace || (options.start && given.has("overwrite"));
     if (options.start && given.has("directory"))
         return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
     if (!options.nodes.empty()) return create(options, invocation);

@@ -29,7 +29,7 @@ Result<config::Snapshot> compile(std::string_view text, const std::string& path,
     const fs::path real = fs::absolute(path, ignored);
     const std::string folder = real.parent_path(), trial = scratch.path() + "/" + real.filename().string();
     for (const char* beside : {"/authkey", "/uidgid.d"})
-        fs::create_symlink(folder + beside, scratch.path() + beside, ignored);
+        if (scrutiny != Scrutiny::text) fs::create_symlink(folder + beside, scratch.path() + beside, ignored);
     if (const Status written = replace_file(trial, text, 0600); !written) return written.error();
 
     Program reader{{reader_path(), "--check", "--config", trial}};

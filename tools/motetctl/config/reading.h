@@ -10,7 +10,8 @@
 
 namespace motet::ctl {
 
-enum class Scrutiny : std::uint8_t { text, machine };  // the second also looks at key, addresses and log files here
+// folder: with the files of uidgid.d; machine: it also looks at key, addresses and log files here
+enum class Scrutiny : std::uint8_t { text, folder, machine };
 
 // What motet-config makes of `text` if it stood at `path`, for `node` (0: whichever this machine is). The error has its
 // lines.

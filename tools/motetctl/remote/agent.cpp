@@ -3,250 +3,357 @@
 #include <corosync/cfg.h>
 #include <corosync/cmap.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstring>
 #include <filesystem>
 
 #include "libs/base/unique_fd.h"
-#include "libs/config/address.h"
+#include "libs/base/version.h"
 #include "libs/config/changes.h"
 #include "libs/config/host.h"
-#include "libs/config/key_file.h"
-#include "tools/motetctl/config/file_edit.h"
+#include "libs/health/health.h"
 #include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/messages.h"
+#include "tools/motetctl/remote/own_files.h"
+#include "tools/motetctl/remote/pacemaker.h"
+#include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl {
 namespace {
 
-constexpr std::size_t kRequestMax = 3 * kFileBytesMax;
-constexpr unsigned kLifeSeconds = 330;              // longer than any caller waits
-constexpr std::chrono::seconds kServiceLimit{280};  // Pacemaker moves its resources before it lets Motet stop
+using namespace change;
 
-Json refusal(const std::string& why) { return {{"error", why}}; }
+constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
+constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
+constexpr const char* kMark = "/change.unfinished";
 
-// This node as it is now.
-struct Here {  // NOLINT(bugprone-exception-escape): moving Json throws nothing
-    bool running = false;
-    NodeId id = 0;
-    Json supervisor, membership, quorum;
-    config::Snapshot in_force;
-    std::string file, text;  // empty: there is none
-};
-
-Result<Here> look_around(const Invocation& invocation) {
-    Here here;
-    const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    if (!status && !is_down(invocation.runtime_dir)) return status.error();
-    here.running = static_cast<bool>(status);
-    if (here.running) {
-        here.supervisor = section(*status, "supervisor");
-        here.membership = section(*status, "membership");
-        here.quorum = section(*status, "quorum");
-        here.id = static_cast<NodeId>(number_of(here.supervisor, "node"));
-        Result<Answer> answer = ask(invocation.runtime_dir, "configuration", invocation.limit_ms);
-        if (!answer)
-            return Error{"the motet that runs does not tell its configuration; restart it after an upgrade (" +
-                         answer.error().text + ")"};
-        const Result<config::Snapshot> snapshot = config::Snapshot::decode(as_bytes((*answer)["snapshot"].body));
-        if (!snapshot) return snapshot.error();
-        here.in_force = *snapshot;
-        here.file = (*answer)["file"].body;
-    } else {
-        here.file = config_at_rest();
-    }
-    if (access(here.file.c_str(), F_OK) != 0 && errno == ENOENT) return here;
-    const Result<std::string> text = read_file(here.file);
-    if (!text) return text.error();
-    here.text = *text;
-    return here;
-}
-
-std::string fingerprint_of(const config::Snapshot& config) {
-    if (const auto key = config.get("totem.key")) return config::key_fingerprint(as_bytes(*key));
-    const Result<std::string> key = read_file(std::string(config.get_or(config::kKeyfile, "")));
-    return key ? config::key_fingerprint(as_bytes(*key)) : "";
-}
-
-Json look(const Here& here) {
-    Json out{{"running", here.running}, {"node", here.id}, {"file", hex(here.file)}, {"text", hex(here.text)}};
-    out["proxmox"] = under_proxmox();
-    out["pacemaker"] = access("/usr/sbin/pacemakerd", F_OK) == 0;
-    out["ignored_config"] = text_of(here.supervisor, "ignored_config");
-    out["in_force"] = hex(as_text(here.in_force.encode()));
-    out["key_in_force"] = text_of(here.supervisor, "key_fingerprint");
-    out["not_in_force"] = text_of(here.membership, "not_in_force");
-    out["quorate"] = flag_of(here.quorum, "quorate", false);
-    out["device"] = here.quorum.is_object() && flag_of(here.quorum.value("device", Json()), "votes_for_us", false);
-    out["ring"] = Json::array();
-    for (const Json& member : list_of(here.membership, "members"))
-        if (text_of(member, "state") == "joined") out["ring"].push_back(number_of(member, "id"));
-    if (here.text.empty()) return out;
-    Result<config::Snapshot> on_disk = compile(here.text, here.file, here.id);
-    if (!on_disk) on_disk = compile(here.text, here.file, 0);
-    out["key_on_disk"] = fingerprint_of(on_disk ? *on_disk : here.in_force);
-    if (on_disk) on_disk->erase("totem.key");
-    if (on_disk) out["on_disk"] = hex(as_text(on_disk->encode()));
-    return out;
-}
-
-// A node that is new to the cluster gets the file where its syntax belongs.
-std::string target_of(const Here& here, const std::string& text) {
-    return !here.text.empty() && is_yaml(here.text) == is_yaml(text) ? here.file
-           : here.running && here.text.empty()                       ? here.file
-                                                                     : place_for_config(is_yaml(text));
-}
-
-Status may_write(const std::string& path) {
-    std::filesystem::path folder = std::filesystem::path(path).parent_path();
-    if (access(folder.c_str(), F_OK) != 0) folder = folder.parent_path();
-    if (access(folder.c_str(), W_OK) == 0) return Done{};
-    return Error{path + " cannot be written: " + std::strerror(errno) + "; run motetctl as root"};
-}
-
-bool has_address(const config::NodeSettings& node) {
-    return std::ranges::any_of(config::this_host().addresses, [&](const std::string& own) {
-        return std::ranges::any_of(node.addresses, [&](const std::string& one) {
-            return config::parse_address(one) == config::parse_address(own);
-        });
-    });
-}
-
-Json check(const Here& here, const Json& request) {
-    const std::string text = bytes_of(request, "text"), file = target_of(here, text);
-    const auto node = static_cast<NodeId>(number_of(request, "node"));
-    const bool fresh = flag_of(request, "new", false);
-    Result<config::Snapshot> config = compile(text, file, node);
-    if (!config) return refusal(config.error().text);
-    const std::string key(config->get_or(config::kKeyfile, ""));
-    // The key that is missing is about to come.
-    if (key.empty() || access(key.c_str(), F_OK) == 0) config = compile(text, file, node, Scrutiny::machine);
-    if (!config) return refusal(config.error().text);
-    for (const std::string& path : {file, key.empty() ? file : key})
-        if (const Status good = may_write(path); !good) return refusal(good.error().text);
-    if (const auto totem = config::totem_settings(*config, ""); fresh && totem && !has_address(totem->self()))
-        return refusal("this machine (" + config::this_host().name + ") does not have the address " +
-                       totem->self().addresses.at(0));
-    if (fresh && run_one({{"systemctl", "cat", "motet"}}, kServiceLimit).status != 0)
-        return refusal("systemd does not know the service motet here; install Motet's package");
-    config->erase("totem.key");
-    if (here.running && !fresh)
-        for (const config::Finding& finding : config::merge(here.in_force, *config).findings)
-            if (!finding.warning) return refusal(finding.key + ": " + finding.text);
-    return Json::object();
-}
-
-Json service(std::initializer_list<std::vector<std::string>> commands) {
-    for (const std::vector<std::string>& words : commands)
-        if (const Outcome done = run_one({words}, kServiceLimit); done.status != 0)
-            return refusal("systemctl " + words[1] + ": " + done.complaint());
-    return Json::object();
-}
-
-// The key first: a file that names no key yet is harmless, one whose key is missing stops the next start.
-Status write_files(const Here& here, const Json& request) {
-    const std::string text = bytes_of(request, "text"), key = bytes_of(request, "key"), file = target_of(here, text);
-    const Result<config::Snapshot> config = compile(text, file, static_cast<NodeId>(number_of(request, "node")));
-    if (!config) return config.error();
-    const UniqueFd folder(open(std::filesystem::path(file).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (folder) (void)flock(folder.get(), LOCK_EX);
-    const Result<std::string> found = read_file(file);
-    const std::string old = found ? *found : "";
-    if (file == here.file && old != text && old != bytes_of(request, "replaces"))
-        return Error{file + " has changed since it was looked at; is somebody else at work?"};
-    if (const std::string path(config->get_or(config::kKeyfile, "")); !path.empty() && !key.empty()) {
-        const Result<std::string> present = read_file(path);
-        Status done = present && *present == key ? Status(Done{}) : keep_key(path);
-        if (done) done = replace_file(path, key, 0400);
-        if (!done) return done;
-    }
-    if (old == text) return Done{};
-    // A file can hold a key, so every one that is replaced stays.
-    const bool secret = config->get("totem.key").has_value();
-    if (!old.empty()) {
-        const Result<config::Snapshot> before = compile(old, file, here.id);
-        const bool own_key = before && before->get("totem.key") && before->get("totem.key") != config->get("totem.key");
-        if (Status kept = replace_file(file + (own_key ? ".old-" + fingerprint_of(*before) : ".old"), old, 0600); !kept)
-            return kept;
-        if (secret && !(before && before->get("totem.key"))) (void)chmod(file.c_str(), 0600);
-    }
-    return replace_file(file, text, secret ? 0600 : 0644);
-}
-
-Json put(const Here& here, const Json& request) {
-    if (const Status written = write_files(here, request); !written) return refusal(written.error().text);
-    if (!flag_of(request, "start", false)) return Json::object();
-    // An interrupted command may have started it a moment ago, and others may count on its vote by now.
-    const Result<config::Snapshot> wanted =
-        compile(bytes_of(request, "text"), here.file, static_cast<NodeId>(number_of(request, "node")));
-    const bool right = wanted && here.id == number_of(request, "node") &&
-                       config::shared_settings(here.in_force) == config::shared_settings(*wanted) &&
-                       text_of(here.supervisor, "key_fingerprint") == fingerprint_of(*wanted);
-    return service(
-        {{"systemctl", "enable", "motet"}, {"systemctl", here.running && !right ? "restart" : "start", "motet"}});
-}
-
-Json reload(const Invocation& invocation) {
+Status reload_ring(const Invocation& invocation) {
     setenv("MOTET_RUNTIME_DIR", invocation.runtime_dir.c_str(), 1);
     corosync_cfg_handle_t cfg = 0;
     cs_error_t result = corosync_cfg_initialize(&cfg, nullptr);
     if (result == CS_OK) result = corosync_cfg_reload_config(cfg);
-    if (result == CS_OK) return Json::object();
+    corosync_cfg_finalize(cfg);
+    if (result == CS_OK) return Done{};
     cmap_handle_t map = 0;
     char* reason = nullptr;
     const bool told = (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) &&
                       cmap_initialize(&map) == CS_OK &&
                       cmap_get_string(map, "config.reload_error_message", &reason) == CS_OK;
-    Json out = refusal(told ? reason : cs_strerror(result));
+    const Error why{told ? reason : cs_strerror(result)};
     std::free(reason);
-    return out;
+    cmap_finalize(map);
+    return why;
 }
 
-// systemd first stops what requires Motet. Without its file, the node cannot be started again by one of those either.
-Json stop(const Here& here, const Json& request) {
-    Json out = service({{"systemctl", "stop", "motet"}, {"systemctl", "disable", "motet"}});
-    if (out.contains("error") || !flag_of(request, "retire", false) || here.text.empty()) return out;
-    if (rename(here.file.c_str(), (here.file + ".removed").c_str()) != 0)
-        return refusal(here.file + ": " + std::strerror(errno));
-    return out;
+class Agent {
+public:
+    explicit Agent(const Invocation& invocation) : invocation_(invocation) {}
+    Reply serve(const Order& order);
+
+private:
+    Status look_at_engine(Seen& seen);
+    Status look(Seen& seen);
+    Status lock(const std::string& holder);
+    Status check(const Order& order, const Seen& seen) const;
+    Status write(const Order& order, const Seen& seen);
+    void remember_units(const Seen& seen);
+    Status stop(const Order& order, const Seen& seen);
+    Status start(const Order& order, const Seen& seen);
+    Status undo(const Order& order, const Seen& seen);
+    Status carry_out(const Order& order, Reply& reply);
+
+    const Invocation& invocation_;
+    std::string path_, state_dir_;
+    config::Snapshot in_force_;
+    UniqueFd lock_;
+    std::string text_, known_text_;  // on the disk; as the command has seen or written it
+    OwnFiles files_;
+    std::vector<std::pair<std::string, Unit>> units_;  // as they were, once one has been touched
+    Words resources_;                                  // that ran before Pacemaker was stopped here
+};
+
+Status Agent::look_at_engine(Seen& seen) {
+    const Result<Answer> status = ask(invocation_.runtime_dir, "status", invocation_.limit_ms);
+    if (!status) return is_down(invocation_.runtime_dir) ? Status(Done{}) : status.error();
+    Result<Answer> answer = ask(invocation_.runtime_dir, "configuration", invocation_.limit_ms);
+    const auto snapshot = answer ? config::Snapshot::decode(as_bytes((*answer)["snapshot"].body)) : answer.error();
+    if (!snapshot) return Error{"the motet that runs does not tell its configuration: " + snapshot.error().text};
+    const Json supervisor = section(*status, "supervisor"), membership = section(*status, "membership"),
+               quorum = section(*status, "quorum");
+    in_force_ = *snapshot;
+    path_ = (*answer)["file"].body;
+    state_dir_ = text_of(supervisor, "state_dir");
+    seen.running = true;
+    seen.release = text_of(supervisor, "version");
+    seen.id = static_cast<NodeId>(number_of(supervisor, "node"));
+    seen.in_force = Settings::of(in_force_);
+    seen.loaded = Settings::of(config::as_written(in_force_));
+    seen.ignored_config = text_of(supervisor, "ignored_config");
+    seen.key_in_force = seen.loaded.needs_key() ? text_of(supervisor, "key_fingerprint") : "";
+    seen.file_changed = flag_of(supervisor, "file_changed", false);
+    seen.not_in_force = text_of(membership, "not_in_force");
+    seen.quorate = flag_of(quorum, "quorate", false);
+    seen.device_votes = quorum.is_object() && flag_of(quorum.value("device", Json()), "votes_for_us", false);
+    for (const Json& member : list_of(membership, "members"))
+        if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
+    for (const Json& key : list_of(supervisor, "restart_needed_for"))
+        if (key.is_string()) seen.waiting.push_back(key.get<std::string>());
+    const health::Diagnosis diagnosis = health::diagnose(*status);
+    seen.health = static_cast<int>(diagnosis.health);
+    seen.troubles = diagnosis.troubles;
+    return Done{};
 }
 
-Json serve(const Invocation& invocation, const Json& request) {
-    if (number_of(request, "protocol") != kAgentProtocol)
-        return refusal("its motetctl is of another release; upgrade all nodes first");
-    const std::string what = text_of(request, "do");
-    if (what == "reload") return reload(invocation);
-    const Result<Here> here = look_around(invocation);
-    if (what == "report") return {{"files", collect_report(invocation, here ? here->file : config_at_rest())}};
-    if (!here) return refusal(here.error().text);
-    if (what == "look") return look(*here);
-    if (what == "check") return check(*here, request);
-    if (what == "put") return put(*here, request);
-    if (what == "stop") return stop(*here, request);
-    return refusal("no such request");
+Status Agent::look(Seen& seen) {
+    const config::Host host = config::this_host();
+    seen.release = version();
+    seen.host_name = host.name;
+    seen.addresses = host.addresses;
+    seen.proxmox = under_proxmox();
+    Status good = look_at_engine(seen);
+    if (!seen.running) {
+        path_ = config_at_rest();
+        state_dir_ = state_dir_at_rest();
+    }
+    const Result<std::string> text = read_file(path_);
+    text_ = text ? *text : "";
+    if (text) seen.disk = read_configuration(*text, path_, seen.id, !seen.running || seen.loaded.nodes().size() == 2);
+    if (good && !text && access(path_.c_str(), F_OK) == 0) good = text.error();
+    // Users from uidgid.d are in force without being in the file.
+    const auto whole = seen.file_changed ? compile(text_, path_, seen.id, Scrutiny::folder) : Error{""};
+    for (const std::string& key :
+         seen.disk.settings&& seen.running ? differing_keys(*seen.disk.settings, seen.loaded) : Words())
+        if (key.starts_with("uidgid.") && (!seen.file_changed || (whole && whole->get_or(key, "") == seen.loaded.get(key))))
+            for (Settings* settings : {&seen.loaded, &seen.in_force}) settings->set(key, seen.disk.settings->get(key));
+    if (const Result<std::string> mark = read_file(state_dir_ + kMark)) seen.unfinished = *mark;
+    pacemaker::look(seen);
+    seen.qdevice = unit_state(kDeviceUnit);
+    seen.sbd = unit_state("sbd");
+    return good;
+}
+
+Status Agent::lock(const std::string& holder) {
+    const std::string path = invocation_.runtime_dir + "/change.lock";
+    (void)mkdir(invocation_.runtime_dir.c_str(), 0755);
+    UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    if (!file)
+        return Error{path + ": " + std::strerror(errno) +
+                     "; this needs root, or a user whom sudo lets run motetctl without a password"};
+    for (int tries = 0; flock(file.get(), LOCK_EX | LOCK_NB) != 0; poll(nullptr, 0, kLockPauseMs))
+        if (const Result<std::string> other = read_file(path); ++tries == kLockTries)
+            return Error{"another change is under way (" + (other ? *other : "") + "); run this one when it has ended"};
+    if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), holder.data(), holder.size(), 0);
+    lock_ = std::move(file);
+    return Done{};
+}
+
+Status Agent::check(const Order& order, const Seen& seen) const {
+    const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
+    if (!files) return files.error();
+    const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
+    // A key that is missing or unfit is about to be replaced.
+    if (const auto here = compile(files->text, files->path, order.node, Scrutiny::machine);
+        !here && (files->key.empty() || key.empty() || here.error().text.find(key) == std::string::npos))
+        return here.error();
+    const Node self = Settings::of(files->snapshot).node(order.node).value_or(Node());
+    const Node was =
+        (seen.state() != nullptr && !order.flag ? seen.state()->node(order.node) : std::nullopt).value_or(Node());
+    for (const std::string& address : self.addresses)
+        if (!address.empty() && !was.has_any({address}) && !Node{0, "", {}, seen.addresses}.has_any({address}))
+            return Error{"this machine (" + seen.host_name + ") does not have the address " + address};
+    if (order.flag) {
+        if (const NodeId taken = read_configuration(files->text, files->path, 0, false).self;
+            taken != order.node && taken != 0)
+            return Error{"this machine is called " + seen.host_name + ", so it would take itself for node " +
+                         std::to_string(taken)};
+        return systemctl("cat", kEngineUnit)
+                   ? Status(Done{})
+                   : Error{"systemd does not know the service motet here; install Motet's package"};
+    }
+    config::Snapshot fresh = files->snapshot;
+    fresh.erase("totem.key");
+    // A reload that follows a restart is judged by the reader when its turn comes.
+    if (seen.running && seen.id == order.node && fresh.get("totem.transport") == in_force_.get("totem.transport"))
+        for (const config::Finding& finding : config::merge(in_force_, fresh).findings)
+            if (!finding.warning) return Error{finding.key + ": " + finding.text};
+    return Done{};
+}
+
+Status Agent::write(const Order& order, const Seen& seen) {
+    if (text_ != known_text_) return Error{path_ + " has changed since it was looked at; is somebody editing it?"};
+    const Contents contents = order.contents.value_or(Contents());
+    const Result<Prepared> files = prepare(seen.disk, contents, order.node);
+    if (!files) return files.error();
+    Status good = Done{};
+    if (order.verb == Verb::join) {
+        remember_units(seen);
+        good = systemctl("stop", kEngineUnit);
+        if (good) good = files_.make_room(seen.disk, *files, order.files);
+    }
+    if (good) good = files_.write(*files, contents.old_text);
+    known_text_ = files->text;
+    return good;
+}
+
+void Agent::remember_units(const Seen& seen) {
+    if (!units_.empty()) return;
+    units_.emplace_back(kEngineUnit, Unit{true, unit_state(kEngineUnit).enabled, seen.running});
+    for (const std::string& unit : units_needing_engine()) units_.emplace_back(unit, unit_state(unit));
+}
+
+// Disabled first, so that a machine which boots half way stays quiet.
+Status Agent::stop(const Order& order, const Seen& seen) {
+    remember_units(seen);
+    for (const auto& [unit, state] : units_)
+        if (Status good = order.flag ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
+    if (order.units.engine) return systemctl("stop", kEngineUnit);
+    if (const Result<Words> active = pacemaker::active()) resources_ = *active;
+    return systemctl("stop", kPacemakerUnit);
+}
+
+Status Agent::start(const Order& order, const Seen& seen) {
+    if (order.units.engine) remember_units(seen);
+    Status good = Done{};
+    for (const auto& [wanted, unit] : {std::pair(order.units.engine, kEngineUnit),
+                                       {order.units.qdevice, kDeviceUnit},
+                                       {order.units.pacemaker, kPacemakerUnit}}) {
+        if (good && wanted && order.flag) good = systemctl("enable", unit);
+        if (good && wanted) good = systemctl("start", unit);
+    }
+    return good;
+}
+
+Status Agent::undo(const Order& order, const Seen& seen) {
+    Status good = units_.empty() ? Done{} : systemctl("stop", kEngineUnit);
+    if (good) good = files_.undo();
+    if (const Result<std::string> text = read_file(seen.disk.path); good && text && order.contents) {
+        const Result<Prepared> files =
+            prepare(read_configuration(*text, seen.disk.path, order.node, true), *order.contents, order.node);
+        good = files ? files_.write(*files, std::nullopt) : files.error();
+    }
+    for (const auto& [unit, state] : units_) {
+        if (good && state.installed && state.enabled != unit_state(unit).enabled)
+            good = systemctl(state.enabled ? "enable" : "disable", unit);
+        if (good && state.active) good = systemctl("start", unit);
+    }
+    units_.clear();
+    return good;
+}
+
+Status Agent::carry_out(const Order& order, Reply& reply) {
+    Seen seen;
+    const auto answer = [&reply](Result<Words> names) {
+        return names ? (reply.names = *names, Status(Done{})) : names.error();
+    };
+    switch (order.verb) {
+        case Verb::lock: return lock(order.text);
+        case Verb::predict: return answer(pacemaker::stranded(order.names));
+        case Verb::forget: return answer(pacemaker::forget(order.names));
+        case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? Words() : resources_);
+        case Verb::reload: return reload_ring(invocation_);
+        case Verb::fetch: reply.files = companion_files(); return Done{};
+        case Verb::commit:
+            files_.commit();
+            units_.clear();
+            return Done{};
+        case Verb::mark:
+            if (!order.text.empty()) return replace_file(state_dir_ + kMark, order.text, 0644);
+            return unlink((state_dir_ + kMark).c_str()) == 0 || errno == ENOENT
+                       ? Status(Done{})
+                       : Error{state_dir_ + kMark + ": " + std::strerror(errno)};
+        case Verb::events: {
+            const Outcome events =
+                run_one({{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "--json", "events"}},
+                        std::chrono::seconds(10));
+            reply.files["events"] = events.output;
+            return events.status == 0 ? Status(Done{}) : Error{events.complaint()};
+        }
+        default: break;
+    }
+    // A report is wanted most when Motet hangs, and what was begun must be taken back then too.
+    Status good = look(seen);
+    if (order.verb == Verb::report) reply.files = collect_report(invocation_, path_);
+    if (order.verb == Verb::report) return Done{};
+    if (order.verb == Verb::undo) return undo(order, seen);
+    if (order.verb == Verb::look) {
+        if (!order.text.empty())
+            seen.given =
+                read_configuration(order.text, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
+                                   seen.loaded.nodes().size() == 2);
+        const bool secrets = order.flag && lock_;
+        if (secrets) known_text_ = text_;
+        for (File* file : {&seen.disk, &seen.given})
+            if (!secrets) file->text = file->key = "";
+        reply.seen = std::move(seen);
+        return good;
+    }
+    if (!good) return good;
+    switch (order.verb) {
+        case Verb::check: return check(order, seen);
+        case Verb::write:
+        case Verb::join: return write(order, seen);
+        case Verb::stop: return stop(order, seen);
+        case Verb::start: return start(order, seen);
+        case Verb::restart: remember_units(seen); return systemctl("restart", kEngineUnit);
+        case Verb::retire: return files_.retire(seen.disk);
+        case Verb::purge: return purge(seen.disk);
+        default: {
+            const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), 0);
+            return files ? propose(*files) : files.error();
+        }
+    }
+}
+
+Reply Agent::serve(const Order& order) {
+    Reply reply;
+    const Status good =
+        order.verb > Verb::lock && !lock_ ? Error{"the command does not hold this node's lock"} : carry_out(order, reply);
+    if (!good) reply.error = good.error().text;
+    return reply;
+}
+
+// Returns if sudo does not allow that without a question; what needs root is then refused.
+void become_root(const Invocation& invocation) {
+    std::error_code ignored;
+    const std::string self = std::filesystem::read_symlink("/proc/self/exe", ignored);
+    if (geteuid() != 0 && invocation.runtime_dir == MOTET_RUNDIR &&
+        run_one({{"sudo", "-n", self, "--version"}}, std::chrono::seconds(10)).status == 0)
+        execlp("sudo", "sudo", "-n", self.c_str(), "agent", nullptr);
 }
 
 }  // namespace
 
-std::string bytes_of(const Json& object, const char* key) {
-    return object.is_object() && object.contains(key) && object[key].is_string()
-               ? from_hex(object[key].get_ref<const std::string&>())
-               : "";
-}
-
 int run_agent(const Invocation& invocation) {
-    if (!invocation.words.empty() || isatty(STDIN_FILENO) != 0)
-        return std::fputs("motetctl: agent is run by motetctl on another node, not by hand\n", stderr), 2;
-    alarm(kLifeSeconds);
-    std::string input;
-    for (int c = 0; input.size() < kRequestMax && (c = std::getchar()) != EOF;) input += static_cast<char>(c);
-    Json answer = serve(invocation, Json::parse(input, nullptr, false));
-    answer["protocol"] = kAgentProtocol;
-    return std::puts(dumped(answer, -1).c_str()) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
+    if ((!invocation.words.empty() && invocation.words != Words{"session"}) || isatty(STDIN_FILENO) != 0) {
+        std::fputs("motetctl: agent is run by motetctl on another node, not by hand\n", stderr);
+        return 2;
+    }
+    become_root(invocation);
+    // An order that has begun is finished, whatever becomes of the command.
+    for (const int ignored : {SIGINT, SIGHUP}) std::signal(ignored, [](int) {});
+    Agent agent(invocation);
+    for (bool more = true; more;) {
+        alarm(static_cast<unsigned>(kAgentIdleLimit.count()));
+        std::string line;
+        int c = 0;
+        while (line.size() < kOrderMax && (c = std::getchar()) != EOF && c != '\n') line += static_cast<char>(c);
+        alarm(0);
+        more = c == '\n';
+        if (line.empty()) continue;
+        const std::optional<Order> order = order_in(line);
+        const Reply reply =
+            order ? agent.serve(*order) : Reply{.error = "its motetctl is of another release; upgrade all nodes first"};
+        if (std::fputs(line_of(reply).c_str(), stdout) < 0 || std::fflush(stdout) != 0) return 1;
+    }
+    return 0;
 }
 
 }  // namespace motet::ctl

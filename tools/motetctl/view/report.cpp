@@ -4,12 +4,13 @@
 
 #include <filesystem>
 
+#include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/commands.h"
-#include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
-#include "tools/motetctl/remote/site.h"
+#include "tools/motetctl/remote/sessions.h"
 
 namespace motet::ctl {
 namespace {
@@ -32,13 +33,12 @@ std::string default_name() {
 }
 
 // The names come from other machines.
-Status unpack(const Json& answer, const std::string& folder) {
-    const Json files = answer.value("files", Json::object());
-    if (!files.is_object() || files.size() > kPartsMax) return Error{"its answer cannot be understood"};
-    for (const auto& [name, contents] : files.items())
+Status unpack(const change::Reply& reply, const std::string& folder) {
+    if (!reply.error.empty()) return Error{reply.error};
+    if (reply.files.size() > kPartsMax) return Error{"its answer cannot be understood"};
+    for (const auto& [name, contents] : reply.files)
         if (is_host(name) && name[0] != '.')
-            if (Status written = replace_file(std::filesystem::path(folder) / name, bytes_of(files, name.c_str()), 0600);
-                !written)
+            if (Status written = replace_file(std::filesystem::path(folder) / name, contents, 0600); !written)
                 return written;
     return Done{};
 }
@@ -55,17 +55,11 @@ int run_report(const Invocation& invocation) {
     };
     if (access(archive.c_str(), F_OK) == 0) return fail(archive + " is there already; name another file");
 
-    // A report is wanted most when this node's Motet hangs and tells nothing.
-    Site site(invocation);
-    const Result<std::string> text = read_file(config_at_rest());
-    const Result<config::Snapshot> at_rest = text && !site.here().running ? compile(*text, config_at_rest(), 0) : Error{""};
-    std::vector<Machine*> machines = site.machines(at_rest ? *at_rest : site.here().in_force);
-    site.look_at_new();
-    Machine here{.id = 0, .name = "here", .address = {}, .host = {}, .local = true, .seen = {}};
-    if (std::ranges::none_of(machines, &Machine::local)) machines.push_back(&here);
-    std::vector<Site::Request> requests(machines.size());
-    std::ranges::transform(machines, requests.begin(), [](Machine* one) { return Site::Request{one, {{"do", "report"}}}; });
-    const std::vector<Json> answers = site.ask(requests, 200s);
+    Sessions sessions(invocation, false);
+    const Result<change::Survey> survey = change::Survey::take(sessions, {});
+    if (!survey) return fail(survey.error().text);
+    const change::Indexes machines = survey->all();
+    const std::vector<change::Reply> replies = survey->ask_each(sessions, change::Verb::report, "Collecting the report");
 
     const Scratch scratch;
     const std::string top = scratch.path() + "/motet-report";
@@ -73,12 +67,10 @@ int run_report(const Invocation& invocation) {
     Json nodes = Json::array(), missed = Json::array();
     std::string not_reached;
     for (std::size_t i = 0; i < machines.size(); ++i) {
-        const Machine& one = *machines[i];
-        const Status got =
-            answers[i].contains("error")
-                ? Error{text_of(answers[i], "error")}
-                : unpack(answers[i], top + "/node" + std::to_string(one.id) + (is_host(one.name) ? "-" + one.name : ""));
-        (got ? nodes : missed).push_back(one.id);
+        const change::Machine& one = (*survey)[machines[i]];
+        const Status got = unpack(
+            replies[i], top + "/node" + std::to_string(one.node.id) + (is_host(one.node.name) ? "-" + one.node.name : ""));
+        (got ? nodes : missed).push_back(one.node.id);
         if (!got) not_reached += "Not reached: " + one.called() + ": " + got.error().text + "\n";
     }
     if (!not_reached.empty()) (void)!replace_file(top + "/not-reached", not_reached, 0600);

@@ -3,6 +3,7 @@
 #include <set>
 #include <sstream>
 
+#include "libs/base/text.h"
 #include "libs/config/secrets.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -49,7 +50,7 @@ std::string without_secrets(std::string_view part, const Pieces& pieces) {
 
 }  // namespace
 
-Json collect_report(const Invocation& invocation, const std::string& config_file) {
+std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file) {
     std::map<std::string, std::string> parts;
     const Result<std::string> text = read_file(config_file);
     const Result<config::Snapshot> config = text ? compile(*text, config_file, 0) : text.error();
@@ -83,10 +84,10 @@ Json collect_report(const Invocation& invocation, const std::string& config_file
             config ? read_file(std::string(config->get_or("logging.logfile", "")), kPartMax) : config.error())
         parts["logfile"] = *log;
 
-    Json out = Json::object();
+    std::map<std::string, std::string> out;
     for (const auto& [name, whole] : parts) {
         const std::string part = without_secrets(whole, pieces);
-        out[name] = hex(std::string_view(part).substr(part.size() - std::min(part.size(), kPartMax)));
+        out[name] = part.substr(part.size() - std::min(part.size(), kPartMax));
     }
     return out;
 }

@@ -4,9 +4,11 @@
 #include <sstream>
 
 #include "libs/config/totem_settings.h"
+#include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/sessions.h"
 #include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
@@ -18,7 +20,7 @@ constexpr const char* kHelp =
     "The last change of the ring and of quorum, and the last client that was disconnected, with their causes.\n"
     "Then who was away lately, for how long and why. It works while Motet is down.\n"
     "  --hours  how far that goes back (default: 24)\n"
-    "  --all    asks the other nodes too, over ssh (without a password, as this user)\n"
+    "  --all    asks the other nodes too, over ssh\n"
     "  FILE     what `motetctl --json events` printed on another node\n";
 
 // Every start of motet says as which node.
@@ -36,24 +38,26 @@ void add(std::vector<History>& histories, const std::string& place, const std::s
     histories.push_back({.node = node, .place = place, .events = std::move(events)});
 }
 
-void ask_members(std::vector<History>& histories, const Json& membership) {
-    std::vector<Program> programs;
-    std::vector<History> asked;
-    for (const Json& member : list_of(membership, "members")) {
-        const std::string host = text_of(member, "address");
-        if (number_of(member, "id") == histories.front().node || !is_host(host)) continue;
-        programs.push_back(over_ssh(host, "--json events"));
-        asked.push_back({.node = number_of(member, "id"), .place = host, .events = {}, .silent = true});
-    }
-    const std::vector<Outcome> answers = run_all(programs, std::chrono::seconds(10));
-    for (std::size_t i = 0; i < answers.size(); ++i) {
-        if (answers[i].status == 0) {
-            add(histories, asked[i].place, answers[i].output, asked[i].node);
+// An older release has no such order, but the command.
+void ask_members(std::vector<History>& histories, const Invocation& invocation) {
+    Sessions sessions(invocation, false);
+    const Result<change::Survey> survey = change::Survey::take(sessions, {});
+    if (!survey) return;
+    std::vector<change::Reply> replies = survey->ask_each(sessions, change::Verb::events, "Asking the nodes");
+    for (std::size_t i = 1; i < replies.size(); ++i) {
+        const change::Machine& one = (*survey)[survey->all()[i]];
+        const std::string host = one.host.value_or(one.node.first_address());
+        if (replies[i].failure == change::Reply::Failure::older && is_host(host)) {
+            const Outcome said = run_one(over_ssh(host, "--json events"), std::chrono::seconds(10));
+            replies[i] = {.error = said.status == 0 ? "" : said.complaint(), .files = {{"events", said.output}}};
+        }
+        if (replies[i].error.empty()) {
+            add(histories, host, replies[i].files["events"], one.seen.running ? one.seen.id : one.node.id);
             continue;
         }
-        std::fprintf(stderr, "motetctl: node %lld (%s) was not asked: %s\n", static_cast<long long>(asked[i].node),
-                     asked[i].place.c_str(), answers[i].complaint().c_str());
-        histories.push_back(asked[i]);
+        std::fprintf(stderr, "motetctl: node %u (%s) was not asked: %s\n", one.node.id, one.called().c_str(),
+                     printable(replies[i].error).c_str());
+        histories.push_back({.node = one.node.id, .place = host, .events = {}, .silent = true});
     }
 }
 
@@ -101,7 +105,7 @@ int run_why(const Invocation& invocation) {
         for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
         const auto body = events->find("events");
         add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
-        if (given.has("all")) ask_members(histories, membership);
+        if (given.has("all")) ask_members(histories, invocation);
     } else {
         std::fprintf(stderr, "motetctl: %s\n", events.error().text.c_str());
         if (files.empty()) return kNothing;  // otherwise the first file takes this node's place

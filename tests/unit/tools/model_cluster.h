@@ -1,0 +1,236 @@
+// Machines as the commands that change a cluster see them: files, engines, rings, Pacemaker and locks, without any program.
+// Each order is judged against the promises as it arrives.
+#pragma once
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+
+#include "tools/motetctl/change/run.h"
+#include "tools/motetctl/change/wanted.h"
+
+namespace motet::change::model {
+
+struct Disk {
+    std::optional<Settings> file;
+    std::string comments, key;
+    Words resources;  // of its CIB
+};
+
+struct Host {
+    std::string name, address;
+    Disk disk = {};
+    bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false;
+    Settings in_force = {}, loaded = {};
+    std::string key = {}, mark = {};
+    const void* holder = nullptr;
+
+    NodeId id_in(const Settings& settings) const { return settings.node_called(address).value_or(Node()).id; }
+    bool boot() {
+        if (!running && disk.file && id_in(*disk.file) != 0) {
+            in_force = loaded = *disk.file;
+            key = disk.key;
+            running = true;
+        }
+        return running;
+    }
+    void halt() { running = pacemaker = false; }
+};
+
+struct Interrupted {};
+
+struct World {
+    std::vector<Host> hosts;
+
+    static bool hear(const Host& a, const Host& b) {
+        const auto lists = [](const Host& one, const Host& other) {
+            return one.id_in(other.loaded) == one.id_in(one.loaded);
+        };
+        return a.running && b.running && !a.blocked && !b.blocked && a.key == b.key && lists(a, b) && lists(b, a) &&
+               a.in_force.get("totem.cluster_name") == b.in_force.get("totem.cluster_name");
+    }
+    // Each joins the first ring all of whose members it hears.
+    std::vector<Host*> ring_of(const Host& host) {
+        std::vector<std::vector<Host*>> rings;
+        for (Host& one : hosts) {
+            const auto fits = [&](const auto& ring) {
+                return std::ranges::all_of(ring, [&](Host* other) { return hear(one, *other); });
+            };
+            const auto found = std::ranges::find_if(rings, fits);
+            (found == rings.end() ? rings.emplace_back() : *found).push_back(&one);
+        }
+        return *std::ranges::find_if(rings, [&](const auto& ring) { return std::ranges::count(ring, &host) != 0; });
+    }
+    // With two_node it waits for all, and here does not even go on without the other.
+    bool quorate(const Host& host) { return host.running && 2 * ring_of(host).size() > host.loaded.nodes().size(); }
+
+    Seen look(Host& host) {
+        Seen seen;
+        seen.host_name = host.name;
+        seen.addresses = {host.address};
+        seen.unfinished = host.mark;
+        seen.pacemaker = {true, true, host.pacemaker};
+        seen.pacemaker_tools = true;
+        seen.resources = host.disk.resources;
+        if (host.disk.file) {
+            seen.disk = {.path = "file",
+                         .settings = host.disk.file,
+                         .fault = "",
+                         .self = host.id_in(*host.disk.file),
+                         .removed = removed_in(host.disk.comments),
+                         .key_path = "key",
+                         .key_fingerprint = fingerprint_of(host.disk.key),
+                         .text = host.disk.comments,
+                         .key = host.disk.key};
+        }
+        if (!host.running) return seen;
+        seen.running = true;
+        seen.id = host.id_in(host.loaded);
+        seen.quorate = quorate(host);
+        seen.in_force = host.in_force;
+        seen.loaded = host.loaded;
+        seen.key_in_force = fingerprint_of(host.key);
+        seen.health = 0;
+        seen.waiting = needing_restart(host.in_force, host.loaded);
+        for (const Host* member : ring_of(host)) seen.ring.insert(member->id_in(member->loaded));
+        return seen;
+    }
+
+    std::string reload(const Host& host) {
+        const std::vector<Host*> ring = ring_of(host);
+        for (const Host* one : ring)
+            if (!one->disk.file || !host.disk.file || !agree(*one->disk.file, *host.disk.file) ||
+                one->disk.key != host.disk.key || one->id_in(*one->disk.file) != one->id_in(one->loaded))
+                return "the files differ";
+        for (Host* one : ring) {
+            const Words later = needing_restart(one->in_force, one->disk.file.value_or(Settings()));
+            const Settings was = std::exchange(one->in_force, one->loaded = one->disk.file.value_or(Settings()));
+            for (const std::string& key : later) one->in_force.set(key, was.get(key));
+            one->key = one->disk.key;
+        }
+        return "";
+    }
+};
+
+// One command's connections.
+class Connections final : public Agents {
+public:
+    Connections(World& world, Host& origin, Request request)
+        : world_(world), origin_(origin), request_(std::move(request)) {}
+    ~Connections() override {
+        for (Host& host : world_.hosts)
+            if (host.holder == this) host.holder = nullptr;
+    }
+    Connections(const Connections&) = delete;
+    Connections& operator=(const Connections&) = delete;
+
+    // Before each order that changes something. True: it fails. It may throw Interrupted.
+    std::function<bool(Host&)> fault = [](Host&) { return false; };
+    std::optional<Settings> given;
+
+    std::vector<Reply> ask(const std::vector<Call>& calls, const std::string&) override {
+        std::vector<Reply> replies;
+        for (const Call& call : calls) {
+            const auto found = std::ranges::find_if(world_.hosts, [&](const Host& one) {
+                return call.host.empty() ? &one == &origin_ : one.name == call.host || one.address == call.host;
+            });
+            const bool fails = found != world_.hosts.end() && call.order.verb >= Verb::mark && fault(*found);
+            if (found == world_.hosts.end() || !found->up)
+                replies.push_back({Reply::Failure::ssh, "no route"});
+            else
+                replies.push_back(fails ? Reply{Reply::Failure::refused, "the disk is full"} : serve(*found, call.order));
+        }
+        return replies;
+    }
+    void pause(std::chrono::milliseconds time, const std::string&) override { now_ += 20 * time; }
+    std::chrono::milliseconds now() override { return now_; }
+
+private:
+    static void write(Host& host, const Contents& contents) {
+        host.disk.file = contents.settings;
+        host.disk.comments = contents.text.value_or(host.disk.comments);
+        for (const std::string& line : contents.comments)
+            if (host.disk.comments.find(line) == std::string::npos) host.disk.comments += line + "\n";
+        if (!contents.key.empty()) host.disk.key = contents.key;
+    }
+
+    void judge(Host& host, const Order& order) {
+        EXPECT_FALSE(host.foreign) << host.name << " belongs to another cluster";
+        EXPECT_EQ(host.holder, this) << host.name;
+        const bool stops = order.verb == Verb::stop || order.verb == Verb::restart || order.verb == Verb::join;
+        const bool named = std::ranges::count(request_.leaving, host.name) != 0 || request_.action >= Action::start ||
+                           request_.action == Action::reset || request_.restart;
+        const bool member = world_.quorate(host) && world_.ring_of(host).size() > 1;
+        EXPECT_TRUE(!stops || !member || named || request_.allows(Risk::stop_members))
+            << host.name << " is stopped unasked";
+        const bool own_resources = host.disk.resources == Words{"trial"};
+        EXPECT_TRUE(order.verb != Verb::join || !own_resources || request_.allows(Risk::drop_resources)) << host.name;
+        if (order.verb == Verb::write && order.contents && host.disk.file && !request_.allows(Risk::overwrite)) {
+            EXPECT_EQ(order.contents->settings.get("metrics.listen"), host.disk.file->get("metrics.listen")) << host.name;
+        }
+    }
+
+    Reply serve(Host& host, const Order& order) {
+        Reply reply;
+        if (order.verb > Verb::lock) judge(host, order);
+        if (order.verb >= Verb::write && order.verb <= Verb::restart && order.verb != Verb::reload) {
+            before_.try_emplace(&host, host);
+            if (order.verb != Verb::write) stirred_.insert(&host);
+        }
+        switch (order.verb) {
+            case Verb::look:
+                reply.seen = world_.look(host);
+                reply.seen.given.settings = given;
+                break;
+            case Verb::lock:
+                if (host.holder != nullptr) return {Reply::Failure::refused, "another change is under way"};
+                host.holder = this;
+                break;
+            case Verb::mark: host.mark = order.text; break;
+            case Verb::join:
+                host.halt();
+                host.disk = {};
+                [[fallthrough]];
+            case Verb::write: write(host, order.contents.value_or(Contents())); break;
+            case Verb::reload: reply.error = world_.reload(host); break;
+            case Verb::stop:
+                host.enabled = host.enabled && !order.flag;
+                host.pacemaker = false;
+                if (order.units.engine) host.halt();
+                break;
+            case Verb::restart: host.halt(); [[fallthrough]];
+            case Verb::start:
+                host.enabled = host.enabled || order.flag;
+                if (!host.boot()) reply.error = "it does not start";
+                host.pacemaker = host.pacemaker || order.units.pacemaker;
+                break;
+            case Verb::retire: host.disk = {}; break;
+            case Verb::undo: undo(host, order); [[fallthrough]];
+            case Verb::commit:
+                before_.erase(&host);
+                stirred_.erase(&host);
+                break;
+            default: break;
+        }
+        return reply;
+    }
+
+    void undo(Host& host, const Order& order) {
+        const Host was = before_.contains(&host) ? before_.at(&host) : host;
+        if (stirred_.contains(&host)) host.halt();
+        host.disk = was.disk;
+        if (order.contents) write(host, *order.contents);
+        if (was.running) host.boot();
+        host.enabled = was.enabled;
+        host.pacemaker = was.pacemaker;
+    }
+
+    World& world_;
+    Host& origin_;
+    Request request_;
+    std::map<Host*, Host> before_;
+    std::set<Host*> stirred_;
+    std::chrono::milliseconds now_{0};
+};
+
+}  // namespace motet::change::model

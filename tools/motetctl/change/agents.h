@@ -1,0 +1,138 @@
+// What a command can learn of a machine and have done there. The agent (remote/agent.h) does it; tests have a model.
+#pragma once
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tools/motetctl/change/quorum_rule.h"
+#include "tools/motetctl/change/settings.h"
+
+namespace motet::change {
+
+using ctl::NodeIds;
+using Files = std::map<std::string, std::string>;  // contents by name
+
+struct File {
+    std::string path;                  // empty: there is none
+    std::optional<Settings> settings;  // without those of uidgid.d
+    std::string fault;                 // why the reader refuses it; with settings, motetctl can mend that
+    NodeId self = 0;                   // the node that the machine would take itself for
+    std::vector<Node> removed;
+    bool yaml = true, inline_key = false;
+    std::string key_path, key_fingerprint;
+    std::string text, key;  // only where secrets were asked for
+};
+
+struct Unit {
+    bool installed = false, enabled = false, active = false;
+};
+
+// What a machine says of itself.
+struct Seen {
+    std::string problem = "not asked";  // why it has said nothing, or not all
+    std::string release, host_name;
+    Words addresses;
+    bool proxmox = false;
+    File disk, given;
+    std::string unfinished;  // the mark of a change that has not finished
+
+    bool running = false, quorate = false, device_votes = false;
+    NodeId id = 0;
+    NodeIds ring;
+    Settings in_force, loaded;  // the second has what waits for a restart, too
+    std::string key_in_force, not_in_force, ignored_config;
+    bool file_changed = false;
+    Words waiting;  // for a restart: keys and programs
+    int health = -1;
+    Words troubles;
+
+    Unit pacemaker, qdevice, sbd;
+    bool has_cib = false, pacemaker_tools = false;
+    Words resources;                          // that its CIB defines
+    std::map<NodeId, std::string> cib_nodes;  // their names
+
+    bool reached() const { return problem.empty(); }
+    // It has no configuration, or that of a new package.
+    bool unused() const;
+    // What runs here, or would. Null: nothing that can be read.
+    const Settings* state() const;
+    bool runs_starter() const { return running && loaded.is_starter(); }
+    // Its file and key are in force, but for what waits for a restart.
+    bool settled() const;
+};
+
+// What a node's file and key are to be.
+struct Contents {
+    std::optional<std::string> text;  // to start from, in the place of its own
+    Settings settings;
+    std::string key;  // empty: it stays
+    Words comments = {};
+    std::optional<std::string> old_text = {};  // to keep as *.old in the place of the present one; empty: nothing
+};
+
+struct Units {
+    bool engine = false, qdevice = false, pacemaker = false;
+};
+
+// Those behind `lock` are refused unless the same connection holds the lock.
+enum class Verb : std::uint8_t {
+    look,     // `flag`: with secrets; `text`: a file that is to be read as well
+    report,   // the files of this node's part of a report
+    events,   // one file, as motetctl --json events prints it
+    lock,     // for the command in `text`, until the connection ends
+    check,    // whether `node` could go on with `contents`; `flag`: start with them
+    predict,  // the names of the resources that would run nowhere without the nodes in `names`
+    fetch,    // Pacemaker's key and the quorum device's certificates
+    propose,  // writes `contents` beside the files in force
+    mark,     // `text` becomes the mark of an unfinished change; empty: none
+    write,    // `contents`
+    join,     // stops everything, puts other configurations and the CIB aside, writes `contents` and `files`
+    reload,   // the ring of this node
+    stop,     // `units`; `flag`: disables them and all that needs the engine
+    start,    // `units`; `flag`: enables them
+    restart,  // the engine
+    settle,  // waits until Pacemaker is online; `flag`: and idle; `names` not empty: and runs what ran before its stop here
+    retire,  // puts every configuration and the CIB aside, and deletes the key
+    forget,  // Pacemaker forgets the nodes in `names`; answers with those that it has not seen stopped
+    purge,   // deletes earlier keys
+    commit,  // what has been done stays
+    undo,    // takes back files and services since then; with `contents` those are written before anything starts
+};
+
+struct Order {
+    Verb verb = Verb::look;
+    bool flag = false;
+    Units units = {};
+    NodeId node = 0;
+    std::optional<Contents> contents = {};
+    std::string text = {};
+    Words names = {};
+    Files files = {};
+};
+
+struct Reply {
+    // refused: the agent has answered with an error; older: its motetctl does not know the request
+    enum class Failure : std::uint8_t { none, refused, ssh, older, missing } failure = Failure::none;
+    std::string error = {};
+    Seen seen = {};
+    Words names = {};
+    Files files = {};
+};
+
+class Agents {
+public:
+    struct Call {
+        std::string host;  // empty: this machine
+        Order order;
+    };
+
+    virtual ~Agents() = default;
+    // All at once, to different hosts. `waiting` is shown if that takes long.
+    virtual std::vector<Reply> ask(const std::vector<Call>& calls, const std::string& waiting) = 0;
+    virtual void pause(std::chrono::milliseconds time, const std::string& waiting) = 0;
+    virtual std::chrono::milliseconds now() = 0;
+};
+
+}  // namespace motet::change

@@ -1,0 +1,204 @@
+#include "tools/motetctl/change/commands.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "tools/motetctl/change/create.h"
+#include "tools/motetctl/change/run.h"
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/remote/sessions.h"
+
+namespace motet::ctl {
+namespace {
+
+using change::Action;
+using change::Request;
+using change::Verdict;
+using change::Words;
+
+constexpr int kUsage = 2;
+constexpr std::chrono::minutes kAnswerLimit{5};  // the nodes are locked meanwhile
+constexpr const char* kOptions =
+    "  --dry-run         show the change and check it on every node, but change nothing\n"
+    "  --stop-members    also where members of the ring stop, and without a question\n"
+    "  --lose-quorum     also where it costs quorum, or could leave two quorate parts\n"
+    "  --overwrite       also where it replaces a newer file, edits, or a node's own settings\n"
+    "  --drop-resources  also where resources cannot move, or a new node has some of its own\n"
+    "  --allow-fencing   also where Pacemaker would fence a node, or could not\n"
+    "  --force           all of these\n"
+    "Other nodes are reached by ssh, as root or with sudo. Run it again if it was interrupted.\n";
+constexpr const char* kApplyHelp =
+    "Usage: motetctl apply [OPTION]... [FILE]\n"
+    "Gives every node this node's configuration as it is on disk, or FILE, and its key, and puts them into force.\n"
+    "  --restart         also restart the nodes, where a setting needs that\n";
+constexpr const char* kNodeHelp =
+    "Usage: motetctl node add [OPTION]... NODE...\n"
+    "       motetctl node remove [OPTION]... NAME-or-ID...\n"
+    "       motetctl node replace [OPTION]... NAME-or-ID [NODE]\n"
+    "       motetctl node reset [OPTION]...\n"
+    "  NODE              NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link.\n"
+    "                    Without it, replace sets up a new machine with the name and the addresses of the old one\n"
+    "reset takes this machine out of service without telling any other, so that it can join a cluster.\n";
+constexpr const char* kKeyHelp =
+    "Usage: motetctl key rotate [OPTION]...\n"
+    "Gives every node a new key, puts it into force, and deletes the earlier ones. No node leaves the ring.\n";
+constexpr const char* kClusterHelp =
+    "Usage: motetctl cluster status|start|stop|restart [OPTION]...\n"
+    "Shows, starts or stops all nodes with their Pacemaker. restart goes node by node, and moves the resources first.\n";
+
+class Terminal final : public change::Console {
+public:
+    Terminal(Sessions* sessions, std::string command, bool json)
+        : sessions_(sessions), command_(std::move(command)), json_(json) {}
+
+    void say(List list, const std::string& line) override {
+        constexpr std::array kNames{"", "changes", "quorum", "done", "missed", "notes", "steps"};
+        if (list != List::heading) lists_[kNames.at(static_cast<std::size_t>(list))].push_back(line);
+        if (json_) return;
+        std::printf("%s%s\n", list == List::changes || list == List::steps ? "  " : "", printable_lines(line).c_str());
+        std::fflush(stdout);
+    }
+
+    std::optional<bool> confirm(const std::string& question) override {
+        if (json_ || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return std::nullopt;
+        std::fprintf(stderr, "%s [y/N] ", printable_lines(question).c_str());
+        std::array<char, 256> answer{};
+        return sessions_->wait_for_input(STDIN_FILENO, kAnswerLimit) &&
+               read(STDIN_FILENO, answer.data(), answer.size()) > 0 && (answer[0] == 'y' || answer[0] == 'Y');
+    }
+
+    int end(const Verdict& verdict) const;
+
+private:
+    Sessions* sessions_;
+    std::string command_;
+    bool json_;
+    Json lists_{{"changes", Json::array()}, {"quorum", Json::array()}, {"done", Json::array()},
+                {"missed", Json::array()},  {"notes", Json::array()},  {"steps", Json::array()}};
+};
+
+int Terminal::end(const Verdict& verdict) const {
+    constexpr std::array kResults{"done", "dry-run", "refused", "refused", "unfinished"};
+    constexpr std::array kLast{"Done.", "Nothing was changed (--dry-run).", "Nothing was changed.",
+                               "Everything was taken back.", "The change is not finished."};
+    const auto kind = static_cast<std::size_t>(verdict.kind);
+    Words advice;
+    for (const Verdict::Next& next : verdict.advice) {
+        std::string& line = advice.emplace_back("motetctl");
+        for (const std::string& word : next.words) line += " " + quoted(word);
+        if (!next.machine.empty()) line += "     # on " + next.machine;
+    }
+    if (json_) {
+        Json out{{"schema", kSchema},
+                 {"command", command_},
+                 {"result", kResults.at(kind)},
+                 {"error", verdict.error.empty() ? Json() : Json(verdict.error)},
+                 {"advice", advice},
+                 {"undone", verdict.kind == Verdict::Kind::undone}};
+        out.update(lists_);
+        std::puts(dumped(out).c_str());
+    } else if (verdict.error.empty()) {
+        std::puts(verdict.kind == Verdict::Kind::done && lists_["done"].empty() ? "Nothing to do." : kLast.at(kind));
+    } else {
+        const std::string next = advice.empty() ? "" : " To go on:\n  " + change::joined(advice, "\nor\n  ");
+        std::fprintf(stderr, "motetctl %s: %s\n%s%s\n", command_.c_str(), printable_lines(verdict.error).c_str(),
+                     kLast.at(kind), printable_lines(next).c_str());
+    }
+    return verdict.error.empty() ? 0 : 1;
+}
+
+int refuse(const Invocation& invocation, const std::string& command, const std::string& why) {
+    return Terminal(nullptr, command, invocation.json).end({Verdict::Kind::refused, why});
+}
+
+// The words that fit are those for which `action_of` has an answer.
+int run(const Invocation& invocation, const std::string& name, const char* help,
+        std::optional<Action> (*action_of)(const Words&)) {
+    const Arguments given = parse(invocation.words, {{"dry-run"},
+                                                     {"force"},
+                                                     {"restart"},
+                                                     {"lose-quorum"},
+                                                     {"overwrite"},
+                                                     {"stop-members"},
+                                                     {"drop-resources"},
+                                                     {"allow-fencing"},
+                                                     {"help"}});
+    const Words& words = given.operands;
+    const std::optional<Action> found = action_of(words);
+    const Action action = found.value_or(Action::look);
+    if (given.has("help") || !found || !given.refused.empty() || (given.has("restart") && action != Action::apply)) {
+        std::fprintf(given.has("help") ? stdout : stderr, "%s%s", help, kOptions);
+        return given.has("help") ? 0 : kUsage;
+    }
+    if (action == Action::look) return run_cluster_status(invocation);
+    Request request{.action = action, .words = words, .dry_run = given.has("dry-run"), .restart = given.has("restart")};
+    for (std::size_t risk = 0; risk < change::kRiskOptions.size(); ++risk)
+        if (given.has("force") || given.has(change::kRiskOptions.at(risk)))
+            request.allowed.insert(static_cast<change::Risk>(risk));
+    const std::string command = action == Action::apply ? name : name + " " + words[0];
+    if (action == Action::apply && !words.empty()) {
+        const Result<std::string> text = read_file(words[0]);
+        if (!text || text->empty()) return refuse(invocation, command, text ? words[0] + " is empty" : text.error().text);
+        std::error_code ignored;
+        request.text = *text;
+        request.words = {std::filesystem::absolute(words[0], ignored)};
+    }
+    for (std::size_t i = 1; i < words.size(); ++i) {
+        if (action == Action::remove || (action == Action::replace && i == 1)) {
+            request.leaving.push_back(words[i]);
+        } else if (const Result<config::NewNode> node = node_with_address(words[i])) {
+            request.coming.push_back(*node);
+        } else {
+            (void)refuse(invocation, command, node.error().text);
+            return kUsage;
+        }
+    }
+    request.words.insert(request.words.begin(), name);
+    return run_change(invocation, command, request);
+}
+
+}  // namespace
+
+int run_change(const Invocation& invocation, const std::string& command, Request request) {
+    const Result<std::string> random = new_key();
+    if (!random) return refuse(invocation, command, random.error().text);
+    request.random = *random;
+    Sessions sessions(invocation, true);
+    Terminal terminal(&sessions, command, invocation.json);
+    return terminal.end(change::carry_out(sessions, terminal, std::move(request)));
+}
+
+int run_apply(const Invocation& invocation) {
+    return run(invocation, "apply", kApplyHelp,
+               [](const Words& words) { return words.size() <= 1 ? std::optional(Action::apply) : std::nullopt; });
+}
+
+int run_node(const Invocation& invocation) {
+    return run(invocation, "node", kNodeHelp, [](const Words& words) -> std::optional<Action> {
+        if (words == Words{"reset"}) return Action::reset;
+        if (words.size() < 2) return std::nullopt;
+        if (words[0] == "add") return Action::add;
+        if (words[0] == "remove") return Action::remove;
+        return words[0] == "replace" && words.size() <= 3 ? std::optional(Action::replace) : std::nullopt;
+    });
+}
+
+int run_key(const Invocation& invocation) {
+    return run(invocation, "key", kKeyHelp,
+               [](const Words& words) { return words == Words{"rotate"} ? std::optional(Action::rotate) : std::nullopt; });
+}
+
+int run_cluster(const Invocation& invocation) {
+    return run(invocation, "cluster", kClusterHelp, [](const Words& words) -> std::optional<Action> {
+        for (const auto& [word, action] : {std::pair("status", Action::look),
+                                           {"start", Action::start},
+                                           {"stop", Action::stop},
+                                           {"restart", Action::restart}})
+            if (words == Words{word}) return action;
+        return std::nullopt;
+    });
+}
+
+}  // namespace motet::ctl

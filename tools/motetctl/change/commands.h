@@ -1,0 +1,17 @@
+// The commands that change, start and stop a cluster: their words, and what they print.
+#pragma once
+#include "tools/motetctl/change/request.h"
+#include "tools/motetctl/invocation.h"
+
+namespace motet::ctl {
+
+int run_apply(const Invocation& invocation);
+int run_node(const Invocation& invocation);
+int run_key(const Invocation& invocation);
+int run_cluster(const Invocation& invocation);
+int run_cluster_status(const Invocation& invocation);
+
+// Prints the outcome and returns the exit status. `command` is for messages: "node add".
+int run_change(const Invocation& invocation, const std::string& command, change::Request request);
+
+}  // namespace motet::ctl

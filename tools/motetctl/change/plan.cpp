@@ -1,0 +1,475 @@
+#include "tools/motetctl/change/plan.h"
+
+#include <algorithm>
+
+#include "tools/motetctl/change/node_files.h"
+#include "tools/motetctl/change/services.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::change {
+namespace {
+
+bool among(const Indexes& machines, Index one) { return std::ranges::count(machines, one) != 0; }
+
+// The reloads of create, apply, node and key. In each, the nodes that stay get their files, those that leave stop, the ring
+// reloads, and those that come start. Up to there it can be taken back; Pacemaker and the deleting of keys come after.
+class Changes {
+public:
+    Changes(const Survey& survey, const Request& request, const Settings& before, const std::vector<Wanted>& course,
+            Plan& plan)
+        : survey_(survey),
+          request_(request),
+          before_(before),
+          course_(course),
+          plan_(plan),
+          files_(survey, request, before, course),
+          creates_(request.action == Action::create) {}
+    void plan();
+
+private:
+    struct Cast {
+        std::vector<Node> gone;
+        Indexes staying, leaving, joining, named;  // the last includes those that join
+        std::map<Index, NodeId> ids;
+    };
+
+    bool anywhere(bool (*test)(const Machine&)) const;
+    bool joins(const Node& node, const Settings& before, const Wanted& wanted) const;
+    Cast cast(const Settings& before, const Wanted& wanted) const;
+    bool refuse();
+    void propose();
+    void guard(const Cast& cast);
+    void count_votes(const Settings& before, const Wanted& wanted, const Cast& cast, Stage& stage);
+    void write(const Wanted& wanted, const Cast& cast, Stage& stage);
+    void start(const Wanted& wanted, const Cast& cast, Stage& stage);
+    void reload(const Settings& before, const Wanted& wanted);
+    void restart(const Cast& cast);
+    void bring_up(const Wanted& wanted, const Cast& cast);
+    void clean_up();
+
+    const Survey& survey_;
+    const Request& request_;
+    const Settings& before_;
+    const std::vector<Wanted>& course_;
+    Plan& plan_;
+    NodeFiles files_;
+    const bool creates_;
+
+    // As the stages so far leave the cluster.
+    NodeIds present_;
+    std::map<Index, Settings> in_force_;
+    std::string key_;
+    Words comments_;
+    std::vector<Node> removed_;
+    Indexes joined_, retiring_;
+};
+
+bool Changes::anywhere(bool (*test)(const Machine&)) const {
+    return !creates_ &&
+           std::ranges::any_of(survey_.machines, [&](const Machine& one) { return one.usable() && test(one); });
+}
+
+// Whatever it has is put aside. Not so on a machine that an interrupted command has started: others count on its vote.
+bool Changes::joins(const Node& node, const Settings& before, const Wanted& wanted) const {
+    const Index machine = survey_.machine_of(node);
+    const Seen& seen = survey_[machine].seen;
+    if (among(joined_, machine) || (!creates_ && survey_.is_member(machine) && seen.id == node.id)) return false;
+    if (seen.unused() || seen.runs_starter() || seen.disk.self != node.id) return true;
+    if (creates_)
+        return seen.disk.settings != wanted.settings || seen.disk.key != wanted.key || (seen.running && !seen.settled());
+    const std::optional<Node> old = before.node(node.id);
+    return !old || survey_.machine_of(*old) != machine;
+}
+
+Changes::Cast Changes::cast(const Settings& before, const Wanted& wanted) const {
+    Cast out;
+    out.gone = leaving_between(survey_, before, wanted);
+    for (const Node& node : out.gone)
+        if (const Index machine = survey_.machine_of(node); survey_[machine].usable()) out.leaving.push_back(machine);
+    if (&wanted == course_.data())
+        for (const Index machine : left_over(survey_, request_, before)) out.leaving.push_back(machine);
+    for (const Node& node : wanted.settings.nodes()) {
+        const Index machine = survey_.machine_of(node);
+        const bool named = std::ranges::count(wanted.named, node.id, &Node::id) != 0;
+        if (named) out.named.push_back(machine);
+        if (named && joins(node, before, wanted))
+            out.joining.push_back(machine);
+        else if (among(joined_, machine) || (survey_[machine].usable() && !among(out.leaving, machine)))
+            out.staying.push_back(machine);
+        out.ids[machine] = node.id;
+    }
+    return out;
+}
+
+bool Changes::refuse() {
+    Indexes needed;
+    for (const Wanted& wanted : course_) {
+        const Indexes all = survey_.machines_of(wanted.settings);
+        for (const Index machine : all)
+            if (std::ranges::count(all, machine) > 1)
+                plan_.refusal = "two nodes of the list lead to one machine, " + survey_[machine].called();
+        for (const Node& node : wanted.named) needed.push_back(survey_.machine_of(node));
+    }
+    const Indexes strangers = survey_.those(needed, &Machine::stranger);
+    if (!strangers.empty())
+        plan_.refusal = survey_.names(strangers) + ": has the file of another cluster, and is not touched";
+    for (const Index machine : strangers) plan_.advice.push_back({machine, {"node", "reset"}});
+    if (!plan_.refusal.empty()) return true;
+    if (!refuse_unreached(survey_, needed, !creates_, plan_)) return false;
+    if (std::ranges::all_of(survey_.machines,
+                            [](const Machine& one) { return one.seen.reached() || one.failure == Reply::Failure::ssh; }))
+        propose();
+    return true;
+}
+
+// The first reload by hand, from files beside those in force.
+void Changes::propose() {
+    using ctl::quoted;
+    const Wanted& wanted = course_[0];
+    const File& file = request_.text ? survey_.here().given : survey_.here().disk;
+    const Cast who = cast(before_, wanted);
+    Words& steps = plan_.manual_steps;
+    plan_.proposed = Contents{file.text, wanted.settings, wanted.key};
+    for (const Node& node : who.gone) {
+        plan_.proposed->comments.push_back(removal_comment(node));
+        steps.push_back("motetctl node reset --stop-members     # on " + survey_[survey_.machine_of(node)].called());
+    }
+    const bool with_key = !wanted.key.empty() && !file.inline_key;
+    for (const Node& node : wanted.settings.nodes()) {
+        const Index machine = survey_.machine_of(node);
+        const bool comes = among(who.named, machine);
+        if (comes && !creates_) steps.push_back("motetctl node reset     # on " + survey_[machine].called());
+        const bool lacks_key =
+            with_key && (comes || fingerprint_of(wanted.key) != survey_[survey_.reference].seen.key_in_force);
+        for (const std::string& path : lacks_key ? Words{file.key_path, file.path} : Words{file.path})
+            steps.push_back(machine == kHere ? "cp -p " + quoted(path + ".proposed") + " " + quoted(path)
+                                             : "scp -p " + quoted(path + ".proposed") + " " +
+                                                   ctl::scp_target(node.first_address(), path));
+    }
+    if (!creates_) steps.emplace_back("systemctl reload motet     # on one node of the ring");
+    for (const Index machine : who.named)
+        steps.push_back("systemctl enable motet && systemctl restart motet     # on " + survey_[machine].called());
+    steps.push_back("rm " + quoted(file.path + ".proposed") + (with_key ? " " + quoted(file.key_path + ".proposed") : ""));
+    if (course_.size() > 1) steps.emplace_back("# then this command again");
+}
+
+void Changes::guard(const Cast& cast) {
+    for (const Index machine : cast.leaving) {
+        const Machine& one = survey_[machine];
+        if (!survey_.is_member(machine)) continue;
+        plan_.dangers.push_back({.risk = Risk::stop_members,
+                                 .why = one.called() + " is a member of the ring, and stops",
+                                 .asked_for = request_.action != Action::apply});
+        if (one.seen.pacemaker.active && one.seen.cib_nodes.contains(one.seen.id))
+            plan_.emptied.push_back(one.seen.cib_nodes.at(one.seen.id));
+    }
+    for (const Index machine : cast.joining) {
+        const Machine& one = survey_[machine];
+        const bool was_node =
+            among(cast.leaving, machine) || (!creates_ && one.ours && one.seen.disk.self != cast.ids.at(machine) &&
+                                             std::ranges::count(survey_.removed(), one.seen.disk.self, &Node::id) != 0);
+        if (creates_ && !one.seen.unused())
+            plan_.dangers.push_back({Risk::overwrite, one.called() + " has the file of a cluster, " + one.seen.disk.path});
+        if (creates_ && one.seen.ring.size() > 1)
+            plan_.dangers.push_back({Risk::stop_members, one.called() + " is a member of a ring, and stops"});
+        if (!was_node && !one.seen.resources.empty())
+            plan_.dangers.push_back({Risk::drop_resources, "Pacemaker on " + one.called() + " has resources of its own (" +
+                                                               joined(one.seen.resources) +
+                                                               "), which would be stopped and put aside"});
+        if (anywhere([](const Machine& other) { return other.seen.sbd.active; }) && !one.seen.sbd.enabled)
+            plan_.dangers.push_back(
+                {Risk::allow_fencing, "the cluster is fenced by sbd, which is not enabled on " + one.called()});
+    }
+}
+
+void Changes::count_votes(const Settings& before, const Wanted& wanted, const Cast& cast, Stage& stage) {
+    const bool quorate = !creates_ && survey_.quorate();
+    ctl::QuorumStep step{
+        ctl::rule_of(before.snapshot()), ctl::rule_of(wanted.settings.snapshot()), quorate ? present_ : NodeIds(), {}, {}};
+    step.device = quorate && survey_[survey_.reference].seen.device_votes;
+    step.new_key = fingerprint_of(wanted.key) != key_;
+    for (const Node& node : before_.nodes())
+        if (!survey_[survey_.machine_of(node)].seen.reached()) step.missed.insert(node.id);
+    for (const Node& node : cast.gone)
+        if (present_.erase(node.id) != 0) step.stopped.insert(node.id);
+    stage.quorum = creates_ ? std::to_string(step.after.needed) + " of " + std::to_string(step.after.expected) +
+                                  " votes will be needed"
+                            : step.after.count(present_, step.device);
+    const Indexes coming =
+        survey_.those(cast.named, [&](const Machine& one) { return present_.insert(cast.ids.at(one.index)).second; });
+    if (!coming.empty() && !creates_)
+        stage.quorum += "; with " + survey_.names(coming) + " " +
+                        std::to_string(step.after.votes_of(present_, step.device)) + " are present";
+    if (const std::string why = creates_ ? "" : danger_of(step); !why.empty())
+        plan_.dangers.push_back({Risk::lose_quorum, why});
+}
+
+// This node first: whatever another one has got, the command finds it here when it is run again.
+void Changes::write(const Wanted& wanted, const Cast& cast, Stage& stage) {
+    Step here{"Writing the files"}, others = here, back{"Putting the files back"};
+    Indexes written;
+    for (const Index machine : cast.staying) {
+        const std::optional<Contents> contents = files_.next(machine, wanted, comments_, stage.changes, plan_);
+        const NodeId id = cast.ids.at(machine);
+        plan_.checks.orders.emplace_back(
+            machine,
+            Order{.verb = Verb::check,
+                  .flag = among(joined_, machine),
+                  .node = id,
+                  .contents = among(joined_, machine) ? files_.whole(machine, wanted, comments_)
+                                                      : contents.value_or(Contents{{}, files_.settings_on(machine), ""})});
+        back.orders.emplace_back(machine,
+                                 Order{.verb = Verb::undo,
+                                       .node = id,
+                                       .contents = &wanted == course_.data() ? files_.in_force_on(machine) : std::nullopt});
+        if (!contents) continue;
+        (machine == kHere ? here : others)
+            .orders.emplace_back(machine, Order{.verb = Verb::write, .node = id, .contents = contents});
+        written.push_back(machine);
+    }
+    (others.orders.empty() ? here : others).done = "Written: " + survey_.names(written) + ".";
+    stage.steps.insert(stage.steps.end(), {here, others});
+    stage.undo.push_back(back);
+    if (stage.changes.empty())
+        stage.changes.push_back(written.empty() ? "none"
+                                                : "none to the settings; brought up to date: " + survey_.names(written));
+}
+
+void Changes::start(const Wanted& wanted, const Cast& cast, Stage& stage) {
+    const bool device = !wanted.settings.get("quorum.device.model").empty();
+    Step here{"Giving the files to " + survey_.names(cast.joining)},
+        others = here, start{"Waiting for " + survey_.names(cast.named) + " to join the ring"};
+    for (const Index machine : cast.joining) {
+        Order order{.verb = Verb::check,
+                    .flag = true,
+                    .node = cast.ids.at(machine),
+                    .contents = files_.whole(machine, wanted, comments_)};
+        plan_.checks.orders.emplace_back(machine, order);
+        order.verb = Verb::join;
+        (machine == kHere ? here : others).orders.emplace_back(machine, order);
+        if (!survey_[machine].seen.resources.empty() && !among(cast.leaving, machine))
+            plan_.notes.push_back("The CIB of " + survey_[machine].called() + " is kept in /var/lib/pacemaker/cib.old-*.");
+        in_force_[machine] = wanted.settings;
+    }
+    Indexes started;
+    for (const Index machine : cast.named) {
+        const Seen& seen = survey_[machine].seen;
+        const Units units{.engine = true, .qdevice = device && seen.qdevice.installed};
+        if (among(cast.joining, machine) || !seen.running || (units.qdevice && !seen.qdevice.active)) {
+            start.orders.emplace_back(machine, Order{.verb = Verb::start, .flag = true, .units = units});
+            started.push_back(machine);
+        }
+        start.goal.with.insert(cast.ids.at(machine));
+    }
+    start.goal.watched = cast.named;
+    start.goal.quorate = creates_ || (survey_.quorate() && !request_.allows(Risk::lose_quorum));
+    for (const Index machine : cast.staying)
+        if (survey_.is_member(machine)) start.goal.with.insert(cast.ids.at(machine));
+    start.done = "Started and in the ring: " + survey_.names(started) + ".";
+    stage.steps.insert(stage.steps.end(), {here, others, start});
+    joined_.insert(joined_.end(), cast.joining.begin(), cast.joining.end());
+}
+
+void Changes::reload(const Settings& before, const Wanted& wanted) {
+    const Cast who = cast(before, wanted);
+    Stage stage{.changes = differences(before, wanted.settings)};
+    if (const std::string key = fingerprint_of(wanted.key); !creates_ && !key_.empty() && !key.empty() && key != key_)
+        stage.changes.push_back("the key: " + key_ + " -> " + (wanted.rotated && request_.dry_run ? "a new one" : key));
+    for (const Node& node : who.gone) {
+        comments_.push_back(removal_comment(node));
+        removed_.push_back(node);
+    }
+    for (const Index machine : who.leaving)
+        if (who.ids.contains(machine) && !among(who.joining, machine))
+            plan_.refusal =
+                survey_[machine].called() + " would become another node; run the command on one that keeps its id";
+    guard(who);
+    count_votes(before, wanted, who, stage);
+    key_ = fingerprint_of(wanted.key);
+
+    Indexes only_leaving = who.leaving, only_coming = who.named;
+    std::erase_if(only_leaving, [&](Index machine) { return among(who.joining, machine); });
+    std::erase_if(only_coming, [&](Index machine) { return among(who.leaving, machine) || !among(who.joining, machine); });
+    stage.undo.push_back(step_for(only_coming, {.verb = Verb::undo}, "Putting " + survey_.names(only_coming) + " back"));
+    Indexes reused = who.joining;
+    std::erase_if(reused, [&](Index machine) { return !among(who.leaving, machine); });
+    stage.undo.push_back(
+        step_for(reused, {.verb = Verb::stop, .units = {.engine = true}}, "Stopping " + survey_.names(reused)));
+    if (!who.joining.empty() && !creates_)
+        stage.steps.push_back(step_for({survey_.reference}, {.verb = Verb::fetch}, "Fetching the keys of other programs"));
+    write(wanted, who, stage);
+
+    Step stop = step_for(who.leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
+                         "Moving the resources off " + survey_.names(who.leaving) + " and stopping it",
+                         "Stopped: " + survey_.names(who.leaving) + ".");
+    for (const Index machine : who.leaving)
+        if (survey_.is_member(machine)) stop.goal.without.insert(survey_[machine].seen.id);
+    if (!stop.goal.without.empty())
+        stop.goal.watched = survey_.those(who.staying, [](const Machine& one) { return one.seen.running; });
+    const Step reload{.doing = "Reloading", .reload = who.staying};
+    stage.steps.insert(stage.steps.end(), {stop, reload});
+    start(wanted, who, stage);
+    stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
+                                                          "Starting " + survey_.names(who.leaving) + " again")});
+    plan_.stages.push_back(stage);
+    retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
+    bring_up(wanted, who);
+    restart(who);
+}
+
+void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
+    const bool managed = anywhere([](const Machine& one) { return one.seen.pacemaker.active; });
+    const Indexes starting = survey_.those(cast.named, [&](const Machine& one) {
+        const Unit& unit = one.seen.pacemaker;
+        const bool stopped = !unit.active || among(cast.joining, one.index);
+        return unit.installed && stopped && (creates_ ? unit.active || unit.enabled : managed);
+    });
+    const bool enable = anywhere([](const Machine& one) { return one.seen.pacemaker.enabled; });
+    if (!starting.empty()) plan_.stages.push_back({.steps = pacemaker_steps(survey_, starting, enable)});
+    for (const Index machine : cast.named) {
+        const Machine& one = survey_[machine];
+        if (managed && !one.seen.pacemaker.installed)
+            plan_.notes.push_back("Pacemaker is not installed on " + one.called() +
+                                  "; install it, and run motetctl cluster start.");
+        if (!managed && !creates_ && one.seen.pacemaker.active && among(cast.joining, machine))
+            plan_.notes.push_back("Pacemaker stays stopped on " + one.called() + ", as the cluster does not run it.");
+    }
+    if (wanted.settings.get("quorum.device.net.algorithm") == "ffsplit" && wanted.settings.nodes().size() % 2 != 0 &&
+        &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()))
+        plan_.notes.emplace_back(
+            "The quorum device's algorithm ffsplit is made for an even number of nodes; see corosync-qdevice(8).");
+}
+
+// The first node to restart is part of the reload's stage: if it does not come back, the files are the likely cause.
+void Changes::restart(const Cast& cast) {
+    std::vector<Restarting> nodes;
+    Words keys;
+    for (const Index machine : cast.staying) {
+        const Seen& seen = survey_[machine].seen;
+        if (!seen.running && !in_force_.contains(machine)) continue;
+        const Settings& running = in_force_.try_emplace(machine, seen.in_force).first->second;
+        const Words waiting = needing_restart(running, files_.settings_on(machine));
+        if (keys.empty()) keys = waiting;
+        nodes.push_back({machine, cast.ids.at(machine), running, files_.settings_on(machine),
+                         survey_.is_member(machine) || among(joined_, machine), !waiting.empty()});
+    }
+    // An interrupted restart may have left a node without its Pacemaker.
+    const Indexes halted = survey_.those(cast.staying, [&](const Machine& one) {
+        return request_.restart && survey_.quorate() && survey_.is_member(one.index) && !one.seen.pacemaker.active &&
+               keeps_pacemaker(one);
+    });
+    if (!halted.empty()) plan_.stages.insert(plan_.stages.begin(), {.steps = pacemaker_steps(survey_, halted, false)});
+    if (keys.empty()) return;
+    const bool apart = !go_one_by_one(nodes);
+    if (apart && !cast.joining.empty()) {
+        plan_.refusal = "a new node would not meet the others before they have restarted for " + joined(keys) +
+                        "; change one thing at a time";
+        if (request_.action != Action::apply) plan_.advice.push_back({kHere, {"cluster", "restart"}});
+    }
+    if (request_.action != Action::apply) return;
+    plan_.offers_restart = !request_.restart;
+    if (!request_.restart && apart && !agree(course_[0].settings, before_)) {
+        Request restarting = request_;
+        restarting.restart = true;
+        plan_.dangers.push_back({Risk::stop_members,
+                                 "a node that restarts for " + joined(keys) + " would not meet the others",
+                                 Advice{kHere, restarting.with_options()}});
+    }
+    if (!request_.restart) return;
+    const std::size_t first = plan_.stages.size();
+    plan_restarts(survey_, request_, nodes, plan_);
+    for (const Restarting& node : nodes) in_force_[node.machine] = node.file;
+    if (apart || plan_.stages.size() == first || !cast.leaving.empty() || !cast.named.empty()) return;
+    std::vector<Step>& steps = plan_.stages[first - 1].steps;
+    steps.insert(steps.end(), plan_.stages[first].steps.begin(), plan_.stages[first].steps.end());
+    plan_.stages.erase(plan_.stages.begin() + static_cast<std::ptrdiff_t>(first));
+}
+
+// This machine's files go last, as the command needs them to be run again.
+void Changes::clean_up() {
+    const Settings& last = course_.back().settings;
+    const Indexes nodes =
+        survey_.those(plan_.nodes, [&](const Machine& one) { return one.usable() || among(joined_, one.index); });
+    Stage stage;
+    for (const Index machine :
+         survey_.those(nodes, [](const Machine& one) { return one.ours && one.seen.pacemaker.active; }))
+        if (survey_.is_member(machine) && survey_[machine].seen.pacemaker_tools && !among(joined_, machine))
+            plan_.pacemaker = machine;
+    std::vector<Node> gone = survey_.removed();
+    gone.insert(gone.end(), removed_.begin(), removed_.end());
+    Words names;
+    for (const auto& [id, name] : survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes)
+        if (!creates_ && !last.node(id) && !last.node_called(name) && std::ranges::count(gone, id, &Node::id) != 0)
+            names.push_back(name);
+    if (!names.empty() && plan_.pacemaker)
+        stage.steps.push_back(step_for({*plan_.pacemaker}, {.verb = Verb::forget, .names = names}, "Telling Pacemaker"));
+    for (const std::string& name : plan_.pacemaker ? Words() : names)
+        plan_.notes.push_back("Pacemaker still knows " + name + "; when it runs: crm_node --force --remove " +
+                              ctl::quoted(name));
+
+    const bool rekeyed =
+        std::ranges::any_of(course_, &Wanted::rotated) || key_ != survey_[survey_.reference].seen.key_in_force;
+    if (!creates_ && !key_.empty() &&
+        (rekeyed || !survey_.here().unfinished.empty() ||
+         !survey_.those(nodes, [&](const Machine& one) { return one.seen.disk.key_fingerprint != key_; }).empty()))
+        stage.steps.push_back(step_for(nodes, {.verb = Verb::purge}, "Deleting earlier keys"));
+    for (const Index machine : retiring_)
+        (machine == kHere ? plan_.last : stage.steps.emplace_back()) = step_for(
+            {machine}, {.verb = Verb::retire}, "Putting the files aside", "Retired: " + survey_[machine].called() + ".");
+    plan_.stages.push_back(stage);
+
+    for (const Node& node : removed_) {
+        const Machine& one = survey_[survey_.machine_of(node)];
+        if (!one.seen.reached())
+            plan_.missed.push_back("Not reached: " + one.called() + ". If it comes back, run motetctl node reset there.");
+        if (one.stranger()) plan_.notes.push_back(one.called() + " serves another cluster now, and is not touched.");
+    }
+}
+
+void Changes::plan() {
+    const Seen& reference = survey_[survey_.reference].seen;
+    plan_.nodes = survey_.machines_of(course_.back().settings);
+    if (refuse()) {
+        plan_.stages.push_back({.changes = differences(before_, course_[0].settings)});
+        return;
+    }
+    if (!creates_) {
+        present_ = survey_.ring();
+        key_ = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
+        for (const Node& node : survey_.removed()) comments_.push_back(removal_comment(node));
+        files_.guard(plan_);
+    }
+    for (const Wanted& wanted : course_) reload(&wanted == course_.data() ? before_ : (&wanted - 1)->settings, wanted);
+    clean_up();
+}
+
+}  // namespace
+
+Step step_for(const Indexes& machines, const Order& order, std::string doing, std::string done) {
+    Step step{std::move(doing), std::move(done)};
+    for (const Index machine : machines) step.orders.emplace_back(machine, order);
+    return step;
+}
+
+Plan plan_for(const Survey& survey, const Request& request) {
+    Plan plan;
+    const Seen& here = survey.here();
+    const bool creates = request.action == Action::create;
+    if (std::ranges::any_of(survey.machines, [](const Machine& one) { return one.seen.proxmox; })) {
+        plan.refusal = kUnderProxmox;
+    } else if (!creates && request.action != Action::reset && survey.settings().nodes().empty()) {
+        plan.refusal = here.disk.path.empty()
+                           ? "this machine has no configuration; run it on a node of the cluster, or see motetctl create"
+                           : here.disk.fault;
+    } else if (request.action == Action::reset || request.action >= Action::start) {
+        plan_services(survey, request, plan);
+    } else {
+        const Settings before = creates ? Settings() : survey.settings();
+        const Result<std::vector<Wanted>> course = wanted_by(survey, request, before);
+        if (course) Changes(survey, request, before, *course, plan).plan();
+        if (!course) plan.refusal = course.error().text;
+    }
+    return plan;
+}
+
+}  // namespace motet::change

@@ -1,0 +1,73 @@
+// What a command will do, decided from what was seen and before anything is touched. Pure.
+#pragma once
+#include "tools/motetctl/change/survey.h"
+
+namespace motet::change {
+
+inline constexpr const char* kUnderProxmox =
+    "Proxmox VE keeps this cluster's files itself: use pvecm (create, add, delnode), or edit /etc/pve/corosync.conf";
+
+// A command that leads on.
+struct Advice {
+    Index machine = kHere;
+    Words words;  // behind "motetctl"
+};
+
+struct Danger {
+    Risk risk;
+    std::string why;
+    std::optional<Advice> instead = {};
+    bool asked_for = false;  // the command says so itself: it needs no option, but a terminal asks
+};
+
+// What the watched machines must show before the next step.
+struct Goal {
+    Indexes watched = {};
+    NodeIds with = {}, without = {};  // in their ring
+    bool quorate = false, device_votes = false;
+    bool well = false;  // nothing is critical or waits for a restart
+};
+
+struct Step {
+    std::string doing, done = {};
+    std::vector<std::pair<Index, Order>> orders = {};  // at once
+    Indexes reload = {};                               // those of them that run get their files into force
+    Goal goal = {};
+};
+
+// If one of its steps fails, `undo` leads back to its beginning. Without that there is only the way on.
+struct Stage {
+    Words changes = {};
+    std::string quorum = {};
+    std::vector<Step> steps = {}, undo = {};
+};
+
+struct Plan {
+    std::string refusal;  // no option overrides it
+    std::vector<Advice> advice;
+    std::vector<Danger> dangers;
+    Step checks{"Checking the change"};
+    std::vector<Stage> stages;
+    Step last{""};  // when the marks have gone
+    Indexes nodes;  // of the cluster afterwards
+    Words notes, missed;
+    bool offers_restart = false;
+
+    // Whose resources must find another node, and the machine that can tell whether they will.
+    Words emptied;
+    std::optional<Index> pacemaker;
+
+    // Where ssh fails: the files to write beside those in force, and what to do with them.
+    std::optional<Contents> proposed;
+    Words manual_steps;
+};
+
+Plan plan_for(const Survey& survey, const Request& request);
+
+// The same order for each.
+Step step_for(const Indexes& machines, const Order& order, std::string doing, std::string done = "");
+
+// A machine of the list that does not run, has files that are not in force, or lacks the Pacemaker that it should run.
+bool has_loose_ends(const Survey& survey, const Indexes& nodes);
+
+}  // namespace motet::change

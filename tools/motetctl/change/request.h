@@ -1,0 +1,38 @@
+// A command that changes, starts or stops a cluster, as the administrator has given it. Pure.
+#pragma once
+#include <array>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "libs/config/new_cluster.h"
+#include "tools/motetctl/change/settings.h"
+
+namespace motet::change {
+
+enum class Action : std::uint8_t { look, create, apply, add, remove, replace, reset, rotate, start, stop, restart };
+
+// Each is allowed by the option of its name, and all by --force.
+enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing };
+inline constexpr std::array kRiskOptions{"lose-quorum", "overwrite", "stop-members", "drop-resources", "allow-fencing"};
+
+struct Request {
+    Action action = Action::look;
+    Words words = {};    // behind "motetctl", without the options below
+    Words leaving = {};  // names, ids or addresses
+    std::vector<config::NewNode> coming = {};
+    std::optional<std::string> text = {};  // of the file to create or apply
+    std::set<Risk> allowed = {};
+    bool dry_run = false, restart = false;
+    std::string random = {};  // bytes for a new key
+
+    bool allows(Risk risk) const { return allowed.contains(risk); }
+    Words with_options() const {
+        Words out = words;
+        if (restart) out.emplace_back("--restart");
+        for (const Risk risk : allowed) out.push_back(std::string("--") + kRiskOptions.at(static_cast<std::size_t>(risk)));
+        return out;
+    }
+};
+
+}  // namespace motet::change

@@ -1,0 +1,384 @@
+#include "tools/motetctl/change/run.h"
+
+#include <algorithm>
+
+#include "libs/base/assert.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::change {
+namespace {
+
+using namespace std::chrono_literals;
+using Kind = Verdict::Kind;
+using List = Console::List;
+
+// A node whose membership process has hung stays alone for 30 s, and a ring may wait as long for its quorum device.
+constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s;
+constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
+constexpr std::size_t kMarkedCommandMax = 250;  // bytes; health shows a line of 400
+constexpr int kCritical = 2;
+
+std::string line_of(const Words& words) {
+    Words all{"motetctl"};
+    for (const std::string& word : words) all.push_back(ctl::quoted(word));
+    return joined(all, " ");
+}
+
+// Empty if it shows all that the goal asks.
+std::string shortfall(const Seen& seen, const Goal& goal) {
+    if (!seen.reached()) return seen.problem;
+    if (std::ranges::any_of(goal.without, [&](NodeId id) { return seen.ring.contains(id); }))
+        return "the node is still in its ring";
+    if (goal.with.empty()) return "";
+    const std::string trouble = seen.troubles.empty() ? "" : " (" + seen.troubles.back() + ")";
+    if (!seen.running) return "Motet does not run; see systemctl status motet";
+    if (!std::ranges::includes(seen.ring, goal.with))
+        return "it is not in one ring with the others; are the firewalls open?" + trouble;
+    if (goal.quorate && !seen.quorate) return "it is not quorate";
+    if (goal.device_votes && !seen.device_votes) return "its quorum device does not vote";
+    if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
+        return "it is not well" + trouble;
+    return "";
+}
+
+class Run {
+public:
+    Run(Agents& agents, Console& console, Request request, Survey survey)
+        : agents_(agents), console_(console), request_(std::move(request)), survey_(std::move(survey)), now_(survey_) {}
+    Verdict go();
+
+private:
+    Verdict end(Kind kind, std::string error, const std::vector<Advice>& advice = {}) const;
+    void show() const;
+    Verdict refuse_outright();
+    void predict();
+    std::optional<Verdict> get_permission();
+    bool has_work() const;
+
+    Result<std::vector<Reply>> ask(const Step& step);
+    Status check();
+    Status reload(const Step& step);
+    Status await(const Step& step);
+    Status take(const Step& step);
+    Status mark(bool finished, bool undone);
+    Verdict execute();
+    void tell_rest();
+
+    Agents& agents_;
+    Console& console_;
+    Request request_;
+    const Survey survey_;  // as the plan knows it
+    Survey now_;
+    Plan plan_;
+    Files fetched_;
+    Indexes marked_;
+    bool quiet_ = false;
+};
+
+Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice) const {
+    Verdict verdict{kind, std::move(error)};
+    for (const Advice& one : advice)
+        verdict.advice.push_back({one.machine == kHere ? "" : survey_[one.machine].called(), one.words});
+    return verdict;
+}
+
+void Run::show() const {
+    const auto reloads = std::ranges::count_if(plan_.stages, [](const Stage& stage) { return !stage.changes.empty(); });
+    bool first = true;
+    for (const Stage& stage : plan_.stages) {
+        if (stage.changes.empty()) continue;
+        console_.say(List::heading, reloads == 1 ? "Changes:" : std::exchange(first, false) ? "First:" : "Then:");
+        for (const std::string& line : stage.changes) console_.say(List::changes, line);
+        if (!stage.quorum.empty()) console_.say(List::quorum, "Quorum: " + stage.quorum + ".");
+    }
+}
+
+Verdict Run::refuse_outright() {
+    if (plan_.proposed) {
+        const auto written = request_.dry_run
+                                 ? std::vector<Reply>()
+                                 : ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
+        if (!written) return end(Kind::refused, plan_.refusal + "\n" + written.error().text);
+        console_.say(List::heading, "Without ssh, these are the steps (the files can travel in any way):");
+        for (const std::string& line : plan_.manual_steps) console_.say(List::steps, line);
+    }
+    return end(Kind::refused, plan_.refusal, plan_.advice);
+}
+
+void Run::predict() {
+    if (plan_.emptied.empty()) return;
+    const Indexes able = survey_.those(survey_.all(), [&](const Machine& one) {
+        return survey_.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
+    });
+    const auto replies =
+        able.empty() ? Error{"pacemaker-cli-utils is not installed"}
+                     : ask(step_for({able[0]}, {.verb = Verb::predict, .names = plan_.emptied}, "Asking Pacemaker"));
+    if (!replies)
+        plan_.dangers.push_back(
+            {Risk::drop_resources, "Pacemaker does not tell whether the resources can move: " + replies.error().text});
+    else if (const Words& stranded = replies->at(0).names; !stranded.empty())
+        plan_.dangers.push_back(
+            {Risk::drop_resources, "these resources are not managed or can run on no other node: " + joined(stranded)});
+}
+
+std::optional<Verdict> Run::get_permission() {
+    Words refused, asked;
+    std::vector<Advice> advice;
+    Request allowing = request_;
+    const auto is_open = [&](const Danger& danger) { return !request_.allows(danger.risk); };
+    const bool only_stops = std::ranges::all_of(
+        plan_.dangers, [&](const Danger& one) { return !is_open(one) || one.risk == Risk::stop_members; });
+    for (const Danger& danger : plan_.dangers) {
+        if (!is_open(danger) && !danger.asked_for) console_.say(List::notes, "Allowed: " + danger.why + ".");
+        if (is_open(danger) && std::ranges::count(asked, danger.why) == 0) asked.push_back(danger.why);
+        if (!is_open(danger) || danger.asked_for || std::ranges::count(refused, danger.why) != 0) continue;
+        refused.push_back(danger.why);
+        allowing.allowed.insert(danger.risk);
+        if (danger.instead && advice.empty()) advice.push_back(*danger.instead);
+    }
+    const std::optional<bool> answer = asked.empty() || !only_stops || request_.dry_run
+                                           ? std::nullopt
+                                           : console_.confirm(joined(asked, "\n") + ".\nGo on?");
+    if (answer == false) return end(Kind::refused, "not confirmed");
+    if (answer == true) request_ = allowing;
+    if (answer == true || refused.empty()) return std::nullopt;
+    advice.push_back({kHere, allowing.with_options()});
+    // Its files are among what stands in the way.
+    const Indexes marked =
+        survey_.those(survey_.all(), [](const Machine& one) { return one.ours && !one.seen.unfinished.empty(); });
+    if (!marked.empty())
+        refused.push_back(survey_[marked[0]].seen.unfinished.substr(0, survey_[marked[0]].seen.unfinished.find('\n')));
+    return end(Kind::refused, joined(refused, "\n"), advice);
+}
+
+bool Run::has_work() const {
+    if (!plan_.last.orders.empty()) return true;
+    const auto unsettled = [](const Machine& one) { return one.seen.running && !one.seen.settled(); };
+    for (const Stage& stage : plan_.stages)
+        for (const Step& step : stage.steps)
+            if (!step.orders.empty() || !survey_.those(step.reload, unsettled).empty()) return true;
+    return false;
+}
+
+// The error names each machine that has failed.
+Result<std::vector<Reply>> Run::ask(const Step& step) {
+    std::vector<Agents::Call> calls;
+    for (const auto& [machine, order] : step.orders) {
+        MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
+        calls.push_back({survey_[machine].host.value_or(""), order});
+        if (order.verb == Verb::join) calls.back().order.files = fetched_;
+    }
+    std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
+    Words errors;
+    for (std::size_t i = 0; i < replies.size(); ++i)
+        if (!replies[i].error.empty()) errors.push_back(survey_[step.orders[i].first].called() + ": " + replies[i].error);
+    if (!errors.empty()) return Error{joined(errors, "\n")};
+    return replies;
+}
+
+// A machine gets one order at a time.
+Status Run::check() {
+    for (auto open = plan_.checks.orders; !open.empty();) {
+        Step round{plan_.checks.doing};
+        std::erase_if(open, [&](const auto& order) {
+            if (std::ranges::count(round.orders, order.first, &std::pair<Index, Order>::first) != 0) return false;
+            round.orders.push_back(order);
+            return true;
+        });
+        if (const auto replies = ask(round); !replies) return replies.error();
+    }
+    return Done{};
+}
+
+// Once in each ring, the quorate one first: a node that has missed a change may be in one of its own.
+Status Run::reload(const Step& step) {
+    now_.look(agents_, step.reload, step.doing);
+    const auto is_behind = [](const Machine& one) {
+        return !one.seen.reached() || (one.seen.running && !one.seen.settled());
+    };
+    Indexes behind = now_.those(step.reload, is_behind);
+    std::ranges::stable_sort(behind, std::greater(),
+                             [&](Index index) { return std::pair(now_[index].seen.quorate, index == kHere); });
+    for (const Index machine : behind) {
+        std::string why;
+        for (int tries = 0; tries < kReloadTries && is_behind(now_[machine]); ++tries) {
+            if (!now_[machine].seen.reached()) return Error{now_[machine].called() + ": " + now_[machine].seen.problem};
+            if (tries > 0) agents_.pause(kReloadPause, step.doing);
+            const auto replies = ask(step_for({machine}, {.verb = Verb::reload}, step.doing));
+            why = replies
+                      ? now_[machine].called() + " has reloaded, but its files are not in force; see motetctl status there"
+                      : "the reload has failed on " + replies.error().text;
+            now_.look(agents_, step.reload, step.doing);
+        }
+        if (is_behind(now_[machine])) return Error{why};
+    }
+    if (!behind.empty() && !quiet_) console_.say(List::done, "In force: " + now_.names(behind) + ".");
+    return Done{};
+}
+
+Status Run::await(const Step& step) {
+    const std::chrono::milliseconds until = agents_.now() + kGoalLimit;
+    for (auto pause = 50ms;; pause = std::min(2 * pause, 1000ms)) {
+        now_.look(agents_, step.goal.watched, step.doing);
+        Words open;
+        bool lost = false;
+        for (const Index machine : step.goal.watched) {
+            if (const std::string why = shortfall(now_[machine].seen, step.goal); !why.empty())
+                open.push_back(now_[machine].called() + ": " + why);
+            lost = lost || now_[machine].failure == Reply::Failure::ssh;
+        }
+        if (open.empty()) return Done{};
+        if (lost || agents_.now() > until) return Error{joined(open, "\n")};
+        agents_.pause(pause, step.doing);
+    }
+}
+
+Status Run::take(const Step& step) {
+    const auto replies = ask(step);
+    if (!replies) return replies.error();
+    for (std::size_t i = 0; i < replies->size(); ++i) {
+        const Order& order = step.orders[i].second;
+        if (order.verb == Verb::fetch) fetched_ = (*replies)[i].files;
+        for (const std::string& name : order.verb == Verb::forget ? order.names : Words()) {
+            if (std::ranges::count((*replies)[i].names, name) == 0)
+                console_.say(List::done, "Pacemaker has forgotten " + name + ".");
+            else
+                plan_.notes.push_back("Pacemaker has not seen " + name +
+                                      " stop. When it is fenced, run this command again.");
+        }
+    }
+    if (!step.reload.empty())
+        if (Status good = reload(step); !good) return good;
+    if (!step.goal.watched.empty())
+        if (Status good = await(step); !good) return good;
+    if (!step.done.empty() && !step.orders.empty() && !quiet_) console_.say(List::done, step.done);
+    return Done{};
+}
+
+// The first line is for health, the second tells the command. The mark of another command stays while it may be true.
+Status Run::mark(bool finished, bool undone) {
+    const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
+    const std::string own = "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) +
+                            "\" on " + survey_[kHere].called() +
+                            " has not finished; unless it still runs, run it there again" + identity;
+    const bool loose = finished && has_loose_ends(now_, plan_.nodes);
+    std::string earlier;
+    for (const Index machine : marked_)
+        if (const Machine& one = survey_[machine]; one.ours && earlier.empty()) earlier = one.seen.unfinished;
+    const bool stays = undone || (loose && !earlier.ends_with(identity));
+    Step step{"Marking the change"};
+    for (const Index machine : marked_) {
+        const bool is_node = undone ? survey_[machine].ours : std::ranges::count(plan_.nodes, machine) != 0;
+        step.orders.emplace_back(machine, Order{.verb = Verb::mark,
+                                                .text = !finished && !undone ? own
+                                                        : stays && is_node   ? earlier
+                                                                             : ""});
+    }
+    const auto replies = ask(step);
+    return replies ? Status(Done{}) : replies.error();
+}
+
+Verdict Run::execute() {
+    const std::vector<Advice> again{{kHere, request_.with_options()}};
+    if (const Status good = mark(false, false); !good)
+        return mark(false, true) ? end(Kind::refused, good.error().text) : end(Kind::unfinished, good.error().text, again);
+    for (const Stage& stage : plan_.stages) {
+        Status good = Done{};
+        for (const Step& step : stage.steps)
+            if (good) good = take(step);
+        if (good) {
+            // A node that does not hear this is lost to the command, and takes nothing back either.
+            if (&stage != &plan_.stages.back()) (void)ask(step_for(marked_, {.verb = Verb::commit}, "Finishing"));
+            continue;
+        }
+        if (stage.undo.empty()) return end(Kind::unfinished, good.error().text, again);
+        quiet_ = true;
+        for (const Step& step : stage.undo)
+            if (const Status back = take(step); !back)
+                return end(Kind::unfinished, good.error().text + "\nIt could not be taken back: " + back.error().text,
+                           again);
+        for (const Step& step : stage.undo)
+            for (const auto& [machine, order] : step.orders)
+                if (order.contents)
+                    console_.say(List::notes, "What was not in force on " + survey_[machine].called() + " is kept as " +
+                                                  survey_[machine].seen.disk.path + ".old.");
+        if (&stage == plan_.stages.data() && mark(false, true)) return end(Kind::undone, good.error().text);
+        return end(Kind::unfinished, good.error().text + "\nThe last step was taken back.", again);
+    }
+    now_.look(agents_, plan_.nodes, "Looking at the nodes");
+    Status unmarked = mark(true, false);
+    if (unmarked) unmarked = take(plan_.last);
+    return unmarked ? end(Kind::done, "") : end(Kind::unfinished, unmarked.error().text, again);
+}
+
+void Run::tell_rest() {
+    const bool acted = !request_.dry_run && request_.action != Action::stop;
+    const Indexes own = now_.those(plan_.nodes, [](const Machine& one) { return one.locked; });
+    const auto is_unwell = [](const Machine& one) { return one.seen.running && one.seen.health != 0; };
+    // A link may come up a moment after the ring.
+    for (const auto until = agents_.now() + kHealthLimit; acted;) {
+        now_.look(agents_, own, "Looking at the nodes");
+        if (now_.those(own, is_unwell).empty() || own.size() != plan_.nodes.size() || agents_.now() >= until) break;
+        agents_.pause(kHealthLimit / 4, "Looking at the nodes");
+    }
+    const bool services = request_.action >= Action::start;
+    for (const Index machine : plan_.nodes) {
+        const Machine& one = now_[machine];
+        const Seen& seen = one.seen;
+        const bool device = !seen.loaded.get("quorum.device.model").empty() && !seen.device_votes && !seen.qdevice.active;
+        if (!seen.reached())
+            console_.say(List::missed, "Not reached: " + one.called() + ": " + seen.problem +
+                                           (services ? "" : "\nWhen it is back, run motetctl apply."));
+        else if (survey_[machine].stranger())
+            console_.say(
+                List::missed,
+                one.called() +
+                    " is in the list, but has the file of another cluster and is not touched; see motetctl node remove.");
+        else if (acted && seen.unused() && machine != kHere)
+            console_.say(List::notes, one.called() + " does not have the cluster's files: motetctl apply");
+        else if (acted && !seen.running)
+            console_.say(List::notes, "Motet does not run on " + one.called() + ": motetctl cluster start");
+        else if (acted && device)
+            console_.say(List::notes, "The quorum device does not run on " + one.called() +
+                                          (seen.qdevice.installed ? ": " : "; set up corosync-qdevice there, then: ") +
+                                          "motetctl cluster start");
+        else if (acted && is_unwell(one) && !seen.troubles.empty())
+            console_.say(List::notes, "Health of " + one.called() + ": " + seen.troubles[0]);
+    }
+    for (const std::string& line : plan_.missed) console_.say(List::missed, line);
+    for (const std::string& line : plan_.notes) console_.say(List::notes, line);
+}
+
+Verdict Run::go() {
+    plan_ = plan_for(survey_, request_);
+    if (plan_.offers_restart && plan_.refusal.empty() && !request_.dry_run &&
+        console_.confirm("This change needs the nodes to be restarted. Do that too?") == true) {
+        request_.restart = true;
+        plan_ = plan_for(survey_, request_);
+    }
+    show();
+    if (!plan_.refusal.empty()) return refuse_outright();
+    if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
+    predict();
+    if (const std::optional<Verdict> refusal = get_permission()) return *refusal;
+    marked_ = survey_.those(survey_.all(), [&](const Machine& one) {
+        const auto joins = [&](const auto& check) { return check.first == one.index; };
+        return one.locked && one.seen.reached() && (one.ours || std::ranges::any_of(plan_.checks.orders, joins));
+    });
+    Verdict verdict = end(request_.dry_run ? Kind::dry_run : Kind::done, "");
+    const bool was_marked =
+        !survey_.those(marked_, [](const Machine& one) { return !one.seen.unfinished.empty(); }).empty();
+    if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
+    if (verdict.error.empty()) tell_rest();
+    return verdict;
+}
+
+}  // namespace
+
+Verdict carry_out(Agents& agents, Console& console, Request request) {
+    Result<Survey> survey = Survey::take(agents, request);
+    if (!survey) return {Kind::refused, survey.error().text};
+    return Run(agents, console, std::move(request), std::move(*survey)).go();
+}
+
+}  // namespace motet::change

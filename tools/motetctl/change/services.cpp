@@ -1,0 +1,284 @@
+#include "tools/motetctl/change/services.h"
+
+#include <algorithm>
+
+namespace motet::change {
+namespace {
+
+constexpr Units kEngine{.engine = true}, kPacemaker{.pacemaker = true};
+
+bool may_run_pacemaker(const Machine& one) {
+    return one.seen.pacemaker.installed && (one.seen.pacemaker.enabled || one.seen.has_cib);
+}
+
+Units engine_with_device(const Machine& one, const Settings& file) {
+    return {.engine = true, .qdevice = one.seen.qdevice.installed && !file.get("quorum.device.model").empty()};
+}
+
+void append(std::vector<Step>& steps, const std::vector<Step>& more) {
+    steps.insert(steps.end(), more.begin(), more.end());
+}
+
+// No engine stops before every Pacemaker has, or the last of those would lose quorum with resources still running.
+std::vector<Step> stop_steps(const Survey& survey, const Indexes& machines) {
+    const Indexes managed = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker.active; });
+    const Indexes running = survey.those(machines, [](const Machine& one) { return one.seen.running; });
+    return {step_for(managed, {.verb = Verb::stop, .units = kPacemaker}, "Stopping the resources and Pacemaker",
+                     "Pacemaker is stopped: " + survey.names(managed) + "."),
+            step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
+                     "Stopped: " + survey.names(running) + ".")};
+}
+
+// No Pacemaker starts before all are in the ring, or it would fence those that it has not seen.
+std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting>& nodes, bool all,
+                              const Indexes& managed) {
+    Step start{"Starting Motet"};
+    Indexes started;
+    for (const Restarting& node : nodes) {
+        const Machine& one = survey[node.machine];
+        const Units units = engine_with_device(one, node.file);
+        start.goal.watched.push_back(node.machine);
+        start.goal.with.insert(node.id);
+        if (!all && one.seen.running && (!units.qdevice || one.seen.qdevice.active)) continue;
+        start.orders.emplace_back(node.machine, Order{.verb = Verb::start, .units = units});
+        started.push_back(node.machine);
+    }
+    const ctl::QuorumRule rule = ctl::rule_of(nodes.at(0).file.snapshot());
+    start.goal.quorate = rule.waits_for_all ? start.goal.with.size() == rule.votes.size()
+                                            : rule.votes_of(start.goal.with, false) >= rule.needed;
+    start.done = "Started and in the ring: " + survey.names(started) + ".";
+    std::vector<Step> steps{start};
+    append(steps, pacemaker_steps(survey, managed, false));
+    return steps;
+}
+
+Stage restart_of(const Survey& survey, const Restarting& node, const std::vector<Restarting>& nodes, const NodeIds& ring) {
+    const Machine& one = survey[node.machine];
+    const Indexes self{node.machine};
+    Stage stage;
+    if (keeps_pacemaker(one) && one.seen.running) {
+        stage.steps.push_back(
+            step_for(self, {.verb = Verb::stop, .units = kPacemaker}, "Moving the resources off " + one.called()));
+        const auto other = std::ranges::find_if(nodes, [&](const Restarting& peer) {
+            return peer.id != node.id && peer.member && survey[peer.machine].seen.pacemaker.active;
+        });
+        if (other != nodes.end())
+            stage.steps.push_back(
+                step_for({other->machine}, {.verb = Verb::settle, .flag = true}, "Waiting for the resources"));
+    }
+    stage.steps.push_back(step_for(self, {.verb = Verb::restart}, "Restarting " + one.called()));
+    Step back = step_for(self, {.verb = Verb::start, .units = engine_with_device(one, node.file)},
+                         "Waiting for " + one.called() + " to come back");
+    back.goal = {.watched = self, .with = ring, .quorate = survey.quorate(), .device_votes = one.seen.device_votes};
+    back.goal.well = survey.quorate();
+    stage.steps.push_back(back);
+    if (keeps_pacemaker(one)) {
+        stage.steps.push_back(
+            step_for(self, {.verb = Verb::start, .units = kPacemaker}, "Starting Pacemaker on " + one.called()));
+        stage.steps.push_back(
+            step_for(self, {.verb = Verb::settle, .flag = true, .names = {one.called()}}, "Waiting for the resources"));
+    }
+    stage.steps.back().done = "Restarted: " + one.called() + ".";
+    return stage;
+}
+
+std::vector<Restarting> nodes_of(const Survey& survey, const Indexes& machines) {
+    std::vector<Restarting> out;
+    for (const Index index : machines) {
+        const Seen& seen = survey[index].seen;
+        const Settings file = seen.disk.settings.value_or(Settings());
+        out.push_back({index, seen.disk.self, seen.running ? seen.in_force : file, file, survey.is_member(index), true});
+    }
+    return out;
+}
+
+// A node that started with other files than the rest would stay outside. Behind NAT its list has another address.
+bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& plan) {
+    const Seen& reference = survey[survey.reference].seen;
+    const Settings& ours = survey.settings();
+    const std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
+    const Indexes odd = survey.those(starting, [&](const Machine& one) {
+        const File& disk = one.seen.disk;
+        if (!disk.settings || !disk.fault.empty() || disk.key_fingerprint != key) return true;
+        Settings own = *disk.settings;
+        const bool current = own.version() == ours.version() && (!one.seen.running || agree(own, one.seen.loaded));
+        for (const std::string& name : differing_keys(own, ours))
+            if (current && name.ends_with("_addr") && own.keys.contains(name)) own.set(name, ours.get(name));
+        return !agree(own, ours);
+    });
+    if (odd.empty()) return false;
+    plan.refusal = "the file or key on " + survey.names(odd) + " is not what the cluster has";
+    const bool edited_here = std::ranges::count(odd, kHere) != 0 && (survey.is_member(kHere) || !reference.running) &&
+                             survey.here().disk.settings && survey.here().disk.settings->version() >= ours.version();
+    plan.advice.push_back({edited_here ? kHere : survey.reference, {"apply"}});
+    return true;
+}
+
+void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
+    if (refuse_other_files(survey, survey.those(present, [](const Machine& one) { return !one.seen.running; }), plan))
+        return;
+    const std::vector<Restarting> nodes = nodes_of(survey, present);
+    const Indexes apart = survey.those(present, [&](const Machine& one) {
+        return survey[survey.reference].seen.running &&
+               !meet(one.seen.running ? one.seen.in_force : *one.seen.state(), survey[survey.reference].seen.in_force);
+    });
+    if (!apart.empty()) {
+        plan.refusal = survey.names(apart) + " would not meet the nodes that run, as a change waits for their restart";
+        plan.advice.push_back({kHere, {"cluster", "restart"}});
+        return;
+    }
+    const Indexes managed =
+        survey.those(present, [](const Machine& one) { return may_run_pacemaker(one) && !one.seen.pacemaker.active; });
+    const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.usable(); });
+    if (!absent.empty() && !survey.those(present, may_run_pacemaker).empty() &&
+        survey.those(present, [](const Machine& one) { return one.seen.pacemaker.active && one.seen.quorate; }).empty())
+        plan.dangers.push_back(
+            {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
+    plan.stages.push_back({.steps = start_steps(survey, nodes, false, managed)});
+}
+
+void plan_reset(const Survey& survey, Plan& plan) {
+    const Seen& here = survey.here();
+    if (here.ring.size() > 1)
+        plan.dangers.push_back(
+            {Risk::stop_members, "this machine is in a ring with others, which is left by motetctl node remove"});
+    else if (!here.resources.empty() && here.pacemaker.active && here.quorate)
+        plan.dangers.push_back({Risk::drop_resources, "Pacemaker runs here with the resources " + joined(here.resources)});
+    else
+        plan.dangers.push_back(
+            {.risk = Risk::stop_members, .why = "this machine is taken out of service", .asked_for = true});
+    if (NodeIds others = here.ring; here.quorate && others.erase(here.id) != 0 && !others.empty()) {
+        if (const ctl::QuorumRule rule = ctl::rule_of(here.loaded.snapshot());
+            rule.votes_of(others, here.device_votes) < rule.needed)
+            plan.dangers.push_back(
+                {Risk::lose_quorum, "the others would lose quorum: " + rule.count(others, here.device_votes)});
+        if (here.pacemaker.active && here.cib_nodes.contains(here.id)) plan.emptied.push_back(here.cib_nodes.at(here.id));
+    }
+    plan.stages.push_back(
+        {.steps = {
+             step_for({kHere}, {.verb = Verb::stop, .flag = true, .units = kEngine}, "Stopping Motet"),
+             step_for({kHere}, {.verb = Verb::retire}, "Putting the files aside",
+                      "Stopped and disabled; the configuration and the CIB are put aside, and the key is deleted.")}});
+}
+
+}  // namespace
+
+bool keeps_pacemaker(const Machine& one) {
+    return one.seen.pacemaker.active || (may_run_pacemaker(one) && (!one.seen.running || !one.seen.unfinished.empty()));
+}
+
+bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ring, Plan& plan) {
+    Indexes missing = survey.those(needed, [](const Machine& one) { return !one.seen.reached(); });
+    for (const Node& node : whole_ring ? survey.settings().nodes() : std::vector<Node>())
+        if (const Index index = survey.machine_of(node); survey.ring().contains(node.id) &&
+                                                         !(survey[index].usable() && survey[index].seen.id == node.id) &&
+                                                         std::ranges::count(missing, index) == 0)
+            missing.push_back(index);
+    Words lines;
+    for (const Index index : missing)
+        lines.push_back(survey[index].called() + " cannot be reached: " +
+                        (survey[index].seen.reached() ? "ssh leads to another machine than the one in the ring"
+                                                      : survey[index].seen.problem));
+    if (!missing.empty()) plan.refusal = joined(lines, "\n");
+    return !missing.empty();
+}
+
+std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable) {
+    const Indexes watched = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker_tools; });
+    return {step_for(machines, {.verb = Verb::start, .flag = enable, .units = kPacemaker}, "Starting Pacemaker",
+                     watched == machines ? "" : "Pacemaker is started: " + survey.names(machines) + "."),
+            step_for(watched, {.verb = Verb::settle}, "Waiting for Pacemaker",
+                     "Pacemaker is online: " + survey.names(watched) + ".")};
+}
+
+bool go_one_by_one(const std::vector<Restarting>& nodes) {
+    return std::ranges::all_of(nodes, [&](const Restarting& node) {
+        return !node.wanted || std::ranges::all_of(nodes, [&](const Restarting& other) {
+            return other.id == node.id || !other.member || meet(node.file, other.in_force);
+        });
+    });
+}
+
+// Nodes outside the ring come first, as each that returns is one more vote while a member is away.
+void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan) {
+    Indexes all;
+    NodeIds ring;
+    for (const Restarting& node : nodes) {
+        all.push_back(node.machine);
+        if (node.member) ring.insert(node.id);
+    }
+    const Indexes managed = survey.those(all, keeps_pacemaker);
+    if (const Indexes blind = survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker_tools; });
+        !blind.empty()) {
+        plan.refusal =
+            "Pacemaker's tools are needed to watch the resources; install pacemaker-cli-utils on " + survey.names(blind);
+        return;
+    }
+    // Without quorum the first node to return could give it, and Pacemaker would fence the rest.
+    if (!go_one_by_one(nodes) || !survey.quorate()) {
+        if (!survey.quorate() && !ring.empty())
+            plan.dangers.push_back(
+                {.risk = Risk::stop_members, .why = "without quorum all nodes restart together", .asked_for = true});
+        if (survey.quorate())
+            plan.dangers.push_back(
+                {Risk::stop_members,
+                 "a restarted node would not meet the others, so all nodes and their resources stop together"});
+        if (const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.seen.reached(); });
+            !absent.empty() && !managed.empty())
+            plan.dangers.push_back(
+                {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
+        Stage stage{.steps = stop_steps(survey, all)};
+        append(stage.steps, start_steps(survey, nodes, true, managed));
+        plan.stages.push_back(stage);
+        return;
+    }
+    std::vector<Restarting> order = nodes;
+    std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
+    std::ranges::stable_sort(order, {}, &Restarting::member);
+    bool endangered = false;
+    for (const Restarting& node : order) {
+        const ctl::QuorumRule rule = ctl::rule_of(node.file.snapshot());
+        const bool device = survey[survey.reference].seen.device_votes;
+        ring.erase(node.id);
+        if (node.member && survey.quorate() && rule.votes.size() > 1 && rule.votes_of(ring, device) < rule.needed &&
+            !std::exchange(endangered, true))
+            plan.dangers.push_back({Risk::lose_quorum, "restarting " + survey[node.machine].called() +
+                                                           " would cost quorum: " + rule.count(ring, device)});
+        ring.insert(node.id);
+        plan.stages.push_back(restart_of(survey, node, nodes, ring));
+    }
+    if (request.action == Action::restart)
+        plan.dangers.push_back(
+            {.risk = Risk::stop_members, .why = survey.names(all) + " restart one after the other", .asked_for = true});
+}
+
+void plan_services(const Survey& survey, const Request& request, Plan& plan) {
+    if (request.action == Action::reset) return plan_reset(survey, plan);
+    plan.nodes = survey.machines_of(survey.settings());
+    const Indexes present = survey.those(plan.nodes, &Machine::usable);
+    if (refuse_unreached(survey, {}, request.action != Action::start, plan)) return;
+    if (present.empty()) {
+        plan.refusal = "no node of the cluster can be reached";
+    } else if (request.action == Action::start) {
+        plan_start(survey, present, plan);
+    } else if (request.action == Action::restart) {
+        if (!refuse_other_files(survey, present, plan)) plan_restarts(survey, request, nodes_of(survey, present), plan);
+    } else {
+        if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
+            plan.dangers.push_back(
+                {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
+        plan.stages.push_back({.steps = stop_steps(survey, present)});
+    }
+}
+
+bool has_loose_ends(const Survey& survey, const Indexes& nodes) {
+    const bool managed = !survey.those(nodes, [](const Machine& one) { return one.seen.pacemaker.active; }).empty();
+    return std::ranges::any_of(nodes, [&](Index index) {
+        const Machine& one = survey[index];
+        return one.locked && one.seen.reached() &&
+               (one.seen.unused() || !one.seen.settled() ||
+                (managed && one.seen.pacemaker.installed && !one.seen.pacemaker.active));
+    });
+}
+
+}  // namespace motet::change

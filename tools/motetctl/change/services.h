@@ -1,0 +1,34 @@
+// Stopping, starting and restarting the nodes of a cluster with what runs on them, so that none is fenced. Pure.
+#pragma once
+#include "tools/motetctl/change/plan.h"
+
+namespace motet::change {
+
+// A node that takes part in a restart.
+struct Restarting {
+    Index machine;
+    NodeId id;
+    Settings in_force, file;
+    bool member;  // of the cluster's ring
+    bool wanted;  // it is to be restarted
+};
+
+// Whether each can come back to the ring of the others.
+bool go_one_by_one(const std::vector<Restarting>& nodes);
+// Adds a stage for each node, or one that stops and starts them all.
+void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan);
+
+// cluster start, stop and restart; node reset.
+void plan_services(const Survey& survey, const Request& request, Plan& plan);
+
+// Refuses the plan if one of them has not answered, or a member of the ring is not among the machines that have.
+bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ring, Plan& plan);
+
+// Whether it is to run afterwards. Somebody may have stopped it on purpose, unless the engine is down too or a command has
+// not finished.
+bool keeps_pacemaker(const Machine& one);
+
+// Starts Pacemaker there and sees it online.
+std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable);
+
+}  // namespace motet::change

@@ -1,0 +1,310 @@
+#include "tools/motetctl/change/wanted.h"
+
+#include <algorithm>
+
+#include "libs/base/text.h"
+#include "libs/config/address.h"
+#include "libs/config/key_file.h"
+#include "libs/config/totem_settings.h"
+
+namespace motet::change {
+namespace {
+
+constexpr unsigned kUdpsPortOffset = 10;  // where totem.transport_next speaks udps
+
+Error no_node(const std::string& word) { return Error{word + " is no node of this cluster; motetctl members lists them"}; }
+
+std::string label_of(const config::NewNode& node) { return node.name.empty() ? node.addresses.at(0) : node.name; }
+
+// A pair goes on after one failure only with two_node, unless something else decides between the two.
+void fit_two_node(Settings& settings, const Settings& before) {
+    const std::vector<Node> nodes = settings.nodes();
+    if (nodes.size() != 2) return settings.set("quorum.two_node", "");
+    if (before.nodes().size() != 2 && settings.get("quorum.provider") == "corosync_votequorum" &&
+        nodes[0].votes == nodes[1].votes && settings.get("quorum.device.model").empty() &&
+        !settings.snapshot().flag("quorum.auto_tie_breaker", false))
+        settings.set("quorum.two_node", "1");
+}
+
+class Course {
+public:
+    Course(const Survey& survey, const Request& request, const Settings& before)
+        : survey_(survey), request_(request), before_(before) {}
+    Result<std::vector<Wanted>> run();
+
+private:
+    const Settings& last() const { return all_.empty() ? before_ : all_.back().settings; }
+    bool was_removed(const std::string& word) const;
+    NodeId free_id() const;
+    Result<Node> listed_as(const config::NewNode& node, NodeId id) const;
+    void exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named);
+
+    Status apply();
+    void move_to_udps(Settings target);
+    Status add(const config::NewNode& node);
+    Status remove();
+    Status replace();
+    Status take_keys();
+    void take_versions();
+
+    const Survey& survey_;
+    const Request& request_;
+    const Settings& before_;
+    std::vector<Wanted> all_;
+};
+
+bool Course::was_removed(const std::string& word) const {
+    return std::ranges::any_of(survey_.removed(), [&](const Node& node) { return node.is_called(word); });
+}
+
+NodeId Course::free_id() const {
+    NodeId highest = 0;
+    for (const Node& node : last().nodes()) highest = std::max(highest, node.id);
+    for (const Node& node : survey_.removed()) highest = std::max(highest, node.id);
+    return highest + 1;
+}
+
+// With its addresses on the links that the cluster has.
+Result<Node> Course::listed_as(const config::NewNode& node, NodeId id) const {
+    Node out{id, node.name, last().nodes().at(0).addresses, {}};
+    const auto links = out.written.size() - static_cast<std::size_t>(std::ranges::count(out.written, ""));
+    if (links != node.addresses.size())
+        return Error{"the cluster has " + std::to_string(links) + (links == 1 ? " link" : " links") +
+                     "; give the node an address for each, as NAME=ADDRESS,ADDRESS"};
+    if (const auto given = config::parse_address(node.addresses[0]); last().is_starter() && given && !given->loopback())
+        return Error{
+            "this node is a cluster of its own on the loopback address; make a new one with motetctl create --start"};
+    auto next = node.addresses.begin();
+    for (std::string& address : out.written)
+        if (!address.empty()) address = *next++;
+    out.addresses = out.written;
+    return out;
+}
+
+void Course::exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named) {
+    Settings settings = last();
+    if (out) settings.remove(out->id);
+    if (in) settings.add(*in);
+    if (const std::uint64_t expected = settings.snapshot().number_or("quorum.expected_votes", 0); expected != 0) {
+        const std::uint64_t gone = out ? out->votes : 0;
+        settings.set("quorum.expected_votes", std::to_string(std::max(expected + (in ? in->votes : 0), gone + 1) - gone));
+    }
+    if (out || in) fit_two_node(settings, last());
+    all_.push_back({settings, "", false, std::move(named)});
+}
+
+Status Course::apply() {
+    const File& file = source_of(survey_, request_);
+    if (!file.settings) return Error{file.fault};
+    Settings target = *file.settings;
+    if (target.nodes().size() == 2 && target.get("quorum.two_node").empty()) fit_two_node(target, before_);
+    const bool udps = target.get("totem.transport") == "udps" || !target.get("totem.transport_next").empty();
+    if (request_.restart && udps) move_to_udps(target);
+    if (all_.empty()) all_.push_back({target, "", false, {}});
+    // A machine that is to take a node's place must be reached; a node that is down may get another address.
+    for (const Node& node : target.nodes()) {
+        const Index machine = survey_.machine_of(node);
+        const std::optional<Node> old = before_.node(node.id);
+        const Seen& seen = survey_[machine].seen;
+        if (seen.reached() && machine != kHere && (!old || seen.unused() || survey_.machine_of(*old) != machine))
+            all_.front().named.push_back(node);
+    }
+    return Done{};
+}
+
+// Every node restarts twice: to speak udps beside knet, on other ports, and then to speak only that.
+void Course::move_to_udps(Settings target) {
+    const Settings* knet = nullptr;
+    bool alone = false;
+    for (const Index index : survey_.all()) {
+        if (!survey_.is_member(index)) continue;
+        const config::TotemSettings totem = config::derive(survey_[index].seen.in_force.snapshot());
+        if (totem.transport != config::Transport::knet) continue;
+        knet = &survey_[index].seen.in_force;
+        alone = alone || !totem.next_udps;
+    }
+    if (knet == nullptr) return;
+    const config::TotemSettings totem = config::derive(knet->snapshot());
+    for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth", "allow_unencrypted"})
+        target.set(key, knet->get(key));
+    Settings both = target;
+    both.set("totem.transport", "knet");
+    both.set("totem.transport_next", "udps");
+    target.set("totem.transport", "udps");
+    target.set("totem.transport_next", "");
+    const Words links = target.nodes().at(0).written;
+    for (std::size_t link = 0; link < links.size(); ++link) {
+        const std::string key = "totem.interface." + std::to_string(link) + ".mcastport";
+        if (links[link].empty()) continue;
+        both.set(key, knet->get(key));
+        target.set(key, std::to_string(totem.knet.links[link].port + kUdpsPortOffset));
+    }
+    if (alone) all_.push_back({both, "", false, {}});
+    all_.push_back({target, "", false, {}});
+}
+
+Status Course::add(const config::NewNode& node) {
+    const std::optional<Node> known = last().node_called(label_of(node));
+    const Result<Node> wanted = listed_as(node, known ? known->id : free_id());
+    if (!wanted) return wanted.error();
+    if (known && !known->has_any({wanted->first_address()}))
+        return Error{node.name + " is in the list already, with the address " + known->first_address() +
+                     "; see motetctl node replace"};
+    if (const auto other = last().node_called(wanted->first_address()); other && !known)
+        return Error{wanted->first_address() + " is the address of node " + std::to_string(other->id) +
+                     "; see motetctl node replace"};
+    exchange(std::nullopt, known ? std::nullopt : std::optional(*wanted), {known.value_or(*wanted)});
+    return Done{};
+}
+
+// One at a time, so that the votes needed fall with the votes present: those that are gone already first, this one last.
+Status Course::remove() {
+    Words words = request_.leaving;
+    std::ranges::stable_sort(words, {}, [&](const std::string& word) {
+        const std::optional<Node> node = before_.node_called(word);
+        return std::pair(node && survey_.ring().contains(node->id), node && survey_.machine_of(*node) == kHere);
+    });
+    for (const std::string& word : words) {
+        const std::optional<Node> node = last().node_called(word);
+        if (!node && !before_.node_called(word) && !was_removed(word)) return no_node(word);
+        if (node && last().nodes().size() == 1) return Error{word + " is the last node; see motetctl node reset"};
+        if (node) exchange(node, std::nullopt, {});
+    }
+    if (all_.empty()) exchange(std::nullopt, std::nullopt, {});
+    return Done{};
+}
+
+// In one reload, so that the votes needed never rise. A new name gets a new id: Pacemaker takes an id for a name.
+Status Course::replace() {
+    const std::string& word = request_.leaving.at(0);
+    const std::optional<Node> old = before_.node_called(word);
+    const std::optional<Node> listed = request_.coming.empty() ? old : before_.node_called(label_of(request_.coming[0]));
+    if (!old && !(listed && was_removed(word))) return no_node(word);
+    if (old && listed && listed->id != old->id)
+        return Error{"the new node is in the list already; see motetctl node remove"};
+    Result<Node> fresh =
+        request_.coming.empty() ? old.value_or(Node()) : listed_as(request_.coming[0], listed ? listed->id : free_id());
+    if (!fresh) return fresh.error();
+    if (listed && (!old || listed->addresses == fresh->addresses)) {
+        exchange(std::nullopt, std::nullopt, {*listed});
+    } else if (old) {
+        fresh->votes = old->votes;
+        exchange(old, *fresh, {*fresh});
+    }
+    return Done{};
+}
+
+// A new key goes out with the last reload, when all who leave have left. Every run makes its own, so whatever keys an
+// interrupted one has left, all nodes end with this one.
+Status Course::take_keys() {
+    const File& source = source_of(survey_, request_);
+    const bool from_file = request_.action == Action::apply;
+    std::string key = from_file ? source.key : key_on_a_disk(survey_, survey_[survey_.reference].seen.key_in_force);
+    if (key.empty()) key = source.key;
+    if (const File& disk = survey_.here().disk; request_.action == Action::create)
+        key = disk.settings == all_[0].settings ? disk.key : "";
+    const bool as_text = std::ranges::any_of(survey_.machines, [](const Machine& one) { return one.seen.disk.inline_key; });
+    const std::string made =
+        as_text || source.inline_key ? "k" + hex(request_.random.substr(0, config::kKeyBytesMin)) : request_.random;
+    const bool leaves = from_file && (!leaving_between(survey_, before_, all_[0]).empty() ||
+                                      !left_over(survey_, request_, before_).empty());
+    const bool rotates = leaves || request_.action == Action::rotate || request_.action == Action::remove ||
+                         request_.action == Action::replace;
+    if (request_.action == Action::rotate && !last().needs_key())
+        return Error{"this cluster uses no key; set totem.crypto_cipher and totem.crypto_hash, or the transport udps"};
+    if (key.empty() && !rotates && request_.action != Action::create && before_.needs_key() && last().needs_key())
+        return Error{source.key_path + " cannot be read; motetctl key rotate makes a new key"};
+    for (Wanted& one : all_) {
+        if (!one.settings.needs_key()) continue;
+        one.rotated = key.empty() || (rotates && &one == (from_file ? all_.data() : &all_.back()));
+        if (one.rotated) key = made;
+        one.key = key;
+    }
+    return Done{};
+}
+
+// Above every version that a node has, so that whoever has missed the change is known by a lower one.
+void Course::take_versions() {
+    std::uint64_t highest = 0;
+    for (const Machine& one : survey_.machines)
+        if (one.ours)
+            highest = std::max({highest, one.seen.loaded.version(), one.seen.disk.settings.value_or(Settings()).version()});
+    const Settings* before = &before_;
+    const Seen& reference = survey_[survey_.reference].seen;
+    std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
+    for (Wanted& one : all_) {
+        const bool differs = !agree(one.settings, *before) || fingerprint_of(one.key) != key;
+        highest = std::max({highest, one.settings.version(), before->version() + (differs ? 1 : 0)});
+        // Who has never asked for versions has not asked that a node stops over one.
+        if (highest != 0 && one.settings.version() == 0 && one.settings.get("totem.outdated_node").empty() &&
+            (before->version() == 0 || before->get("totem.outdated_node") == "stay"))
+            one.settings.set("totem.outdated_node", "stay");
+        if (highest != 0) one.settings.set("totem.config_version", std::to_string(highest));
+        before = &one.settings;
+        key = fingerprint_of(one.key);
+    }
+}
+
+Result<std::vector<Wanted>> Course::run() {
+    Status good = Done{};
+    if (const File& given = survey_.here().given; request_.action == Action::create) {
+        if (!given.settings) return Error{given.fault};
+        all_.push_back({*given.settings, "", false, given.settings->nodes()});
+    }
+    if (request_.action == Action::apply) good = apply();
+    if (request_.action == Action::remove) good = remove();
+    if (request_.action == Action::replace) good = replace();
+    if (request_.action == Action::rotate) exchange(std::nullopt, std::nullopt, {});
+    for (const config::NewNode& node : request_.coming)
+        if (good && request_.action == Action::add) good = add(node);
+    if (good) good = take_keys();
+    if (!good) return good.error();
+    if (request_.action != Action::create) take_versions();
+    return all_;
+}
+
+}  // namespace
+
+const File& source_of(const Survey& survey, const Request& request) {
+    if (request.text) return survey.here().given;
+    return survey[request.action == Action::apply ? kHere : survey.reference].seen.disk;
+}
+
+Result<std::vector<Wanted>> wanted_by(const Survey& survey, const Request& request, const Settings& before) {
+    return Course(survey, request, before).run();
+}
+
+std::vector<Node> leaving_between(const Survey& survey, const Settings& before, const Wanted& after) {
+    std::vector<Node> out = before.nodes();
+    std::erase_if(out, [&](const Node& node) {
+        const auto successor = std::ranges::find(after.named, node.id, &Node::id);
+        if (successor != after.named.end()) return survey.machine_of(*successor) == survey.machine_of(node);
+        return after.settings.node(node.id).has_value();
+    });
+    return out;
+}
+
+Indexes left_over(const Survey& survey, const Request& request, const Settings& before) {
+    if (request.action != Action::apply && request.leaving.empty()) return {};
+    const Indexes listed = survey.machines_of(before);
+    Indexes out;
+    for (const Index index : survey.all()) {
+        const Machine& one = survey[index];
+        const auto is_it = [&](const Node& node) {
+            return node.id == one.seen.disk.self && one.node.has_any(node.addresses);
+        };
+        if (one.usable() && std::ranges::count(listed, index) == 0 && std::ranges::any_of(survey.removed(), is_it))
+            out.push_back(index);
+    }
+    return out;
+}
+
+std::string key_on_a_disk(const Survey& survey, const std::string& fingerprint) {
+    for (const Machine& one : survey.machines)
+        if (one.usable() && !fingerprint.empty() && one.seen.disk.key_fingerprint == fingerprint) return one.seen.disk.key;
+    return "";
+}
+
+std::string fingerprint_of(const std::string& key) { return key.empty() ? "" : config::key_fingerprint(as_bytes(key)); }
+
+}  // namespace motet::change

@@ -1,0 +1,173 @@
+#include "tools/motetctl/remote/messages.h"
+
+#include <array>
+
+#include "libs/config/changes.h"
+#include "tools/motetctl/fields.h"
+
+namespace motet::ctl {
+namespace {
+
+using namespace change;
+
+constexpr int kProtocol = 1;
+constexpr std::array<std::string_view, 21> kVerbs{
+    "look",        "report",     "events", "lock",    "try",    "predict", "fetch",  "propose", "mark",   "write", "join",
+    "reload-ring", "stop-units", "start",  "restart", "settle", "retire",  "forget", "purge",   "commit", "undo"};
+static_assert(kVerbs.size() == static_cast<std::size_t>(Verb::undo) + 1);
+
+// One list of fields for both directions.
+struct Fields {
+    Json& json;
+    bool reading;
+
+    template <class T>
+    void plain(const char* name, T& value) {
+        if (!reading)
+            json[name] = value;
+        else if (json.contains(name))
+            value = json[name].get<T>();
+    }
+    void operator()(const char* name, std::string& bytes) {
+        std::string digits = hex(bytes);
+        plain(name, digits);
+        if (reading) bytes = from_hex(digits);
+    }
+    void operator()(const char* name, Settings& settings) {
+        std::string bytes(as_text(settings.snapshot().encode()));
+        (*this)(name, bytes);
+        if (const auto read = config::Snapshot::decode(as_bytes(bytes)); reading && read) settings = Settings::of(*read);
+    }
+    template <class T>
+    void operator()(const char* name, std::optional<T>& value) {
+        if (reading && json.contains(name)) value.emplace();
+        if (value) (*this)(name, *value);
+    }
+    void operator()(const char* name, Files& files) {
+        if (!json.contains(name)) json[name] = Json::object();
+        for (const auto& item : json[name].items()) files[item.key()];
+        for (auto& [key, contents] : files) Fields{json[name], reading}(key.c_str(), contents);
+    }
+    void operator()(const char* name, Unit& unit) {
+        Fields in{json[name], reading};
+        in.plain("installed", unit.installed);
+        in.plain("enabled", unit.enabled);
+        in.plain("active", unit.active);
+    }
+    void operator()(const char* name, Contents& contents) {
+        Fields in{json[name], reading};
+        in("text", contents.text);
+        in("settings", contents.settings);
+        in("key", contents.key);
+        in.plain("comments", contents.comments);
+        in("old_text", contents.old_text);
+    }
+    void file(File& file) {
+        (*this)("file", file.path);
+        (*this)("text", file.text);
+        (*this)("on_disk", file.settings);
+        (*this)("key_path", file.key_path);
+        (*this)("key", file.key);
+        plain("key_on_disk", file.key_fingerprint);
+        plain("fault", file.fault);
+        plain("self", file.self);
+        plain("yaml", file.yaml);
+        plain("inline_key", file.inline_key);
+        std::string removed;
+        for (const Node& node : file.removed) removed += removal_comment(node) + "\n";
+        (*this)("removed", removed);
+        file.removed = removed_in(removed);
+    }
+    void order(Order& order) {
+        plain("flag", order.flag);
+        plain("engine", order.units.engine);
+        plain("qdevice", order.units.qdevice);
+        plain("pacemaker", order.units.pacemaker);
+        plain("node", order.node);
+        plain("names", order.names);
+        (*this)("contents", order.contents);
+        (*this)("text", order.text);
+        (*this)("files", order.files);
+    }
+    void seen(Seen& seen) {
+        file(seen.disk);
+        Fields{json["given"], reading}.file(seen.given);
+        for (const auto& [name, text] : {std::pair("release", &seen.release),
+                                         {"host", &seen.host_name},
+                                         {"unfinished", &seen.unfinished},
+                                         {"key_in_force", &seen.key_in_force},
+                                         {"not_in_force", &seen.not_in_force},
+                                         {"ignored_config", &seen.ignored_config}})
+            plain(name, *text);
+        for (const auto& [name, flag] : {std::pair("proxmox", &seen.proxmox),
+                                         {"running", &seen.running},
+                                         {"quorate", &seen.quorate},
+                                         {"device", &seen.device_votes},
+                                         {"file_changed", &seen.file_changed},
+                                         {"cib", &seen.has_cib},
+                                         {"pacemaker_tools", &seen.pacemaker_tools}})
+            plain(name, *flag);
+        for (const auto& [name, words] : {std::pair("addresses", &seen.addresses),
+                                          {"waiting", &seen.waiting},
+                                          {"troubles", &seen.troubles},
+                                          {"resources", &seen.resources}})
+            plain(name, *words);
+        plain("node", seen.id);
+        plain("ring", seen.ring);
+        plain("health", seen.health);
+        plain("cib_nodes", seen.cib_nodes);
+        (*this)("in_force", seen.in_force);
+        if (reading) seen.loaded = seen.in_force;
+        if (!reading || json.contains("loaded")) (*this)("loaded", seen.loaded);
+        (*this)("pacemaker_unit", seen.pacemaker);
+        (*this)("qdevice_unit", seen.qdevice);
+        (*this)("sbd_unit", seen.sbd);
+    }
+    void reply(Reply& reply) {
+        if (reading || !reply.error.empty()) plain("error", reply.error);
+        plain("names", reply.names);
+        (*this)("files", reply.files);
+        seen(reply.seen);
+    }
+};
+
+}  // namespace
+
+std::string line_of(const Order& order) {
+    Json json{{"protocol", kProtocol}, {"do", kVerbs.at(static_cast<std::size_t>(order.verb))}};
+    Order copy = order;
+    Fields{json, false}.order(copy);
+    return dumped(json, -1) + "\n";
+}
+
+std::string line_of(const Reply& reply) {
+    Json json{{"protocol", kProtocol}};
+    Reply copy = reply;
+    Fields{json, false}.reply(copy);
+    return "\n" + dumped(json, -1) + "\n";
+}
+
+std::optional<Order> order_in(const std::string& line) try {
+    Json json = Json::parse(line);
+    const auto* const verb = std::ranges::find(kVerbs, text_of(json, "do"));
+    if (number_of(json, "protocol") != kProtocol || verb == kVerbs.end()) return std::nullopt;
+    Order order{.verb = static_cast<Verb>(verb - kVerbs.begin())};
+    Fields{json, true}.order(order);
+    return order;
+} catch (const Json::exception&) {
+    return std::nullopt;
+}
+
+std::optional<Reply> reply_in(const std::string& line) try {
+    Json json = Json::parse(line.substr(std::min(line.find("{\""), line.size())));
+    if (number_of(json, "protocol") != kProtocol) return std::nullopt;
+    Reply reply;
+    Fields{json, true}.reply(reply);
+    if (!reply.error.empty())
+        reply.failure = reply.error == "no such request" ? Reply::Failure::older : Reply::Failure::refused;
+    return reply;
+} catch (const Json::exception&) {
+    return std::nullopt;
+}
+
+}  // namespace motet::ctl

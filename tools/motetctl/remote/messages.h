@@ -1,0 +1,14 @@
+// Orders and replies as lines of JSON. Texts and keys are hexadecimal, as JSON holds only UTF-8. Fields that the agent of
+// an older release has keep their names, so that it can still be looked at.
+#pragma once
+#include "tools/motetctl/change/agents.h"
+
+namespace motet::ctl {
+
+std::string line_of(const change::Order& order);
+std::string line_of(const change::Reply& reply);
+std::optional<change::Order> order_in(const std::string& line);
+// Login scripts may have printed something in front of it.
+std::optional<change::Reply> reply_in(const std::string& line);
+
+}  // namespace motet::ctl

@@ -1,0 +1,130 @@
+#include "tools/motetctl/remote/pacemaker.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/units.h"
+
+namespace motet::ctl::pacemaker {
+namespace {
+
+using namespace std::chrono_literals;
+using change::Words;
+
+constexpr std::chrono::seconds kToolLimit = 60s, kOnlineLimit = 180s, kIdleLimit = 1800s;
+constexpr std::size_t kCibMax = std::size_t{32} << 20;
+
+// Pacemaker writes its XML in one way: a blank behind the name, double quotes, and ">" escaped in values.
+std::vector<std::string_view> tags(std::string_view xml, const std::string& name) {
+    std::vector<std::string_view> out;
+    for (std::size_t at = 0; (at = xml.find("<" + name + " ", at)) != std::string_view::npos; ++at)
+        out.push_back(xml.substr(at, xml.find('>', at) - at));
+    return out;
+}
+
+std::string attribute(std::string_view tag, const std::string& name) {
+    const std::size_t at = tag.find(" " + name + "=\"");
+    if (at == std::string_view::npos) return "";
+    tag.remove_prefix(at + name.size() + 3);
+    return std::string(tag.substr(0, tag.find('"')));
+}
+
+Result<std::string> tool(Words words, std::chrono::seconds limit = kToolLimit) {
+    const std::string name = words[0];
+    words[0] = "/usr/sbin/" + name;
+    const Outcome done = run_one({words}, limit);
+    return done.status == 0 ? Result<std::string>(done.output) : Error{name + ": " + done.complaint()};
+}
+
+Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
+
+// Instances of a clone count as one.
+Words active_in(std::string_view xml) {
+    Words out;
+    for (const std::string_view tag : tags(xml, "resource"))
+        if (const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':'));
+            attribute(tag, "active") == "true" && attribute(tag, "failed") != "true" && std::ranges::count(out, id) == 0)
+            out.push_back(id);
+    return out;
+}
+
+Words without(Words all, const Words& some) {
+    std::erase_if(all, [&](const std::string& one) { return std::ranges::count(some, one) != 0; });
+    return all;
+}
+
+bool node_is(std::string_view xml, const std::string& name, const char* state) {
+    return std::ranges::any_of(tags(xml, "node"), [&](std::string_view tag) {
+        return attribute(tag, "name") == name && attribute(tag, state) == "true";
+    });
+}
+
+bool is_online() {
+    const Result<std::string> name = tool({"crm_node", "--name"}), xml = name ? status() : name;
+    if (!xml) return false;
+    const std::string own = name->substr(0, name->find('\n'));
+    return node_is(*xml, own, "online") && !node_is(*xml, own, "pending") &&
+           xml->find("<current_dc present=\"true\"") != std::string::npos;
+}
+
+}  // namespace
+
+void look(change::Seen& seen) {
+    seen.pacemaker = unit_state(kPacemakerUnit);
+    seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
+    const Result<std::string> cib = read_file(std::string(kCibFolder) + "/cib.xml", kCibMax);
+    seen.has_cib = static_cast<bool>(cib);
+    if (!cib) return;
+    for (const char* kind : {"primitive", "bundle"})
+        for (const std::string_view tag : tags(*cib, kind)) seen.resources.push_back(attribute(tag, "id"));
+    for (const std::string_view tag : tags(*cib, "node"))
+        if (const auto id = std::strtoul(attribute(tag, "id").c_str(), nullptr, 10); id != 0)
+            seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
+}
+
+Result<Words> active() {
+    const Result<std::string> xml = status();
+    return xml ? Result<Words>(active_in(*xml)) : xml.error();
+}
+
+Result<Words> stranded(const Words& nodes) {
+    Words words{"crm_simulate", "--live-check", "--simulate", "--output-as=xml"};
+    for (const std::string& node : nodes) words.push_back("--node-down=" + node);
+    const Result<std::string> xml = tool(words);
+    if (!xml) return xml.error();
+    const std::size_t after = xml->find("<revised_cluster_status");
+    if (after == std::string::npos) return Error{"crm_simulate has not told the outcome"};
+    return without(active_in(xml->substr(0, after)), active_in(xml->substr(after)));
+}
+
+Status settle(bool idle, const Words& resources) {
+    for (const auto until = std::chrono::steady_clock::now() + kOnlineLimit; !is_online();
+         std::this_thread::sleep_for(500ms))
+        if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker is not online; see crm_mon -1"};
+    if (!idle) return Done{};
+    const auto waited =
+        tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kIdleLimit.count()) + "s"}, kIdleLimit + kToolLimit);
+    const Result<Words> running = waited ? active() : waited.error();
+    if (!running) return running.error();
+    const Words missing = without(resources, *running);
+    return missing.empty() ? Status(Done{}) : Error{"these resources do not run again: " + change::joined(missing)};
+}
+
+Result<Words> forget(const Words& nodes) {
+    const Result<std::string> xml = status();
+    if (!xml) return xml.error();
+    Words kept;
+    for (const std::string& node : nodes) {
+        if (node_is(*xml, node, "unclean") || node_is(*xml, node, "online"))
+            kept.push_back(node);
+        else if (const auto done = tool({"crm_node", "--force", "--remove=" + node}); !done)
+            return done.error();
+    }
+    return kept;
+}
+
+}  // namespace motet::ctl::pacemaker

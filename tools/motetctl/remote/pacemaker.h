@@ -1,0 +1,20 @@
+// Pacemaker on this machine, through its own tools.
+#pragma once
+#include "libs/base/result.h"
+#include "tools/motetctl/change/agents.h"
+
+namespace motet::ctl::pacemaker {
+
+inline constexpr const char* kCibFolder = "/var/lib/pacemaker/cib";
+
+void look(change::Seen& seen);
+// The resources that run anywhere in the cluster.
+Result<change::Words> active();
+// Those of them that would run nowhere if these nodes stopped.
+Result<change::Words> stranded(const change::Words& nodes);
+// Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.
+Status settle(bool idle, const change::Words& resources);
+// The nodes that are kept, as they may still run resources.
+Result<change::Words> forget(const change::Words& nodes);
+
+}  // namespace motet::ctl::pacemaker

@@ -1,0 +1,170 @@
+#include "tools/motetctl/remote/sessions.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+#include "libs/base/text.h"
+#include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/messages.h"
+
+namespace motet::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+using change::Reply;
+using change::Verb;
+
+constexpr std::chrono::milliseconds kTick = 250ms, kShownAfter = 3s;
+constexpr int kSshFailed = 255, kNotFound = 127, kBadUsage = 2;
+
+std::chrono::seconds limit_of(Verb verb) {
+    if (verb == Verb::look || verb == Verb::events) return 60s;
+    const bool services = verb == Verb::join || (verb >= Verb::stop && verb <= Verb::settle) || verb == Verb::undo;
+    return services ? 2 * kServiceLimit : 300s;
+}
+
+bool could_prompt(const std::string& error) {
+    return error.find("Permission denied") != std::string::npos || error.find("Host key verification") != std::string::npos;
+}
+
+}  // namespace
+
+std::chrono::milliseconds Sessions::now() {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+void Sessions::open(const std::string& host, bool may_prompt) {
+    Session& session = sessions_[host] = Session();
+    Program program = over_ssh(host, lasting_ ? "agent session" : "agent", may_prompt);
+    if (host.empty()) program = {{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "agent"}};
+    std::array<int, 2> ends{-1, -1};
+    session.errors = UniqueFd(memfd_create("errors", MFD_CLOEXEC));
+    const bool made = session.errors && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
+    UniqueFd ours(ends[0]);
+    const UniqueFd theirs(ends[1]);
+    const Result<pid_t> pid = !host.empty() && !is_host(host) ? Error{printable(host) + " is no name for ssh"}
+                              : made ? spawn(program.words, theirs.get(), theirs.get(), session.errors.get())
+                                     : Error{std::string("no connection: ") + std::strerror(errno)};
+    if (!pid) {
+        session.ended = {Reply::Failure::ssh, pid.error().text};
+        return;
+    }
+    session.pid = *pid;
+    session.socket = std::move(ours);
+}
+
+// `why` is empty if it has ended by itself.
+void Sessions::close(const std::string& host, const std::string& why) {
+    Session& session = sessions_.at(host);
+    session.socket = UniqueFd();
+    if (!why.empty()) kill(session.pid, SIGKILL);
+    const Outcome outcome = collect(session.pid, session.errors.get());
+    session.ended = {Reply::Failure::ssh, why.empty() ? outcome.complaint() : why};
+    if (outcome.status == kBadUsage)
+        session.ended = {Reply::Failure::older, "its motetctl is of an older release; upgrade all nodes first"};
+    else if (outcome.status == kNotFound)
+        session.ended = {Reply::Failure::missing, "motetctl is not found there; install Motet"};
+    else if (outcome.status == kSshFailed && could_prompt(session.ended.error))
+        session.ended.error += " (does \"ssh " + host + "\" work without a question?)";
+}
+
+void Sessions::transfer(const std::string& host, short events) {
+    Session& session = sessions_.at(host);
+    if ((events & POLLOUT) != 0) {
+        const ssize_t sent =
+            send(session.socket.get(), session.unsent.data(), session.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        session.unsent.erase(0, sent >= 0 ? static_cast<std::size_t>(sent) : errno == EAGAIN ? 0 : std::string::npos);
+        if (session.unsent.empty() && !lasting_) shutdown(session.socket.get(), SHUT_WR);
+    }
+    std::array<char, 65536> bytes{};
+    const ssize_t size = recv(session.socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (size <= 0) return close(host, "");
+    std::size_t from = session.unread.size();
+    session.unread.append(bytes.data(), static_cast<std::size_t>(size));
+    for (std::size_t end = 0; !session.reply && (end = session.unread.find('\n', from)) != std::string::npos; from = 0) {
+        session.reply = reply_in(session.unread.substr(0, end));
+        session.unread.erase(0, end + 1);
+    }
+    if (session.unread.size() > kOutputMax) close(host, "the answer is too long");
+}
+
+// An agent that hears nothing takes its command for lost.
+void Sessions::tick(const std::string& waiting) {
+    if (waiting != waiting_) {
+        waiting_ = waiting;
+        waiting_since_ = now();
+        shown_ = false;
+    }
+    if (!waiting.empty() && now() - waiting_since_ > kShownAfter && !std::exchange(shown_, true) &&
+        isatty(STDERR_FILENO) != 0)
+        std::fprintf(stderr, "%s ...\n", printable(waiting).c_str());
+    if (!lasting_ || now() - kept_alive_ < kAgentIdleLimit / 8) return;
+    kept_alive_ = now();
+    for (const auto& [host, session] : sessions_)
+        if (session.socket && session.unsent.empty())
+            (void)send(session.socket.get(), "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiting, bool may_prompt) {
+    for (const Call& call : calls) {
+        if (!lasting_ || may_prompt || !sessions_.contains(call.host)) open(call.host, may_prompt);
+        sessions_[call.host].unsent = line_of(call.order);
+        sessions_[call.host].reply.reset();
+    }
+    for (const auto began = now();; tick(may_prompt ? "" : waiting)) {
+        std::vector<pollfd> ready;
+        std::vector<const Call*> open;
+        for (const Call& call : calls) {
+            const Session& session = sessions_[call.host];
+            if (session.reply || !session.socket) continue;
+            if (const auto limit = limit_of(call.order.verb); now() - began > limit) {
+                close(call.host, "no answer within " + std::to_string(limit.count()) + " s");
+                continue;
+            }
+            ready.push_back({session.socket.get(), static_cast<short>(POLLIN | (session.unsent.empty() ? 0 : POLLOUT)), 0});
+            open.push_back(&call);
+        }
+        if (open.empty()) return;
+        poll(ready.data(), ready.size(), static_cast<int>(kTick.count()));
+        for (std::size_t i = 0; i < open.size(); ++i)
+            if (ready[i].revents != 0 && sessions_[open[i]->host].socket) transfer(open[i]->host, ready[i].revents);
+    }
+}
+
+// On a terminal ssh may ask about a host key or for a password, one machine at a time.
+std::vector<Reply> Sessions::ask(const std::vector<Call>& calls, const std::string& waiting) {
+    exchange(calls, waiting, false);
+    std::vector<Reply> replies;
+    for (const Call& call : calls) {
+        if (const Session& first = sessions_[call.host]; !first.reply && !first.has_answered &&
+                                                         could_prompt(first.ended.error) && isatty(STDIN_FILENO) != 0 &&
+                                                         isatty(STDERR_FILENO) != 0)
+            exchange({call}, waiting, true);
+        Session& session = sessions_[call.host];
+        session.has_answered = session.has_answered || session.reply;
+        replies.push_back(session.reply.value_or(session.ended));
+    }
+    return replies;
+}
+
+void Sessions::pause(std::chrono::milliseconds time, const std::string& waiting) {
+    tick(waiting);
+    poll(nullptr, 0, static_cast<int>(time.count()));
+}
+
+bool Sessions::wait_for_input(int fd, std::chrono::milliseconds limit) {
+    for (const auto until = now() + limit; now() < until; tick(""))
+        if (pollfd input{fd, POLLIN, 0}; poll(&input, 1, static_cast<int>(kTick.count())) > 0) return true;
+    return false;
+}
+
+}  // namespace motet::ctl

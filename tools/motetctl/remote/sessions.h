@@ -1,0 +1,48 @@
+// The one way to a node: motetctl agent, run there over ssh, or on this machine. A change keeps each connection open, as
+// its lock lasts as long as that; one that has ended is not made again.
+#pragma once
+#include <sys/types.h>
+
+#include "libs/base/unique_fd.h"
+#include "tools/motetctl/change/agents.h"
+#include "tools/motetctl/invocation.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::ctl {
+
+class Sessions final : public change::Agents {
+public:
+    // Not `lasting`: a connection for each order, which the agents of older releases serve too.
+    Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
+
+    std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
+    void pause(std::chrono::milliseconds time, const std::string& waiting) override;
+    std::chrono::milliseconds now() override;
+    // False: nothing has come in time.
+    bool wait_for_input(int fd, std::chrono::milliseconds limit);
+
+private:
+    struct Session {
+        pid_t pid = 0;
+        UniqueFd socket, errors;
+        std::string unsent, unread;
+        std::optional<change::Reply> reply;
+        change::Reply ended;  // the answer to everything once it has
+        bool has_answered = false;
+    };
+
+    void open(const std::string& host, bool may_prompt);
+    void close(const std::string& host, const std::string& why);
+    void transfer(const std::string& host, short events);
+    void exchange(const std::vector<Call>& calls, const std::string& waiting, bool may_prompt);
+    void tick(const std::string& waiting);
+
+    Invocation invocation_;
+    bool lasting_;
+    std::map<std::string, Session> sessions_;
+    std::chrono::milliseconds kept_alive_{0}, waiting_since_{0};
+    std::string waiting_;
+    bool shown_ = false;
+};
+
+}  // namespace motet::ctl

@@ -1,0 +1,92 @@
+// motetctl cluster status: one table of all nodes.
+#include <array>
+
+#include "tools/motetctl/change/commands.h"
+#include "tools/motetctl/change/survey.h"
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/remote/sessions.h"
+
+namespace motet::ctl {
+namespace {
+
+using change::Machine;
+using change::Seen;
+using change::Words;
+
+std::string health_of(const Machine& one) {
+    constexpr std::array kNames{"good", "warning", "critical"};
+    if (!one.seen.reached()) return "not reached";
+    if (one.stranger()) return "other cluster";
+    if (!one.seen.running) return "stopped";
+    const auto health = static_cast<std::size_t>(one.seen.health);
+    return health < kNames.size() ? kNames.at(health) : "unknown";
+}
+
+Json row_of(const change::Node& node, const Machine& one) {
+    const Seen& seen = one.seen;
+    Json row{{"id", node.id}, {"name", node.name.empty() ? node.first_address() : node.name}, {"health", health_of(one)}};
+    Words troubles = seen.reached() ? seen.troubles : Words{seen.problem};
+    if (!seen.running && !seen.unfinished.empty())
+        troubles.push_back(seen.unfinished.substr(0, seen.unfinished.find('\n')));
+    row["troubles"] = troubles;
+    if (!seen.reached() || one.stranger()) return row;
+    row["release"] = seen.release.empty() ? "0.3" : seen.release;  // the first with an agent does not tell
+    row["config_version"] = seen.state() == nullptr ? 0 : seen.state()->version();
+    row["file_changed"] = seen.file_changed;
+    row["key_fingerprint"] = seen.running ? seen.key_in_force : seen.disk.key_fingerprint;
+    row["key_changed"] =
+        seen.running && !seen.disk.key_fingerprint.empty() && seen.disk.key_fingerprint != seen.key_in_force;
+    row["quorate"] = seen.quorate;
+    row["pacemaker"] = seen.pacemaker.active;
+    row["restart_needed_for"] = seen.waiting;
+    return row;
+}
+
+Words cells_of(const Json& row) {
+    if (!row.contains("release"))
+        return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-"};
+    const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
+    const std::string key = text_of(row, "key_fingerprint");
+    return {text_of(row, "name"),
+            text_of(row, "id"),
+            text_of(row, "release"),
+            "version " + text_of(row, "config_version") + changed("file_changed"),
+            (key.empty() ? "-" : key) + changed("key_changed"),
+            flag_of(row, "pacemaker", false) ? "runs" : "-",
+            text_of(row, "health"),
+            row["restart_needed_for"].empty() ? "-" : "needed"};
+}
+
+}  // namespace
+
+int run_cluster_status(const Invocation& invocation) {
+    Sessions sessions(invocation, false);
+    const Result<change::Survey> survey = change::Survey::take(sessions, {});
+    if (!survey || survey->settings().nodes().empty()) {
+        const std::string why = survey ? survey->here().problem + survey->here().disk.fault : survey.error().text;
+        std::fprintf(stderr, "motetctl cluster status: %s\n",
+                     why.empty() ? "this machine has no configuration" : printable_lines(why).c_str());
+        return 1;
+    }
+    Json rows = Json::array();
+    std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "RESTART"}};
+    std::string below;
+    for (const change::Node& node : survey->settings().nodes()) {
+        rows.push_back(row_of(node, (*survey)[survey->machine_of(node)]));
+        table.push_back(cells_of(rows.back()));
+        for (const Json& trouble : rows.back()["troubles"])
+            below += table.back()[0] + ": " + printable(trouble.get<std::string>()) + "\n";
+    }
+    std::string out;
+    for (const Words& cells : table) {
+        for (std::size_t column = 0; column + 1 < cells.size(); ++column) {
+            const auto width = [column](const Words& other) { return other[column].size(); };
+            out += padded(cells[column], width(*std::ranges::max_element(table, {}, width)) + 1);
+        }
+        out += cells.back() + "\n";
+    }
+    out = invocation.json ? dumped({{"schema", kSchema}, {"nodes", rows}}) + "\n" : out + below;
+    return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
+}
+
+}  // namespace motet::ctl
