@@ -12,7 +12,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
-  day_two   motetctl makes, grows, changes and shrinks a cluster over ssh, while Pacemaker's resource runs
+  day_two   motetctl makes, changes and restarts a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
@@ -59,6 +59,14 @@ FRESH = """
     libmicrohttpd12t64 librdmacm1t64 libyaml-cpp0.8
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils)? +pcs +crmsh +systemd-standalone-sysusers
     +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
+""".split()
+# The same of Debian 12.
+FRESH_BOOKWORM = """
+    -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pacemaker-resource-agents -resource-agents
+    -libcrmcluster29 -libcfg7 -libcmap4 -libcorosync-common4 -libcpg4 -libquorum5 -libvotequorum8
+    openssh-server sudo libmicrohttpd12 librdmacm1 libyaml-cpp0.7
+    +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils|-resource-agents)? +resource-agents +libcrmcluster29
+    +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
 """.split()
 ON_FRESH = {"package", "pcs", "crmsh", "day_two"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
@@ -409,7 +417,7 @@ def main() -> int:
     directory.mkdir(parents=True, exist_ok=True)
     if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
-    suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH else SUITES
+    suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
     if set(steps) <= {"tutorial", "fencing"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
@@ -439,6 +447,8 @@ def main() -> int:
 
     def changed_cluster() -> None:
         if "day_two" in steps:
+            day_two.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
+            tool("down", *day_two.NODES)
             day_two.check(checks, root["fresh"], packages["trixie"])
 
     def fenced_cluster() -> None:
