@@ -24,7 +24,7 @@ Status replace_file(const std::string& path, std::string_view contents, mode_t m
 
 // The same for whatever holds a key, or may: only its owner can read it, whatever stood there before. That is this user, or
 // the one who owns the file and its folder, as motet may run as that user.
-Status write_secret(const std::string& path, std::string_view contents);
+Status write_secret(const std::string& path, std::string_view contents, bool read_only = false);
 Result<std::string> new_key();
 
 // A folder that only this user can enter; it goes with all that is in it.

@@ -151,7 +151,7 @@ int create(const CreateOptions& options, const Invocation& invocation) {
     for (const std::string& path : {key, file})
         if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT)
             made = Error{path + ": " + std::strerror(errno)};
-    if (made) made = write_secret(key, *secret);
+    if (made) made = write_secret(key, *secret, true);
     if (made) made = replace_file(file, text, 0644);
     if (!made) return complain(kFailed, made.error().text);
     if (invocation.json)

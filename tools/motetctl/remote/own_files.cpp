@@ -108,11 +108,11 @@ change::Files companion_files() {
     return out;
 }
 
-Status OwnFiles::put(const std::string& path, const std::string& contents, bool secret) {
+Status OwnFiles::put(const std::string& path, const std::string& contents, bool secret, bool read_only) {
     const Result<std::string> old = read_file(path);
     if (!old && exists(path)) return old.error();
-    const auto write = [path, secret](const std::string& text) {
-        return secret ? write_secret(path, text) : replace_file(path, text, 0644);
+    const auto write = [path, secret, read_only](const std::string& text) {
+        return secret ? write_secret(path, text, read_only) : replace_file(path, text, 0644);
     };
     undo_.emplace_back([=]() -> Status {
         if (old) return write(*old);
@@ -131,7 +131,7 @@ Status OwnFiles::move(const std::string& from, const std::string& to) {
 Status OwnFiles::write(const Prepared& files, const std::optional<std::string>& old_text) {
     Status good = Done{};
     if (const std::string path(files.snapshot.get_or(config::kKeyfile, "")); !path.empty() && !files.key.empty())
-        good = put(path, files.key, true);
+        good = put(path, files.key, true, true);
     const Result<std::string> old = read_file(files.path);
     if (good && old && (old_text ? !old_text->empty() : *old != files.text))
         good = put(files.path + ".old", old_text.value_or(*old), true);
@@ -190,7 +190,7 @@ Status OwnFiles::undo() {
 
 Status propose(const Prepared& files) {
     const std::string key(files.snapshot.get_or(config::kKeyfile, "")), path = files.path + ".proposed";
-    if (Status good = key.empty() || files.key.empty() ? Done{} : write_secret(key + ".proposed", files.key); !good)
+    if (Status good = key.empty() || files.key.empty() ? Done{} : write_secret(key + ".proposed", files.key, true); !good)
         return good;
     return files.snapshot.get("totem.key") ? write_secret(path, files.text) : replace_file(path, files.text, 0644);
 }

@@ -31,7 +31,7 @@ public:
     Status undo();
 
 private:
-    Status put(const std::string& path, const std::string& contents, bool secret);
+    Status put(const std::string& path, const std::string& contents, bool secret, bool read_only = false);
     Status move(const std::string& from, const std::string& to);
     Status put_aside(const std::string& own, const std::string& keep, const char* suffix);
 
