@@ -82,7 +82,7 @@ def without_it(checks: Checks) -> None:
         node, programs = area.nodes[0], area.file("libexec")
         os.mkdir(programs)
         for name in os.listdir(BUILD):
-            if name.startswith("motet-") and os.path.isfile(f"{BUILD}/{name}"):
+            if name.startswith("motet-") and os.path.isfile(f"{BUILD}/{name}") and os.access(f"{BUILD}/{name}", os.X_OK):
                 os.symlink("/bin/false" if name == "motet-admin" else binary(name), f"{programs}/{name}")
         os.environ["MOTET_LIBEXECDIR"] = programs
         node.start()

@@ -106,7 +106,9 @@ Status replace_file(const std::string& path, std::string_view contents, mode_t m
     return put_file(path, contents, mode, false);
 }
 
-Status write_secret(const std::string& path, std::string_view contents, bool read_only) { return put_file(path, contents, read_only ? 0400 : 0600, true); }
+Status write_secret(const std::string& path, std::string_view contents, bool read_only) {
+    return put_file(path, contents, read_only ? 0400 : 0600, true);
+}
 
 Result<std::string> new_key() {
     std::string key(kKeyBytes, '\0');
