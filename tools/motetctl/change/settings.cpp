@@ -13,7 +13,6 @@ namespace motet::change {
 namespace {
 
 constexpr std::string_view kNodePrefix = "nodelist.node.", kRemoved = "Removed by motetctl: node ";
-constexpr unsigned kNextPortOffset = 10;  // of totem.transport_next
 
 std::uint64_t number_in(std::string_view text, std::uint64_t otherwise = 0) {
     std::from_chars(text.begin(), text.end(), otherwise);

@@ -10,8 +10,6 @@
 namespace motet::change {
 namespace {
 
-constexpr unsigned kUdpsPortOffset = 10;  // where totem.transport_next speaks udps
-
 Error no_node(const std::string& word) { return Error{word + " is no node of this cluster; motetctl members lists them"}; }
 
 std::string label_of(const config::NewNode& node) { return node.name.empty() ? node.addresses.at(0) : node.name; }
@@ -137,7 +135,7 @@ void Course::move_to_udps(Settings target) {
         const std::string key = "totem.interface." + std::to_string(link) + ".mcastport";
         if (links[link].empty()) continue;
         both.set(key, knet->get(key));
-        target.set(key, std::to_string(totem.knet.links[link].port + kUdpsPortOffset));
+        target.set(key, std::to_string(totem.knet.links[link].port + kNextPortOffset));
     }
     if (alone) all_.push_back({both, "", false, {}});
     all_.push_back({target, "", false, {}});
