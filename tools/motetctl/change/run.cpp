@@ -350,7 +350,8 @@ void Run::tell_rest() {
 }
 
 Verdict Run::go() {
-    if (const std::string& ignored = survey_.here().ignored_config; !ignored.empty()) console_.say(List::notes, "Warning: " + ignored);
+    if (const std::string& ignored = survey_.here().ignored_config; !ignored.empty())
+        console_.say(List::notes, "Warning: " + ignored);
     plan_ = plan_for(survey_, request_);
     if (plan_.offers_restart && plan_.refusal.empty() && !request_.dry_run &&
         console_.confirm("This change needs the nodes to be restarted. Do that too?") == true) {
