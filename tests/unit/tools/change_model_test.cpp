@@ -16,10 +16,7 @@ constexpr int kAdviceMax = 5, kCommands = 6;
 
 class History final : public Console {
 public:
-    explicit History(unsigned seed) : random_(seed) {
-        for (std::size_t i = 1; i <= kHosts; ++i)
-            world_.hosts.push_back({"n" + std::to_string(i), "192.0.2." + std::to_string(i)});
-    }
+    explicit History(unsigned seed) : random_(seed), world_(kHosts) {}
 
     void run() {
         create();
@@ -37,19 +34,6 @@ public:
 
 private:
     std::size_t below(std::size_t end) { return random_() % end; }
-    Host& host(const std::string& name) { return *std::ranges::find(world_.hosts, name, &Host::name); }
-
-    static Settings file_of(const std::vector<Host*>& hosts) {
-        Settings file;
-        file.keys = {{"totem.cluster_name", "motet"},
-                     {"totem.transport", "udps"},
-                     {"totem.version", "2"},
-                     {"totem.config_version", "1"},
-                     {"quorum.provider", "corosync_votequorum"}};
-        NodeId id = 0;
-        for (const Host* one : hosts) file.add({++id, one->name, {one->address}, {one->address}});
-        return file;
-    }
 
     // The running nodes of the largest ring.
     std::vector<Host*> members() {
@@ -59,36 +43,10 @@ private:
         return best;
     }
 
-    Request request_of(const Words& all) {
-        Request request;
-        for (const std::string& word : all) {
-            const auto* const risk = std::ranges::find(kRiskOptions, word.substr(std::min<std::size_t>(2, word.size())));
-            if (risk != kRiskOptions.end())
-                request.allowed.insert(static_cast<Risk>(risk - kRiskOptions.begin()));
-            else if (word == "--restart")
-                request.restart = true;
-            else
-                request.words.push_back(word);
-        }
-        const Words& words = request.words;
-        const std::map<std::string, Action> actions{{"apply", Action::apply},     {"create", Action::create},
-                                                    {"add", Action::add},         {"remove", Action::remove},
-                                                    {"replace", Action::replace}, {"reset", Action::reset},
-                                                    {"rotate", Action::rotate},   {"start", Action::start},
-                                                    {"stop", Action::stop},       {"restart", Action::restart}};
-        request.action = actions.at(words[std::min<std::size_t>(1, words.size() - 1)]);
-        if (request.action == Action::remove || request.action == Action::replace) request.leaving = {words[2]};
-        if (request.action == Action::add || request.action == Action::replace)
-            request.coming = {{words.back(), {host(words.back()).address}}};
-        if (request.action == Action::create) request.text = "";
-        request.random = "key " + std::to_string(random_());
-        return request;
-    }
-
     // Nothing: it was interrupted.
     std::optional<Verdict> attempt(Host& origin, const Words& words, bool with_fault) {
         log += origin.name + "# " + joined(words, " ") + "\n";
-        const Request request = request_of(words);
+        const Request request = world_.request_of(words);
         Connections connections(world_, origin, request);
         if (request.action == Action::create) connections.given = first_;
         const std::size_t moment = with_fault ? below(30) : SIZE_MAX, kind = below(3);
@@ -150,7 +108,7 @@ private:
             const Verdict::Next& next = verdict->advice[below(verdict->advice.size())];
             // An administrator leaves the other cluster alone, and keeps quorum.
             if (next.words.back() == "reset" || std::ranges::count(next.words, "--lose-quorum") != 0) return false;
-            origin = next.machine.empty() ? origin : &host(next.machine);
+            origin = next.machine.empty() ? origin : &world_.host(next.machine);
             words = next.words;
         }
         ADD_FAILURE() << "the advice leads nowhere";
@@ -160,9 +118,9 @@ private:
     void create() {
         std::vector<Host*> nodes;
         for (std::size_t i = 0, count = 3 + below(3); i < count; ++i) nodes.push_back(&world_.hosts[i]);
-        first_ = file_of(nodes);
+        first_ = World::file_of(nodes);
         Host& other = world_.hosts[kForeign];
-        other.disk = {file_of({&other}), "", "another key", {"theirs"}};
+        other.disk = {World::file_of({&other}), "", "another key", {"theirs"}};
         other.foreign = other.boot();
         world_.hosts[kForeign - 1].disk.resources = {"trial"};
         ASSERT_TRUE(see_through(world_.hosts[0], {"create"}, true) || see_through(world_.hosts[0], {"create"}, false));

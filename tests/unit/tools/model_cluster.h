@@ -22,7 +22,7 @@ struct Host {
     Disk disk = {};
     bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false;
     Settings in_force = {}, loaded = {};
-    std::string key = {}, mark = {};
+    std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
 
     NodeId id_in(const Settings& settings) const { return settings.node_called(address).value_or(Node()).id; }
@@ -41,6 +41,50 @@ struct Interrupted {};
 
 struct World {
     std::vector<Host> hosts;
+    unsigned keys = 0;
+
+    explicit World(std::size_t count) {
+        for (std::size_t i = 1; i <= count; ++i) hosts.push_back({"n" + std::to_string(i), "192.0.2." + std::to_string(i)});
+    }
+    Host& host(const std::string& name) { return *std::ranges::find(hosts, name, &Host::name); }
+
+    static Settings file_of(const std::vector<Host*>& hosts) {
+        Settings file;
+        file.keys = {{"totem.cluster_name", "motet"},
+                     {"totem.transport", "udps"},
+                     {"totem.version", "2"},
+                     {"totem.config_version", "1"},
+                     {"quorum.provider", "corosync_votequorum"}};
+        NodeId id = 0;
+        for (const Host* one : hosts) file.add({++id, one->name, {one->address}, {one->address}});
+        return file;
+    }
+
+    Request request_of(const Words& all) {
+        Request request;
+        for (const std::string& word : all) {
+            const auto* const risk = std::ranges::find(kRiskOptions, word.substr(std::min<std::size_t>(2, word.size())));
+            if (risk != kRiskOptions.end())
+                request.allowed.insert(static_cast<Risk>(risk - kRiskOptions.begin()));
+            else if (word == "--restart")
+                request.restart = true;
+            else
+                request.words.push_back(word);
+        }
+        const Words& words = request.words;
+        const std::map<std::string, Action> actions{{"apply", Action::apply},     {"create", Action::create},
+                                                    {"add", Action::add},         {"remove", Action::remove},
+                                                    {"replace", Action::replace}, {"reset", Action::reset},
+                                                    {"rotate", Action::rotate},   {"start", Action::start},
+                                                    {"stop", Action::stop},       {"restart", Action::restart}};
+        request.action = actions.at(words[std::min<std::size_t>(1, words.size() - 1)]);
+        if (request.action == Action::remove || request.action == Action::replace) request.leaving = {words[2]};
+        if (request.action == Action::add || request.action == Action::replace)
+            request.coming = {{words.back(), {host(words.back()).address}}};
+        if (request.action == Action::create) request.text = "";
+        request.random = "key " + std::to_string(++keys);
+        return request;
+    }
 
     static bool hear(const Host& a, const Host& b) {
         const auto lists = [](const Host& one, const Host& other) {
@@ -64,6 +108,10 @@ struct World {
     // With two_node it waits for all, and here does not even go on without the other.
     bool quorate(const Host& host) { return host.running && 2 * ring_of(host).size() > host.loaded.nodes().size(); }
 
+    bool manages() {
+        return std::ranges::any_of(hosts, [&](const Host& one) { return !one.foreign && one.pacemaker && quorate(one); });
+    }
+
     Seen look(Host& host) {
         Seen seen;
         seen.host_name = host.name;
@@ -72,6 +120,7 @@ struct World {
         seen.pacemaker = {true, true, host.pacemaker};
         seen.pacemaker_tools = true;
         seen.resources = host.disk.resources;
+        seen.ignored_config = host.ignored_config;
         if (host.disk.file) {
             seen.disk = {.path = "file",
                          .settings = host.disk.file,
@@ -126,6 +175,7 @@ public:
 
     // Before each order that changes something. True: it fails. It may throw Interrupted.
     std::function<bool(Host&)> fault = [](Host&) { return false; };
+    std::function<void(const Host&, const Order&)> served = [](const Host&, const Order&) {};
     std::optional<Settings> given;
 
     std::vector<Reply> ask(const std::vector<Call>& calls, const std::string&) override {
@@ -171,6 +221,12 @@ private:
     }
 
     Reply serve(Host& host, const Order& order) {
+        Reply reply = carry_out(host, order);
+        served(host, order);
+        return reply;
+    }
+
+    Reply carry_out(Host& host, const Order& order) {
         Reply reply;
         if (order.verb > Verb::lock) judge(host, order);
         if (order.verb >= Verb::write && order.verb <= Verb::restart && order.verb != Verb::reload) {

@@ -130,10 +130,19 @@ void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
     const Indexes managed =
         survey.those(present, [](const Machine& one) { return may_run_pacemaker(one) && !one.seen.pacemaker.active; });
     const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.usable(); });
-    if (!absent.empty() && !survey.those(present, may_run_pacemaker).empty() &&
-        survey.those(present, [](const Machine& one) { return one.seen.pacemaker.active && one.seen.quorate; }).empty())
+    const Indexes active = survey.those(present, [](const Machine& one) { return one.seen.pacemaker.active; });
+    const Indexes stopped = survey.those(present, [](const Machine& one) { return !one.seen.running; });
+    // Pacemaker fences the nodes that it has not seen when it first has quorum.
+    const bool undecided = survey.those(active, [](const Machine& one) { return one.seen.quorate; }).empty();
+    if (undecided && !absent.empty() && !survey.those(present, may_run_pacemaker).empty())
         plan.dangers.push_back(
             {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
+    else if (undecided && !active.empty() && stopped.size() > 1)
+        plan.dangers.push_back({Risk::allow_fencing,
+                                "Pacemaker on " + survey.names(active) +
+                                    " waits for quorum, and could fence whichever of " + survey.names(stopped) +
+                                    " comes last",
+                                Advice{kHere, {"cluster", "restart"}}});
     plan.stages.push_back({.steps = start_steps(survey, nodes, false, managed)});
 }
 

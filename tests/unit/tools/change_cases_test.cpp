@@ -1,0 +1,178 @@
+// The commands that change a cluster, in states of the model that its random histories seldom reach.
+#include "tests/unit/tools/model_cluster.h"
+
+namespace motet::change::model {
+namespace {
+
+using Kind = Verdict::Kind;
+
+class ChangeCases : public testing::Test, public Console {
+public:
+    void say(List, const std::string& line) override { said += line + "\n"; }
+    std::optional<bool> confirm(const std::string&) override { return std::nullopt; }
+
+    void start(const std::vector<Host*>& nodes, const std::string& transport = "udps") {
+        Settings file = World::file_of(nodes);
+        file.set("totem.transport", transport);
+        file.set("totem.crypto_cipher", "aes256");
+        for (Host* one : nodes) {
+            one->disk = {file, "", "the key", {"work"}};
+            one->enabled = one->pacemaker = one->boot();
+        }
+    }
+
+    static void edit(Host& host, const std::function<void(Settings&)>& change) {
+        Settings file = host.disk.file.value_or(Settings());
+        change(file);
+        host.disk.file = file;
+    }
+
+    // An interrupted command is an unfinished one.
+    Verdict run(Host& origin, const Words& words) {
+        const Request request = world.request_of(words);
+        Connections connections(world, origin, request);
+        connections.fault = std::exchange(fault, [](Host&) { return false; });
+        connections.served = std::exchange(served, [](const Host&, const Order&) {});
+        try {
+            return carry_out(connections, *this, request);
+        } catch (const Interrupted&) {
+            return {Kind::unfinished};
+        }
+    }
+
+    void expect_refusal(Host& origin, const Words& words, const std::string& option) {
+        const Verdict verdict = run(origin, words);
+        ASSERT_EQ(verdict.kind, Kind::refused) << said;
+        ASSERT_FALSE(verdict.advice.empty()) << verdict.error;
+        EXPECT_EQ(verdict.advice.back().words.back(), option) << verdict.error;
+    }
+
+    World world{3};
+    Host &a = world.hosts[0], &b = world.hosts[1], &c = world.hosts[2];
+    std::function<bool(Host&)> fault = [](Host&) { return false; };
+    std::function<void(const Host&, const Order&)> served = [](const Host&, const Order&) {};
+    std::string said;
+};
+
+// Pacemaker fences the nodes that it has not seen when it first has quorum.
+TEST_F(ChangeCases, ARestartWithoutQuorumHasAllEnginesUpBeforePacemakerDecides) {
+    start({&a, &b, &c});
+    b.halt();
+    c.halt();
+    served = [&](const Host&, const Order&) { EXPECT_TRUE(!world.manages() || world.ring_of(a).size() == 3); };
+    EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
+    EXPECT_TRUE(a.pacemaker && b.pacemaker && c.pacemaker);
+}
+
+TEST_F(ChangeCases, NodesDoNotRaceToJoinAPacemakerThatWaitsForQuorum) {
+    start({&a, &b, &c});
+    b.halt();
+    c.halt();
+    const Verdict verdict = run(a, {"cluster", "start"});
+    ASSERT_EQ(verdict.kind, Kind::refused);
+    EXPECT_EQ(verdict.advice.at(0).words, (Words{"cluster", "restart"}));
+    EXPECT_FALSE(b.running || c.running);
+}
+
+TEST_F(ChangeCases, QuorumIsNotGivenUnaskedToAPacemakerThatWouldFence) {
+    start({&a, &b, &c});
+    b.halt();
+    c.halt();
+    c.up = false;
+    expect_refusal(a, {"cluster", "start"}, "--allow-fencing");
+    expect_refusal(a, {"cluster", "restart"}, "--allow-fencing");
+}
+
+// A failure or an interruption at each order of the move, and then the command again.
+TEST_F(ChangeCases, AMoveFromKnetKeepsQuorumAndPacemakerWhereverItFails) {
+    bool reached = true;
+    for (std::size_t turn = 0; reached && turn < 1000; ++turn) {
+        for (Host& one : world.hosts) one = {one.name, one.address};
+        start({&a, &b, &c}, "knet");
+        edit(a, [](Settings& file) { file.set("totem.transport", "udps"); });
+        const auto watch = [&](const Host&, const Order&) { EXPECT_TRUE(world.manages()); };
+        reached = false;
+        fault = [&, count = std::size_t{0}](Host&) mutable {
+            if (count++ != turn / 2) return false;
+            reached = true;
+            if (turn % 2 == 0) throw Interrupted{};
+            return true;
+        };
+        served = watch;
+        if (const Kind first = run(a, {"apply", "--restart"}).kind; first != Kind::done) {
+            if (first == Kind::undone) edit(a, [](Settings& file) { file.set("totem.transport", "udps"); });
+            served = watch;
+            const Verdict second = run(a, {"apply", "--restart"});
+            EXPECT_EQ(second.kind, Kind::done) << second.error;
+        }
+        for (const Host& one : world.hosts)
+            EXPECT_TRUE(one.pacemaker && one.in_force.get("totem.transport") == "udps" && one.mark.empty()) << one.name;
+        ASSERT_FALSE(HasFailure()) << "turn " << turn << "\n" << said;
+        said.clear();
+    }
+    EXPECT_FALSE(reached);
+}
+
+TEST_F(ChangeCases, ANewIdForThisNodeDoesNotRetireIt) {
+    start({&a, &b, &c});
+    edit(a, [&](Settings& file) {
+        file.remove(1);
+        file.add({4, a.name, {a.address}, {a.address}});
+    });
+    const Verdict verdict = run(a, {"apply", "--stop-members"});
+    EXPECT_NE(verdict.error.find("would become another node"), std::string::npos) << verdict.error;
+    EXPECT_TRUE(a.running && a.disk.file);
+}
+
+TEST_F(ChangeCases, APartThatWasSplitOffIsAnotherCluster) {
+    start({&a, &b, &c});
+    c.halt();
+    edit(c, [&](Settings& file) {
+        for (const NodeId id : {1U, 2U}) {
+            c.disk.comments += removal_comment(file.node(id).value_or(Node())) + "\n";
+            file.remove(id);
+        }
+        file.set("totem.config_version", "2");
+    });
+    c.disk.key = "its own key";
+    c.foreign = c.boot();
+    EXPECT_EQ(run(a, {"cluster", "stop"}).kind, Kind::done);
+    EXPECT_TRUE(!a.running && !b.running && c.running);
+}
+
+TEST_F(ChangeCases, AMemberThatHasLostItsFileGetsItBackWhileItRuns) {
+    start({&a, &b, &c});
+    b.disk.file.reset();
+    served = [&](const Host&, const Order&) { EXPECT_TRUE(b.running); };
+    const Verdict verdict = run(a, {"node", "add", b.name});
+    EXPECT_EQ(verdict.kind, Kind::done) << verdict.error;
+    EXPECT_EQ(b.disk.file, a.disk.file);
+    EXPECT_EQ(b.disk.resources, Words{"work"});
+}
+
+TEST_F(ChangeCases, AResetDoesNotCostTheOthersQuorumUnasked) {
+    start({&a, &b, &c});
+    c.halt();
+    expect_refusal(a, {"node", "reset"}, "--stop-members");
+    const Verdict verdict = run(a, {"node", "reset", "--stop-members"});
+    EXPECT_NE(verdict.error.find("would lose quorum"), std::string::npos) << verdict.error;
+    EXPECT_TRUE(a.running);
+}
+
+// Without its files it could not run the command that the mark names.
+TEST_F(ChangeCases, ANodeThatRemovesItselfKeepsItsFilesWhileAMarkIsLeft) {
+    start({&a, &b, &c});
+    served = [&](const Host&, const Order&) { EXPECT_TRUE(a.disk.file || (b.mark.empty() && c.mark.empty())); };
+    EXPECT_EQ(run(a, {"node", "remove", a.name}).kind, Kind::done);
+    EXPECT_FALSE(a.disk.file);
+}
+
+TEST_F(ChangeCases, AnIgnoredFileIsNamed) {
+    start({&a, &b, &c});
+    a.ignored_config = "corosync.conf is ignored";
+    run(a, {"apply"});
+    EXPECT_TRUE(said.starts_with("Warning: corosync.conf is ignored\n")) << said;
+}
+
+}  // namespace
+}  // namespace motet::change::model
