@@ -145,6 +145,8 @@ std::vector<std::string> fallback_configs() {
                                   : std::vector<std::string>();
 }
 
+std::string node_at_rest() { return from_unit("--node"); }
+
 std::string state_dir_at_rest() {
     if (std::string named = from_environment("MOTET_STATE_DIR"); !named.empty()) return named;
     if (std::string named = from_unit("--state-dir"); !named.empty()) return named;

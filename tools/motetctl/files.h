@@ -49,5 +49,7 @@ std::string place_for_config(bool yaml);
 // Those that motet would choose from; none if one is named.
 std::vector<std::string> fallback_configs();
 std::string state_dir_at_rest();
+// The name or id that the unit gives with --node; mostly none.
+std::string node_at_rest();
 
 }  // namespace motet::ctl

@@ -53,6 +53,14 @@ Status reload_ring(const Invocation& invocation) {
     return why;
 }
 
+// As a start of the unit would read it.
+File read_at_rest(const std::string& text, const std::string& path, bool as_pair) {
+    File file = read_configuration(text, path, 0, as_pair);
+    const std::string word = node_at_rest();
+    const std::optional<Node> named = file.settings && !word.empty() ? file.settings->node_called(word) : std::nullopt;
+    return named ? read_configuration(text, path, named->id, as_pair) : file;
+}
+
 class Agent {
 public:
     explicit Agent(const Invocation& invocation) : invocation_(invocation) {}
@@ -125,7 +133,9 @@ Status Agent::look(Seen& seen) {
     }
     const Result<std::string> text = read_file(path_);
     text_ = text ? *text : "";
-    if (text) seen.disk = read_configuration(*text, path_, seen.id, !seen.running || seen.loaded.nodes().size() == 2);
+    if (text)
+        seen.disk = seen.running ? read_configuration(*text, path_, seen.id, seen.loaded.nodes().size() == 2)
+                                 : read_at_rest(*text, path_, true);
     if (good && !text && access(path_.c_str(), F_OK) == 0) good = text.error();
     // Users from uidgid.d are in force without being in the file.
     const auto whole = seen.file_changed ? compile(text_, path_, seen.id, Scrutiny::folder) : Error{""};
@@ -170,8 +180,7 @@ Status Agent::check(const Order& order, const Seen& seen) const {
         if (!address.empty() && !was.has_any({address}) && !Node{0, "", {}, seen.addresses}.has_any({address}))
             return Error{"this machine (" + seen.host_name + ") does not have the address " + address};
     if (order.flag) {
-        if (const NodeId taken = read_configuration(files->text, files->path, 0, false).self;
-            taken != order.node && taken != 0)
+        if (const NodeId taken = read_at_rest(files->text, files->path, false).self; taken != order.node && taken != 0)
             return Error{"this machine is called " + seen.host_name + ", so it would take itself for node " +
                          std::to_string(taken)};
         return systemctl("cat", kEngineUnit)
