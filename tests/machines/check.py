@@ -12,7 +12,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
-  day_two   motetctl makes, changes and restarts a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
+  day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
@@ -44,7 +44,8 @@ from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E4
 
 HOME = Path(os.environ.get("MACHINES_DIR", "/var/tmp"))
 FIRST_RELEASE = "397fc09"
-RELEASE_BEFORE = "355fe9d"
+SECOND_RELEASE = "355fe9d"
+RELEASE_BEFORE = "596c320"
 SUITES = ("bookworm", "trixie")
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
@@ -432,7 +433,8 @@ def main() -> int:
     for suite in suites if set(steps) != {"units"} else ():
         if suite not in given:
             build(directory, root[suite], options.tarball, options.version, packages[suite])
-    before = older_release(directory, root["trixie"], RELEASE_BEFORE) if {"package", "pcs"} & set(steps) else None
+    before = older_release(directory, root["trixie"], SECOND_RELEASE) if {"package", "pcs"} & set(steps) else None
+    last = {suite: older_release(directory, root[suite], RELEASE_BEFORE) for suite in SUITES if "day_two" in steps}
     checks = Checks()
 
     def single_machines() -> None:
@@ -446,10 +448,13 @@ def main() -> int:
             cluster_tools.with_pcs(checks, root["fresh"], packages["trixie"], before)
 
     def changed_cluster() -> None:
-        if "day_two" in steps:
-            day_two.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
+        for suite in SUITES if "day_two" in steps else ():
+            fresh = root["fresh"] if suite == "trixie" else make_root(suite, directory / "fresh-bookworm", FRESH_BOOKWORM)
+            day_two.check(checks, fresh, packages[suite])
             tool("down", *day_two.NODES)
-            day_two.check(checks, root["fresh"], packages["trixie"])
+            if old := last[suite]:
+                day_two.upgrade(checks, fresh, packages[suite], old)
+                tool("down", *day_two.NODES[:3])
 
     def fenced_cluster() -> None:
         if "fencing" in steps:

@@ -1,46 +1,71 @@
 """The tasks of docs/guide/operations.md, on machines as apt leaves them, with real ssh and a resource of Pacemaker's."""
+import itertools
 from pathlib import Path
 
-from cluster_tools import does
-from lab import Checks, evidence, install, members, numbers, online, place_of_work, root_of, run, succeeds, tool
+from cluster_tools import does, votes
+from fencing import AGENT, write
+from lab import Checks, apt, evidence, install, members, numbers, online, place_of_work, root_of, run, succeeds, tool
 
 NODES = ("alpha", "beta", "gamma", "delta", "epsilon")
 FIRST, SECOND = NODES[:2]
-RESOURCE = (
-    '<primitive id="{0}" class="ocf" provider="pacemaker" type="Dummy"><operations>'
-    '<op id="{0}-monitor" name="monitor" interval="10s"/></operations></primitive>'
-)
+ARBITER = "delta"
+RECORDER = "/usr/lib/ocf/resource.d/test/Recorder"
+RESOURCES = {
+    "work": '<primitive id="work" class="ocf" provider="test" type="Recorder"/>',
+    "trial": '<primitive id="trial" class="ocf" provider="pacemaker" type="Dummy"/>',
+}
 PLACE = f'<rsc_location id="place" rsc="work" node="{FIRST}" score="100"/>'
-# The agent makes this file when it is started, and removes it when it is stopped.
-STARTED = "stat -c '%i %y' /run/Dummy-work.state /run/resource-agents/Dummy-work.state 2>/dev/null; true"
 FILE = "/etc/motet/motet.yaml"
 
 
-def prepare(root: Path, packages: Path) -> dict[str, int]:
+def prepare(root: Path, packages: Path, nodes: tuple[str, ...] = NODES) -> dict[str, int]:
     """Machines with the packages that trust each other's ssh; the last part of the address of each."""
     tool("up", FIRST, "--from", root)
     install(FIRST, packages, "pacemaker", "pacemaker-cli-utils")
+    write(FIRST, RECORDER, AGENT)
+    run(FIRST, f"chmod 755 {RECORDER}; touch /var/lib/records")
     run(FIRST, "ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys")
     run(FIRST, 'echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts; sync')
     tool("off", FIRST)
-    tool("up", *NODES[1:], "--from", root_of(FIRST))
+    tool("up", *nodes[1:], "--from", root_of(FIRST))
     tool("up", FIRST)
-    return numbers(NODES)
+    return numbers(nodes)
+
+
+def history(nodes: tuple[str, ...] = NODES) -> list[tuple[str, str]]:
+    """Each start and stop of the resource with its machine, in the order of time."""
+    lines = [(*line.split(), node) for node in nodes for line in (root_of(node) / "var/lib/records").read_text().splitlines()]
+    return [(what, node) for _, what, node in sorted(lines)]
+
+
+def never_ran_twice(checks: Checks, nodes: tuple[str, ...] = NODES) -> None:
+    """Each start is followed by its own stop."""
+    pairs = itertools.zip_longest(history(nodes)[::2], history(nodes)[1::2])
+    good = all(start[0] == "start" and stop in (None, ("stop", start[1])) for start, stop in pairs)
+    checks.that("the resource has never run twice", good, history(nodes))
 
 
 def define(checks: Checks, node: str, name: str) -> None:
     """A resource, without fencing."""
     checks.soon(f"{node}: Pacemaker answers", lambda: succeeds(node, "crm_attribute -n stonith-enabled -v false"), 90, evidence(node))
-    run(node, f"cibadmin --create --scope resources --xml-text '{RESOURCE.format(name)}'")
+    run(node, f"cibadmin --create --scope resources --xml-text '{RESOURCES[name]}'")
+
+
+def define_work(checks: Checks) -> None:
+    """The resource that is watched. It prefers the first node from its first start on."""
+    checks.soon("Pacemaker has the first node", lambda: online(FIRST, FIRST), 90, evidence(FIRST))
+    run(FIRST, "crm_attribute -t rsc_defaults -n target-role -v Stopped")
+    define(checks, FIRST, "work")
+    run(FIRST, f"cibadmin --create --scope constraints --xml-text '{PLACE}' && crm_attribute -t rsc_defaults -n target-role -D")
 
 
 def works(checks: Checks, *nodes: str) -> None:
-    """These are the cluster: one ring, one file, one key, all well, Pacemaker has them, and the resource runs once."""
+    """These are the cluster: one ring, one file, one key, all well, Pacemaker has them, and the resource runs."""
     checks.soon("all are healthy", lambda: all(succeeds(node, "motetctl health") for node in nodes), 60, evidence(FIRST))
     files = {run(node, f"cat {FILE} /etc/motet/authkey | sha256sum") for node in nodes}
     checks.that(f"{len(nodes)} nodes have the same files", len(files) == 1 and members(FIRST) == len(nodes), files)
     checks.soon("Pacemaker has them", lambda: all(online(FIRST, node) for node in nodes), 60, evidence(FIRST))
-    checks.soon("the resource runs once", lambda: [node for node in nodes if run(node, STARTED)] == [FIRST], 60, evidence(FIRST))
+    checks.soon(f"the resource runs on {FIRST}", lambda: history(nodes)[-1:] == [("start", FIRST)], 60, evidence(FIRST))
 
 
 def change_nodes(checks: Checks, word: dict[str, str]) -> None:
@@ -78,27 +103,64 @@ def change_settings(checks: Checks, number: dict[str, int], nodes: tuple[str, ..
     does(checks, FIRST, f"sed -i '/ring0_addr/{{p;s/ring0/ring1/;s/10.77/10.78/}}' {FILE} && motetctl apply")
 
 
+def add_arbiter(checks: Checks, address: str) -> None:
+    """The machine that was removed becomes the pair's arbiter."""
+    apt(ARBITER, "install corosync-qnetd")
+    for node in (FIRST, SECOND):
+        apt(node, "install corosync-qdevice")
+    does(checks, FIRST, f"corosync-qdevice-net-certutil -Q -n demo {ARBITER} {FIRST} {SECOND}")
+    device = f"device: {{model: net, votes: 1, net: {{host: {address}, algorithm: ffsplit}}}}"
+    does(checks, FIRST, f"sed -i 's/two_node:.*/{device}/' {FILE} && motetctl apply && motetctl cluster start")
+    checks.soon("the arbiter votes", lambda: all(votes(node) == "3 3" for node in (FIRST, SECOND)), 60, evidence(FIRST))
+
+
+def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
+    """From the packages of 0.3, as docs/guide/upgrading.md has it."""
+    three = NODES[:3]
+    number = prepare(root, before, three)
+    does(checks, FIRST, "motetctl create --start --name demo " + " ".join(f"{name}=10.77.0.{number[name]}" for name in three))
+    for node in three:
+        run(node, "systemctl start pacemaker")
+    define_work(checks)
+    works(checks, *three)
+    for node in three:
+        install(node, packages)
+    checks.that("apt has not disturbed the resource", history(three) == [("start", FIRST)] and members(FIRST) == 3, history(three))
+    waiting = run(SECOND, "motetctl cluster status", check=False)
+    checks.that("each node waits for its restart", waiting.count("needed") == 3, waiting)
+    does(checks, SECOND, "motetctl cluster restart")
+    works(checks, *three)
+    checks.that("none waits any more", "needed" not in run(SECOND, "motetctl cluster status"))
+    never_ran_twice(checks, three)
+
+
 def check(checks: Checks, root: Path, packages: Path) -> None:
     """The resource stops only where its node restarts."""
     number = prepare(root, packages)
     word = {name: f"{name}=10.77.0.{last}" for name, last in number.items()}
     does(checks, FIRST, f"motetctl create --start --transport knet --name demo {word['alpha']} {word['beta']} {word['gamma']}")
-    define(checks, FIRST, "work")
-    run(FIRST, f"cibadmin --create --scope constraints --xml-text '{PLACE}'")
+    define_work(checks)
     works(checks, *NODES[:3])
-    since, three = run(FIRST, STARTED), (FIRST, SECOND, "epsilon")
+    three = (FIRST, SECOND, "epsilon")
     change_nodes(checks, word)
     works(checks, *three)
     change_settings(checks, number, three)
     works(checks, *three)
-    checks.that("the resource has never stopped", since != "" and run(FIRST, STARTED) == since, evidence(FIRST)())
+    checks.that("the resource has never stopped", history() == [("start", FIRST)], history())
 
     does(checks, SECOND, f"sed -i 's/transport: knet/transport: udps/' {FILE} && motetctl apply --restart")
     checks.that("all speak udps", all(succeeds(node, "motetctl status | grep '^Transport *udps'") for node in three))
+    does(checks, SECOND, "motetctl cluster restart")
+    works(checks, *three)
     does(checks, FIRST, "motetctl cluster stop")
-    checks.that("nothing runs", not any(run(node, STARTED) or succeeds(node, "systemctl is-active corosync") for node in three))
+    checks.that("nothing runs", history()[-1][0] == "stop" and not any(succeeds(node, "systemctl is-active corosync") for node in three))
     does(checks, FIRST, "motetctl cluster start")
     works(checks, *three)
+    so_far = history()
     does(checks, SECOND, "motetctl node remove epsilon")
     checks.soon("a pair has the resource", lambda: place_of_work(FIRST) == FIRST and members(FIRST) == 2, 60, evidence(FIRST))
+    add_arbiter(checks, f"10.77.0.{number[ARBITER]}")
+    works(checks, FIRST, SECOND)
+    checks.that("the resource has not stopped for the pair or its arbiter", history() == so_far, history())
+    never_ran_twice(checks)
     does(checks, FIRST, "motetctl report report.tgz && tar -xzOf report.tgz motet-report/node2-beta/journal | grep -q 'reload: '")
