@@ -49,6 +49,7 @@ struct Seen {
     Words troubles;
 
     Unit pacemaker, qdevice, sbd;
+    bool diskless_sbd = false;  // it runs, with the watchdog alone
     bool has_cib = false, pacemaker_tools = false;
     Words resources;                          // that its CIB defines
     std::map<NodeId, std::string> cib_nodes;  // their names
@@ -90,7 +91,7 @@ enum class Verb : std::uint8_t {
     write,    // `contents`
     join,     // stops everything, puts other configurations and the CIB aside, writes `contents` and `files`
     reload,   // the ring of this node
-    stop,     // `units`; `flag`: disables them and all that needs the engine
+    stop,     // `units`; `flag`: disables them and all that needs the engine. The device is stopped alone, and for good
     start,    // `units`; `flag`: enables them
     restart,  // the engine
     settle,  // waits until Pacemaker is online; `flag`: and idle; `names` not empty: and runs what ran before its stop here

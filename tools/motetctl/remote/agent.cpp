@@ -146,7 +146,6 @@ Status Agent::look(Seen& seen) {
     if (const Result<std::string> mark = read_file(state_dir_ + kMark)) seen.unfinished = *mark;
     pacemaker::look(seen);
     seen.qdevice = unit_state(kDeviceUnit);
-    seen.sbd = unit_state("sbd");
     return good;
 }
 
@@ -220,6 +219,10 @@ void Agent::remember_units(const Seen& seen) {
 
 // Disabled first, so that a machine which boots half way stays quiet.
 Status Agent::stop(const Order& order, const Seen& seen) {
+    if (order.units.qdevice) {
+        const Status disabled = systemctl("disable", kDeviceUnit);
+        return disabled ? systemctl("stop", kDeviceUnit) : disabled;
+    }
     remember_units(seen);
     for (const auto& [unit, state] : units_)
         if (Status good = order.flag ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
@@ -234,7 +237,10 @@ Status Agent::start(const Order& order, const Seen& seen) {
     for (const auto& [wanted, unit] : {std::pair(order.units.engine, kEngineUnit),
                                        {order.units.qdevice, kDeviceUnit},
                                        {order.units.pacemaker, kPacemakerUnit}}) {
-        if (good && wanted && order.flag) good = systemctl("enable", unit);
+        // A node that boots into the cluster needs its device's vote then, too.
+        const bool enable =
+            order.flag || (wanted && std::string_view(unit) == kDeviceUnit && unit_state(kEngineUnit).enabled);
+        if (good && wanted && enable) good = systemctl("enable", unit);
         if (good && wanted) good = systemctl("start", unit);
     }
     return good;

@@ -105,6 +105,7 @@ struct Fields {
                                          {"device", &seen.device_votes},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
+                                         {"diskless_sbd", &seen.diskless_sbd},
                                          {"pacemaker_tools", &seen.pacemaker_tools}})
             plain(name, *flag);
         for (const auto& [name, words] : {std::pair("addresses", &seen.addresses),

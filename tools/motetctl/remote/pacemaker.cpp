@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <sstream>
 #include <thread>
 
 #include "tools/motetctl/files.h"
@@ -16,6 +17,7 @@ using namespace std::chrono_literals;
 using change::Words;
 
 constexpr std::chrono::seconds kToolLimit = 60s, kOnlineLimit = 180s, kIdleLimit = 1800s;
+constexpr int kRemovalsMax = 10;
 constexpr std::size_t kCibMax = std::size_t{32} << 20;
 
 // Pacemaker writes its XML in one way: a blank behind the name, double quotes, and ">" escaped in values.
@@ -71,10 +73,42 @@ bool is_online() {
            xml->find("<current_dc present=\"true\"") != std::string::npos;
 }
 
+bool sbd_has_disk() {
+    const std::string name = "SBD_DEVICE=";
+    for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
+        const Result<std::string> text = read_file(path);
+        std::istringstream lines(text ? *text : "");
+        for (std::string line; std::getline(lines >> std::ws, line);)
+            if (line.starts_with(name) && line.find('/') != std::string::npos) return true;
+    }
+    return false;
+}
+
+// By the controller's own list, "ID NAME STATE" a line. The answer also shows that it has read what it was sent before.
+Result<bool> controller_knows(const std::string& node) {
+    const Result<std::string> list = tool({"crm_node", "--list"});
+    return list ? Result<bool>(list->find(" " + node + " ") != std::string::npos) : list.error();
+}
+
+// A controller that is busy, as after the election that follows the leader's stop, misses the removal and later writes the
+// node back into the CIB, to be fenced.
+Status remove_node(const std::string& node) {
+    Result<bool> known = controller_knows(node);
+    for (int attempt = 0; known && attempt < kRemovalsMax; ++attempt) {
+        if (const auto done = tool({"crm_node", "--force", "--remove=" + node}); !done) return done.error();
+        std::this_thread::sleep_for(1s);
+        known = controller_knows(node);
+        if (known && !*known) return Done{};
+    }
+    return known ? Error{"Pacemaker still lists " + node + "; see crm_node --list"} : known.error();
+}
+
 }  // namespace
 
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
+    seen.sbd = unit_state("sbd");
+    seen.diskless_sbd = seen.sbd.active && !sbd_has_disk();
     seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     const Result<std::string> cib = read_file(std::string(kCibFolder) + "/cib.xml", kCibMax);
     seen.has_cib = static_cast<bool>(cib);
@@ -121,7 +155,7 @@ Result<Words> forget(const Words& nodes) {
     for (const std::string& node : nodes) {
         if (node_is(*xml, node, "unclean") || node_is(*xml, node, "online"))
             kept.push_back(node);
-        else if (const auto done = tool({"crm_node", "--force", "--remove=" + node}); !done)
+        else if (const Status done = remove_node(node); !done)
             return done.error();
     }
     return kept;
