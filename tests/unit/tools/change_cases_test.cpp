@@ -47,7 +47,7 @@ public:
         EXPECT_EQ(verdict.advice.back().words.back(), option) << verdict.error;
     }
 
-    World world{3};
+    World world{4};
     Host &a = world.hosts[0], &b = world.hosts[1], &c = world.hosts[2];
     std::function<bool(Host&)> fault = [](Host&) { return false; };
     std::function<void(const Host&, const Order&)> served = [](const Host&, const Order&) {};
@@ -83,6 +83,46 @@ TEST_F(ChangeCases, QuorumIsNotGivenUnaskedToAPacemakerThatWouldFence) {
     expect_refusal(a, {"cluster", "restart"}, "--allow-fencing");
 }
 
+TEST_F(ChangeCases, ANodeOfAPairIsNotLeftAloneWithAnSbdThatWouldResetIt) {
+    start({&a, &b, &c});
+    a.diskless_sbd = b.diskless_sbd = c.diskless_sbd = true;
+    ASSERT_EQ(run(a, {"node", "remove", c.name}).kind, Kind::done);
+    EXPECT_NE(said.find("give the pair an arbiter"), std::string::npos) << said;
+    expect_refusal(a, {"cluster", "restart"}, "--allow-fencing");
+    expect_refusal(a, {"node", "remove", b.name}, "--allow-fencing");
+    EXPECT_EQ(run(a, {"cluster", "stop"}).kind, Kind::done);
+    EXPECT_EQ(run(a, {"node", "remove", b.name}).kind, Kind::done);
+}
+
+TEST_F(ChangeCases, ARestartEndsWhenAnotherNodeFailsMeanwhile) {
+    start({&a, &b, &c});
+    served = [&](const Host& host, const Order& order) {
+        if (&host == &a && order.verb == Verb::start && order.units.pacemaker) {
+            c.halt();
+            c.up = false;
+        }
+        EXPECT_FALSE(&host == &b && order.verb == Verb::restart);
+    };
+    const Verdict verdict = run(a, {"cluster", "restart"});
+    EXPECT_EQ(verdict.kind, Kind::unfinished);
+    EXPECT_NE(verdict.error.find("lacks node 3"), std::string::npos) << verdict.error;
+    EXPECT_TRUE(a.pacemaker && b.pacemaker);
+}
+
+TEST_F(ChangeCases, ANodeThatIsLostInItsOwnCommandCanBeRemoved) {
+    start({&a, &b, &c});
+    const Host& coming = world.hosts[3];
+    served = [&](const Host& host, const Order& order) {
+        if (&host == &b && order.verb == Verb::write) throw Interrupted{};
+    };
+    ASSERT_EQ(run(c, {"node", "add", coming.name}).kind, Kind::unfinished);
+    c.halt();
+    c.up = false;
+    expect_refusal(b, {"node", "remove", c.name}, "--overwrite");
+    EXPECT_EQ(run(b, {"node", "remove", c.name, "--overwrite"}).kind, Kind::done) << said;
+    EXPECT_TRUE(world.quorate(a) && world.quorate(b));
+}
+
 // A failure or an interruption at each order of the move, and then the command again.
 TEST_F(ChangeCases, AMoveFromKnetKeepsQuorumAndPacemakerWhereverItFails) {
     bool reached = true;
@@ -105,7 +145,7 @@ TEST_F(ChangeCases, AMoveFromKnetKeepsQuorumAndPacemakerWhereverItFails) {
             const Verdict second = run(a, {"apply", "--restart"});
             EXPECT_EQ(second.kind, Kind::done) << second.error;
         }
-        for (const Host& one : world.hosts)
+        for (const Host& one : std::span(world.hosts).first(3))
             EXPECT_TRUE(one.pacemaker && one.in_force.get("totem.transport") == "udps" && one.mark.empty()) << one.name;
         ASSERT_FALSE(HasFailure()) << "turn " << turn << "\n" << said;
         said.clear();

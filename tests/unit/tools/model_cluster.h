@@ -20,7 +20,8 @@ struct Disk {
 struct Host {
     std::string name, address;
     Disk disk = {};
-    bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false;
+    bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false,
+         diskless_sbd = false;
     Settings in_force = {}, loaded = {};
     std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
@@ -119,6 +120,7 @@ struct World {
         seen.unfinished = host.mark;
         seen.pacemaker = {true, true, host.pacemaker};
         seen.pacemaker_tools = true;
+        seen.diskless_sbd = host.diskless_sbd && host.running;
         seen.resources = host.disk.resources;
         seen.ignored_config = host.ignored_config;
         if (host.disk.file) {

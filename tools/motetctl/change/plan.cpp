@@ -44,6 +44,7 @@ private:
     void start(const Wanted& wanted, const Cast& cast, Stage& stage);
     void reload(const Settings& before, const Wanted& wanted);
     void restart(const Cast& cast);
+    void stop_device(const Cast& cast);
     void bring_up(const Wanted& wanted, const Cast& cast);
     void clean_up();
 
@@ -313,8 +314,19 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
                                                           "Starting " + survey_.names(who.leaving) + " again")});
     plan_.stages.push_back(stage);
     retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
+    if (!before.get("quorum.device.model").empty() && wanted.settings.get("quorum.device.model").empty()) stop_device(who);
     bring_up(wanted, who);
     restart(who);
+}
+
+// Without its settings the daemon fails again and again.
+void Changes::stop_device(const Cast& cast) {
+    const Indexes machines =
+        survey_.those(cast.staying, [](const Machine& one) { return one.seen.qdevice.active || one.seen.qdevice.enabled; });
+    if (machines.empty()) return;
+    plan_.stages.push_back(
+        {.steps = {step_for(machines, {.verb = Verb::stop, .units = {.qdevice = true}}, "Stopping the quorum device",
+                            "The quorum device is stopped and disabled: " + survey_.names(machines) + ".")}});
 }
 
 void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
@@ -334,6 +346,11 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
         if (!managed && !creates_ && one.seen.pacemaker.active && among(cast.joining, machine))
             plan_.notes.push_back("Pacemaker stays stopped on " + one.called() + ", as the cluster does not run it.");
     }
+    const bool pair = wanted.settings.nodes().size() == 2 && wanted.settings.get("quorum.device.model").empty();
+    if (pair && &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()) &&
+        anywhere([](const Machine& one) { return one.seen.diskless_sbd; }))
+        plan_.notes.emplace_back(
+            "sbd has no disk, and resets a node of a pair as soon as the other is gone; give the pair an arbiter.");
     if (wanted.settings.get("quorum.device.net.algorithm") == "ffsplit" && wanted.settings.nodes().size() % 2 != 0 &&
         &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()))
         plan_.notes.emplace_back(
@@ -469,6 +486,7 @@ Plan plan_for(const Survey& survey, const Request& request) {
         if (course) Changes(survey, request, before, *course, plan).plan();
         if (!course) plan.refusal = course.error().text;
     }
+    guard_pair_under_sbd(survey, plan);
     return plan;
 }
 

@@ -32,8 +32,11 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
     if (goal.with.empty()) return "";
     const std::string trouble = seen.troubles.empty() ? "" : " (" + seen.troubles.back() + ")";
     if (!seen.running) return "Motet does not run; see systemctl status motet";
-    if (!std::ranges::includes(seen.ring, goal.with))
-        return "it is not in one ring with the others; are the firewalls open?" + trouble;
+    Words missing;
+    for (const NodeId id : goal.with)
+        if (!seen.ring.contains(id)) missing.push_back(std::to_string(id));
+    if (!missing.empty())
+        return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
     if (goal.quorate && !seen.quorate) return "it is not quorate";
     if (goal.device_votes && !seen.device_votes) return "its quorum device does not vote";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
@@ -258,9 +261,10 @@ Status Run::take(const Step& step) {
 // The first line is for health, the second tells the command. The mark of another command stays while it may be true.
 Status Run::mark(bool finished, bool undone) {
     const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
-    const std::string own = "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) +
-                            "\" on " + survey_[kHere].called() +
-                            " has not finished; unless it still runs, run it there again" + identity;
+    const std::string own =
+        "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
+        survey_[kHere].called() +
+        " has not finished; unless it still runs, run it there again, or remove that node if it is lost" + identity;
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
     std::string earlier;
     for (const Index machine : marked_)

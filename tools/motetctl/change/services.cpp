@@ -56,7 +56,11 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
     const Machine& one = survey[node.machine];
     const Indexes self{node.machine};
     Stage stage;
+    // The votes were counted before the first restart, and another node may have failed since.
+    Step others_stay{"Waiting for the other nodes"};
+    if (node.member) others_stay.goal = {.watched = self, .with = ring, .device_votes = one.seen.device_votes};
     if (keeps_pacemaker(one) && one.seen.running) {
+        stage.steps.push_back(others_stay);
         stage.steps.push_back(
             step_for(self, {.verb = Verb::stop, .units = kPacemaker}, "Moving the resources off " + one.called()));
         const auto other = std::ranges::find_if(nodes, [&](const Restarting& peer) {
@@ -66,6 +70,7 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
             stage.steps.push_back(
                 step_for({other->machine}, {.verb = Verb::settle, .flag = true}, "Waiting for the resources"));
     }
+    stage.steps.push_back(others_stay);
     stage.steps.push_back(step_for(self, {.verb = Verb::restart}, "Restarting " + one.called()));
     Step back = step_for(self, {.verb = Verb::start, .units = engine_with_device(one, node.file)},
                          "Waiting for " + one.called() + " to come back");
@@ -244,6 +249,10 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
     std::ranges::stable_sort(order, {}, &Restarting::member);
+    // A restart that has failed leaves its node without Pacemaker.
+    std::optional<Advice> start;
+    if (!survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker.active; }).empty())
+        start = Advice{kHere, {"cluster", "start"}};
     bool endangered = false;
     for (const Restarting& node : order) {
         const ctl::QuorumRule rule = ctl::rule_of(node.file.snapshot());
@@ -251,8 +260,9 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         ring.erase(node.id);
         if (node.member && survey.quorate() && rule.votes.size() > 1 && rule.votes_of(ring, device) < rule.needed &&
             !std::exchange(endangered, true))
-            plan.dangers.push_back({Risk::lose_quorum, "restarting " + survey[node.machine].called() +
-                                                           " would cost quorum: " + rule.count(ring, device)});
+            plan.dangers.push_back(
+                {Risk::lose_quorum,
+                 "restarting " + survey[node.machine].called() + " would cost quorum: " + rule.count(ring, device), start});
         ring.insert(node.id);
         plan.stages.push_back(restart_of(survey, node, nodes, ring));
     }
@@ -278,6 +288,27 @@ void plan_services(const Survey& survey, const Request& request, Plan& plan) {
                 {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
         plan.stages.push_back({.steps = stop_steps(survey, present)});
     }
+}
+
+// Without a disk sbd does not trust the quorum that two_node gives to one node.
+void guard_pair_under_sbd(const Survey& survey, Plan& plan) {
+    const auto distrusts = [](const Machine& one) {
+        return one.ours && one.seen.diskless_sbd && one.seen.ring.size() == 2 &&
+               one.seen.in_force.get("quorum.two_node") == "1";
+    };
+    const auto stops_member = [&](const auto& each) {
+        const Order& order = each.second;
+        return survey.is_member(each.first) &&
+               (order.verb == Verb::restart || (order.verb == Verb::stop && order.units.engine));
+    };
+    const auto stops_one = [&](const Stage& stage) {
+        return std::ranges::any_of(stage.steps,
+                                   [&](const Step& step) { return std::ranges::count_if(step.orders, stops_member) == 1; });
+    };
+    if (std::ranges::any_of(survey.machines, distrusts) && std::ranges::any_of(plan.stages, stops_one))
+        plan.dangers.push_back({Risk::allow_fencing,
+                                "sbd has no disk, and would reset the node of this pair that keeps running; run motetctl "
+                                "cluster stop first, or give the pair an arbiter"});
 }
 
 bool has_loose_ends(const Survey& survey, const Indexes& nodes) {
