@@ -451,10 +451,10 @@ def main() -> int:
         for suite in SUITES if "day_two" in steps else ():
             fresh = root["fresh"] if suite == "trixie" else make_root(suite, directory / "fresh-bookworm", FRESH_BOOKWORM)
             day_two.check(checks, fresh, packages[suite])
-            tool("down", *day_two.NODES)
+            tool("down", *day_two.NODES, day_two.IMAGE)
             if old := last[suite]:
                 day_two.upgrade(checks, fresh, packages[suite], old)
-                tool("down", *day_two.NODES[:3])
+                tool("down", *day_two.NODES[:3], day_two.IMAGE)
 
     def fenced_cluster() -> None:
         if "fencing" in steps:

@@ -9,6 +9,7 @@ from lab import Checks, apt, evidence, install, members, numbers, online, place_
 NODES = ("alpha", "beta", "gamma", "delta", "epsilon")
 FIRST, SECOND = NODES[:2]
 ARBITER = "delta"
+IMAGE = "image"  # stays off, as the others would see what it writes
 RECORDER = "/usr/lib/ocf/resource.d/test/Recorder"
 RESOURCES = {
     "work": '<primitive id="work" class="ocf" provider="test" type="Recorder"/>',
@@ -20,15 +21,14 @@ FILE = "/etc/motet/motet.yaml"
 
 def prepare(root: Path, packages: Path, nodes: tuple[str, ...] = NODES) -> dict[str, int]:
     """Machines with the packages that trust each other's ssh; the last part of the address of each."""
-    tool("up", FIRST, "--from", root)
-    install(FIRST, packages, "pacemaker", "pacemaker-cli-utils")
-    write(FIRST, RECORDER, AGENT)
-    run(FIRST, f"chmod 755 {RECORDER}; touch /var/lib/records")
-    run(FIRST, "ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys")
-    run(FIRST, 'echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts; sync')
-    tool("off", FIRST)
-    tool("up", *nodes[1:], "--from", root_of(FIRST))
-    tool("up", FIRST)
+    tool("up", IMAGE, "--from", root)
+    install(IMAGE, packages, "pacemaker", "pacemaker-cli-utils")
+    write(IMAGE, RECORDER, AGENT)
+    run(IMAGE, f"chmod 755 {RECORDER}; touch /var/lib/records")
+    run(IMAGE, "ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys")
+    run(IMAGE, 'echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts; sync')
+    tool("off", IMAGE)
+    tool("up", *nodes, "--from", root_of(IMAGE))
     return numbers(nodes)
 
 
@@ -110,8 +110,12 @@ def add_arbiter(checks: Checks, address: str) -> None:
         apt(node, "install corosync-qdevice")
     does(checks, FIRST, f"corosync-qdevice-net-certutil -Q -n demo {ARBITER} {FIRST} {SECOND}")
     device = f"device: {{model: net, votes: 1, net: {{host: {address}, algorithm: ffsplit}}}}"
-    does(checks, FIRST, f"sed -i 's/two_node:.*/{device}/' {FILE} && motetctl apply && motetctl cluster start")
+    does(checks, FIRST, f"sed -i 's/two_node:.*/two_node: 0\\n  {device}/' {FILE} && motetctl apply && motetctl cluster start")
     checks.soon("the arbiter votes", lambda: all(votes(node) == "3 3" for node in (FIRST, SECOND)), 60, evidence(FIRST))
+    checks.that("also after a boot", all(succeeds(node, "systemctl is-enabled corosync-qdevice") for node in (FIRST, SECOND)))
+    does(checks, FIRST, f"sed -i '/device:/d; s/two_node: 0/two_node: 1/' {FILE} && motetctl apply")
+    states = [run(node, "systemctl is-enabled corosync-qdevice; pgrep -c corosync-qdevi", check=False) for node in (FIRST, SECOND)]
+    checks.that("without the arbiter its daemon is stopped and disabled", all(one.split() == ["disabled", "0"] for one in states), states)
 
 
 def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
@@ -158,6 +162,7 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
     works(checks, *three)
     so_far = history()
     does(checks, SECOND, "motetctl node remove epsilon")
+    checks.that("no controller knows it", not any(succeeds(node, "crm_node -l | grep epsilon") for node in (FIRST, SECOND)))
     checks.soon("a pair has the resource", lambda: place_of_work(FIRST) == FIRST and members(FIRST) == 2, 60, evidence(FIRST))
     add_arbiter(checks, f"10.77.0.{number[ARBITER]}")
     works(checks, FIRST, SECOND)
