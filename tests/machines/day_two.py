@@ -16,6 +16,10 @@ RESOURCES = {
     "trial": '<primitive id="trial" class="ocf" provider="pacemaker" type="Dummy"/>',
 }
 PLACE = f'<rsc_location id="place" rsc="work" node="{FIRST}" score="100"/>'
+NOWHERE_ELSE = (
+    '<rsc_location id="only" rsc="work"><rule id="only-rule" score="-INFINITY">'
+    f'<expression id="only-name" attribute="#uname" operation="ne" value="{FIRST}"/></rule></rsc_location>'
+)
 FILE = "/etc/motet/motet.yaml"
 
 
@@ -76,6 +80,10 @@ def change_nodes(checks: Checks, word: dict[str, str]) -> None:
     checks.that("it is refused for that", "resources of its own (trial)" in said and members(FIRST) == 3, said)
     does(checks, SECOND, f"motetctl node add {word['delta']} --drop-resources")
     works(checks, *NODES[:4])
+    run(FIRST, f"cibadmin --create --scope constraints --xml-text '{NOWHERE_ELSE}'")
+    said = run(SECOND, f"motetctl node remove {FIRST} 2>&1", check=False)
+    checks.that("a node whose resource cannot move is not removed", "work" in said and "--drop-resources" in said, said)
+    run(FIRST, f"cibadmin --delete --xml-text '{NOWHERE_ELSE}'")
     does(checks, SECOND, "motetctl node remove delta")
     checks.that("Pacemaker has forgotten it", not succeeds(FIRST, "cibadmin -Q --scope nodes | grep delta"), evidence(FIRST)())
     tool("off", "delta")

@@ -125,14 +125,17 @@ Result<Words> active() {
     return xml ? Result<Words>(active_in(*xml)) : xml.error();
 }
 
+// In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
 Result<Words> stranded(const Words& nodes) {
-    Words words{"crm_simulate", "--live-check", "--simulate", "--output-as=xml"};
+    const Scratch scratch;
+    if (scratch.path().empty()) return Error{"no temporary folder can be made"};
+    const std::string outcome = scratch.path() + "/cib.xml";
+    Words words{"crm_simulate", "--live-check", "--simulate", "--output-as=xml", "--save-output=" + outcome};
     for (const std::string& node : nodes) words.push_back("--node-down=" + node);
-    const Result<std::string> xml = tool(words);
-    if (!xml) return xml.error();
-    const std::size_t after = xml->find("<revised_cluster_status");
-    if (after == std::string::npos) return Error{"crm_simulate has not told the outcome"};
-    return without(active_in(xml->substr(0, after)), active_in(xml->substr(after)));
+    const Result<std::string> before = tool(words);
+    const Result<std::string> after = before ? tool({"crm_simulate", "--xml-file=" + outcome, "--output-as=xml"}) : before;
+    if (!after) return after.error();
+    return without(active_in(before->substr(0, before->find("</cluster_status>"))), active_in(*after));
 }
 
 Status settle(bool idle, const Words& resources) {
