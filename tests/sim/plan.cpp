@@ -15,7 +15,7 @@ struct Word {
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
-                          {"slow", Act::slow}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
+                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
 
@@ -58,7 +58,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"heavy", &Plan::heavy}, {"tie-breaker", &Plan::tie_breaker}, {"by-list", &Plan::by_list}, {"netmtu", &Plan::netmtu},
                                  {"window", &Plan::window}, {"max-messages", &Plan::max_messages}, {"miss-count", &Plan::miss_count},
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
-                                 {"stay-alone", &Plan::stay_alone_ms}};
+                                 {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
+                                 {"settles", &Plan::settles}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -95,11 +96,15 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
                 s.components.emplace_back();
                 continue;
             }
-            if (!number(words[i], node)) return false;
-            s.components.back().push_back(static_cast<std::uint32_t>(node));
+            // A node, or a range such as 1-64.
+            const std::string_view word = words[i];
+            const std::size_t dash = word.find('-');
+            std::uint64_t last = 0;
+            if (!number(word.substr(0, dash), node) || !number(word.substr(dash + 1), last) || last > kNodesMax) return false;
+            for (std::uint64_t each = node; each <= last; ++each) s.components.back().push_back(static_cast<std::uint32_t>(each));
         }
         break;
-    case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: {
+    case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: {
         std::int64_t us = 0;
         if (!next(node) || i >= words.size() || !millis(words[i++], us)) return false;
         s.a = static_cast<std::uint64_t>(us);
@@ -242,7 +247,7 @@ std::string to_text(const Step& s) {
             for (const std::uint32_t n : s.components[i]) out << ' ' << n;
         }
         break;
-    case Act::pause: case Act::hang: case Act::slow: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
+    case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::loss: case Act::mtu: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
@@ -300,7 +305,7 @@ Result<Plan> parse_plan(std::string_view text) {
         for (std::string w; split >> w;) words.push_back(w);
         if (!words.empty() && !parse_line(words, plan)) return error("line %d: '%s' is not a statement of a scenario", at, line.c_str());
     }
-    if (plan.nodes < 1 || plan.nodes > 64 || plan.clients_per_node > 16) return error("1 to 64 nodes with up to 16 clients each");
+    if (plan.nodes < 1 || plan.nodes > kNodesMax || plan.clients_per_node > 16) return error("1 to %u nodes with up to 16 clients each", kNodesMax);
     if (std::any_of(plan.keep.begin(), plan.keep.end(), [&](std::uint32_t n) { return n < 1 || n > plan.nodes; })) return error("keep names a node that is not there");
     if (std::ranges::any_of(plan.steps, [&](const Step& s) { return s.act == Act::give && s.a > plan.files.size(); })) return error("give names a file that is not there");
     if (plan.token_ms < 100) return error("a token timeout below 100 ms leaves no room for the other timers");

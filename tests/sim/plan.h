@@ -25,6 +25,7 @@ enum class Act : std::uint8_t {
     loss,            // node -> other (0: all), a: per million
     link_loss,       // with two links: node -> other (0: all), b: over this one, a: per million
     slow,            // node, a: longest worker delay in microseconds; 0: quick again
+    starve,          // node, a: a frame takes it so many microseconds, in a plan with processors; 0: as long as the others
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
@@ -77,8 +78,11 @@ struct Plan {
     std::uint32_t netmtu = 1500, window = 50, max_messages = 17, miss_count = 5, fail_recv = 2500;
     bool cancel_hold = false;
     bool reuse_pids = false;                 // a client keeps its pid when it connects again
-    std::uint32_t socket_frames = 400;       // a paused node's socket buffer
+    std::uint32_t socket_frames = 400;       // the socket buffer of a node that is paused, or waits for a processor
     std::uint32_t worker_delay_us = 40;
+    std::uint32_t processors = 0;            // that the nodes share; 0: handling a frame takes no time
+    std::uint32_t frame_cost_us = 14;        // of a processor, to send one frame to one node, and as much to receive it
+    std::uint32_t settles = 0;               // 1: Settling is promised
     std::uint32_t stay_alone_ms = 0;         // after membership has hung; 0: token + consensus, which a healed cluster has time for
     std::vector<File> files;                 // numbered from 1; file 0, which all have at first, follows from the settings above
     std::vector<std::uint32_t> late;         // nodes that no step-less start touches

@@ -13,8 +13,8 @@ namespace motet::sim {
 using Frame = std::shared_ptr<const Bytes>;
 
 struct Event {
-    enum class Kind : std::uint8_t { frame, timer, worker, quorum, keys, step, client, resume, boot, poll } kind = Kind::poll;
-    std::uint32_t node = 0;         // or client, or step
+    enum class Kind : std::uint8_t { frame, timer, worker, quorum, keys, step, client, resume, boot, processor, poll } kind = Kind::poll;
+    std::uint32_t node = 0;         // or client, step or processor
     std::uint64_t generation = 0;   // of the node or its timer; a stale one is ignored. 0: whoever is there
     Frame frame;
 };

@@ -10,7 +10,8 @@
 namespace motet::sim {
 
 World::World(const Plan& plan, History& history, Mutator* mutator, int trace)
-    : plan_(plan), history_(history), mutator_(mutator), trace_(trace), network_(plan, queue_), observer_(history), promises_(plan, history), chance_(plan.seed, 2) {
+    : plan_(plan), history_(history), mutator_(mutator), trace_(trace), network_(plan, queue_), observer_(history), promises_(plan, history), chance_(plan.seed, 2),
+      processors_(plan.processors) {
     for (NodeId id = 1; id <= plan.nodes; ++id) {
         nodes_.push_back(std::make_unique<SimNode>(*this, id, plan.seed));
         nodes_.back()->worker_delay_us_ = plan.worker_delay_us;
@@ -54,18 +55,31 @@ void World::run() {
 }
 
 void World::run_until(Instant end) {
-    constexpr std::uint64_t kEventsMax = 4000000;
+    const std::uint64_t events_max = std::max<std::uint64_t>(4000000, 2000ull * plan_.nodes * plan_.nodes);
     while (!over_ && !queue_.empty() && queue_.next() <= end) {
         if (availability_due_ <= queue_.next()) judge_availability();
         promises_.judge(queue_.next());
         dispatch(queue_.take());
-        if (++history_.figures.events == kEventsMax) {
+        if (++history_.figures.events == events_max) {
             history_.violate("E5", "more than %llu events after %lld ms: the cluster is busy with itself",
-                             static_cast<unsigned long long>(kEventsMax), static_cast<long long>(queue_.now().ns / 1000000));
+                             static_cast<unsigned long long>(events_max), static_cast<long long>(queue_.now().ns / 1000000));
             over_ = true;
         }
         if (history_.violations.size() >= History::kViolationsMax) over_ = true;
     }
+}
+
+void World::handle_frame(SimNode& n, ByteView frame) {
+    if (trace_ > 1) trace("node %u <- %s", n.id_, describe_frame(frame).c_str());
+    n.note_held(frame);
+    n.node_->on_frame(frame, queue_.now());
+    settle(n);
+}
+
+void World::handle_time(SimNode& n) {
+    n.timer_at_ = kNever;
+    n.node_->on_time(queue_.now());
+    settle(n);
 }
 
 void World::dispatch(Event event) {
@@ -73,25 +87,18 @@ void World::dispatch(Event event) {
     case Event::Kind::frame: {
         SimNode& n = at(event.node);
         if (!n.alive() || n.booting_ || (event.generation != 0 && event.generation != n.generation_)) return;
-        if (n.paused_) {
-            if (n.inbox_.size() < plan_.socket_frames) n.inbox_.push_back(event.frame);
-            else ++history_.figures.overflow;
-            return;
-        }
-        if (trace_ > 1) trace("node %u <- %s", n.id_, describe_frame(*event.frame).c_str());
-        n.note_held(*event.frame);
-        n.node_->on_frame(*event.frame, queue_.now());
-        settle(n);
+        if (!n.paused_ && processors_.empty()) return handle_frame(n, *event.frame);
+        if (n.inbox_.size() < plan_.socket_frames) n.inbox_.push_back(event.frame);
+        else ++history_.figures.overflow;
+        if (!n.paused_) make_runnable(n);
         return;
     }
     case Event::Kind::timer: {
         SimNode& n = at(event.node);
         if (!n.alive() || n.paused_ || event.generation != n.timer_generation_) return;
-        n.timer_at_ = kNever;
-        n.node_->on_time(queue_.now());
-        settle(n);
-        return;
+        return processors_.empty() ? handle_time(n) : make_runnable(n);
     }
+    case Event::Kind::processor: return run_processor(event.node);
     case Event::Kind::worker: {
         SimNode& n = at(event.node);
         if (!n.alive() || event.generation != n.worker_generation_) return;

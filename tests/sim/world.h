@@ -65,6 +65,7 @@ private:
     std::uint64_t lives_ = 0, own_next_ = 0;
     Instant timer_at_ = kNever, quorum_at_ = kNever, doubts_due_{};
     std::uint64_t quorum_generation_ = 0;
+    bool runnable_ = false;     // it has a processor, or waits for one
     bool hangs_ = false;        // paused, but the quorum worker runs
     std::map<NodeId, Instant> granted_;
     File on_disk_, in_force_;
@@ -72,7 +73,7 @@ private:
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
     bool booting_ = false;      // the membership process is there and has not begun
     bool withdrawing_ = false;  // it begins when the quorum worker has confirmed that there is no quorum
-    std::uint32_t worker_delay_us_ = 0;
+    std::uint32_t worker_delay_us_ = 0, starved_us_ = 0;
     Prng keys_delay_;
     std::deque<Frame> inbox_;
     std::map<RingId, std::vector<bool>, RingOrder> held_;
@@ -90,6 +91,8 @@ private:
     friend class SimNode;
     SimNode& at(NodeId id) { return *nodes_[id - 1]; }
     void dispatch(Event event);
+    void handle_frame(SimNode& n, ByteView frame);
+    void handle_time(SimNode& n);
     void run_until(Instant end);
     // After every call into a node: its events, timer, submissions, and steps that waited for its situation.
     void settle(SimNode& n);
@@ -125,6 +128,16 @@ private:
     bool is_island(const std::vector<NodeId>& nodes);
     bool is_owed_quorum(const std::vector<NodeId>& nodes);
     void judge_availability();
+    void judge_settling(const SimNode& n, const std::vector<NodeId>& island);
+
+    // world_processors.cpp
+    struct Processor {
+        std::deque<NodeId> runnable;    // the first one runs
+        unsigned received = 0;          // frames in its turn
+        Instant free_at{};
+    };
+    void make_runnable(SimNode& n);
+    void run_processor(std::uint32_t number);
 
     void finish();                   // heal, E1 to E3 and E5
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
@@ -151,6 +164,7 @@ private:
     Promises promises_;
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
+    std::vector<Processor> processors_;
     std::vector<Client> clients_;
     std::map<std::uint32_t, std::uint32_t> client_of_;    // conn -> index
     std::vector<std::uint32_t> waiting_steps_;

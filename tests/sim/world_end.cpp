@@ -16,6 +16,7 @@ void World::finish() {
     trace("healed: the cluster must become one ring");
     for (const auto& n : nodes_) {
         n->worker_delay_us_ = 40;
+        n->starved_us_ = 0;
         n->disk_fails_ = false;
         if (n->alive() && n->paused_) resume(*n);
     }

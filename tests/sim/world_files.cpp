@@ -50,7 +50,7 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
                                                                                : 200'000;
     for (const NodeId id : nodes) {
         const SimNode& n = at(id);
-        if (n.disk_fails_ || n.worker_delay_us_ > plan_.worker_delay_us) return false;
+        if (n.disk_fails_ || n.starved_us_ != 0 || n.worker_delay_us_ > plan_.worker_delay_us) return false;
         for (const auto& other : nodes_) {
             if (other->id_ == id || !runs(*other)) continue;
             const bool listed = list_each_other(n, *other);
@@ -77,6 +77,14 @@ bool World::is_owed_quorum(const std::vector<NodeId>& nodes) {
     return std::ranges::all_of(nodes, met) && std::ranges::none_of(ever_in_force_, rival);
 }
 
+void World::judge_settling(const SimNode& n, const std::vector<NodeId>& island) {
+    const totem::Totem& totem = n.node_->totem();
+    const bool stands = totem.state() == totem::State::operational && n.node_->sync().complete();
+    if (stands && std::ranges::equal(totem.members(), island)) return;
+    history_.violate("Settling", "2 T after the last step node %u is not in one ring with the %zu nodes that it reaches",
+                     n.id_, island.size() - 1);
+}
+
 void World::judge_availability() {
     const Instant due = std::exchange(availability_due_, kNever);
     // A node that missed a new key needs an administrator.
@@ -89,7 +97,9 @@ void World::judge_availability() {
             const bool reached = list_each_other(*n, *other) && !network_.is_dead(n->id_, other->id_);
             if (other == n || (runs(*other) && reached)) nodes.push_back(other->id_);
         }
-        if (is_island(nodes) && is_owed_quorum(nodes)) owed.push_back(n->id_);
+        if (!is_island(nodes)) continue;
+        if (is_owed_quorum(nodes)) owed.push_back(n->id_);
+        if (plan_.settles != 0) judge_settling(*n, nodes);
     }
     history_.figures.owed_quorum += owed.size();
     promises_.available(owed, due);
