@@ -203,8 +203,10 @@ private:
     static constexpr Duration kDoubtful = milliseconds(1);
     // A node that has asked for a frame in vain for longer than `hold` keeps the token so long at each visit.
     static constexpr Duration kStalledHold = milliseconds(2);
-    // Between two joins of a node, for each node that it considers: more than a join costs its receivers.
-    static constexpr Duration kJoinPause = microseconds(20);
+    // A node's budget for joins. One with news waits so long for each frame that it takes until all considered nodes have told all
+    // listed ones. One without is repeated after `join`, but not before so long for each listed node.
+    static constexpr Duration kJoinPause = microseconds(5), kJoinRepeatPause = milliseconds(5);
+    Duration join_repeat() const;
 
     // The members of the ring that `ring_` names: in RECOVERY they are not announced yet.
     const std::vector<NodeId>& memb_now() const { return state_ == State::recovery ? new_memb_ : memb_; }

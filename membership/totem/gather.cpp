@@ -28,16 +28,21 @@ void Core::enter_gather() {
     consensus_.clear();
     consensus_.add(config_.self);
     for (const Timer timer : {Timer::token, Timer::token_retransmit, Timer::merge, Timer::hold, Timer::rest, Timer::repair, Timer::heartbeat}) stop(timer);
-    restart(Timer::join, config_.join);
+    restart(Timer::join, join_repeat());
     restart(Timer::consensus, config_.consensus);
     delay_join();
+}
+
+// Often enough that light loss gets nobody given up.
+Duration Core::join_repeat() const {
+    return std::max(config_.join, std::min(kJoinRepeatPause * static_cast<std::int64_t>(listed_.size()), config_.consensus / 8));
 }
 
 void Core::delay_join() {
     if (timers_.running(Timer::join_delay)) return;
     if (config_.send_join.ns <= 0) {
         // Where many nodes start together each join brings news, and answering each of them at once would cost all of them dear.
-        const Instant next = join_sent_at_ + kJoinPause * static_cast<std::int64_t>(proc_.size());
+        const Instant next = join_sent_at_ + std::min(kJoinPause * static_cast<std::int64_t>(proc_.size() * listed_.size()), join_repeat());
         return now_ < next ? restart(Timer::join_delay, next - now_) : send_join();
     }
     random_ ^= random_ << 13;

@@ -159,7 +159,7 @@ void Core::run(Timer timer) {
         case Timer::merge: return send_merge_detect();
         case Timer::join:
             delay_join();
-            return restart(Timer::join, config_.join);
+            return restart(Timer::join, join_repeat());
         case Timer::join_delay: return send_join();
         case Timer::consensus:
             ++counters_.consensus_timeouts;
