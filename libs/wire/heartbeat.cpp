@@ -4,19 +4,38 @@
 #include <algorithm>
 #include <functional>
 
+#include "libs/base/crc32c.h"
+
 namespace motet::wire {
 namespace {
 
 constexpr RingId kTag{0x4D484231, 0};  // no ring has the sequence 0
-enum : std::uint8_t { kAnswer = 1, kWantsLease = 2, kReleased = 4, kAdmits = 8, kSteppedAside = 16, kQuorate = 32 };
+enum : std::uint8_t {
+    kAnswer = 1,
+    kWantsLease = 2,
+    kReleased = 4,
+    kAdmits = 8,
+    kSteppedAside = 16,
+    kQuorate = 32,
+    kNoList = 64
+};
 
 }  // namespace
 
-bool is_heartbeat(ByteView frame) {
+std::uint32_t digest(std::span<const NodeId> nodes) {
+    Bytes bytes;
+    for (const NodeId node : nodes)
+        for (int shift = 0; shift < 32; shift += 8) bytes.push_back(static_cast<std::uint8_t>(node >> shift));
+    return std::max(crc32c(bytes), 1U);
+}
+
+FrameRole role_of(ByteView frame) {
     // Asked of every frame.
-    if (frame.size() < kHeaderSize || frame[kTypeAt] != static_cast<std::uint8_t>(FrameType::hold_cancel)) return false;
+    if (frame.size() < kHeaderSize || frame[kTypeAt] != static_cast<std::uint8_t>(FrameType::hold_cancel))
+        return FrameRole::totem;
     auto [header, in, why] = open_frame(frame, FrameType::hold_cancel);
-    return why == Malformed::none && read_ring_id(in) == kTag && in.ok();
+    if (why != Malformed::none || read_ring_id(in) != kTag || !in.ok()) return FrameRole::totem;
+    return (in.u8() & kAnswer) != 0 ? FrameRole::answer : FrameRole::probe;
 }
 
 Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
@@ -41,16 +60,20 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     if (!in.ok()) return {{}, Malformed::truncated};
     if (count > kNodesMax) return {{}, Malformed::count};
     if (in.remaining() < count * sizeof(NodeId)) return {{}, Malformed::truncated};
-    for (std::uint32_t i = 0; i < count; ++i) beat.reachable.push_back(in.u32());
+    std::vector<NodeId> reachable(count);
+    for (NodeId& node : reachable) node = in.u32();
     // A heartbeat of release 0.3 ends here.
     Departure reason = Departure::unknown;
     if (in.remaining() != 0) {
         reason = static_cast<Departure>(in.u8());
         if (!read_quorate_ring(in, beat.quorate_ring)) return {{}, Malformed::value};
+        beat.has_reachable = in.u32();
+        if (!in.ok()) return {{}, Malformed::truncated};
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
-    const bool ascending = std::ranges::adjacent_find(beat.reachable, std::greater_equal{}) == beat.reachable.end();
+    const bool ascending = std::ranges::adjacent_find(reachable, std::greater_equal{}) == reachable.end();
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0 || !ascending) return {{}, Malformed::value};
+    if ((flags & kNoList) == 0) beat.reachable = std::move(reachable);
     return out;
 }
 
@@ -60,16 +83,18 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     write_ring_id(w, kTag);
     w.u8((beat.answer ? kAnswer : 0) | (beat.wants_lease ? kWantsLease : 0) | (beat.released ? kReleased : 0) |
          (beat.admits ? kAdmits : 0) | (beat.departure != Departure::none ? kSteppedAside : 0) |
-         (beat.quorate ? kQuorate : 0));
+         (beat.quorate ? kQuorate : 0) | (beat.reachable ? 0 : kNoList));
     w.u64(beat.session);
     w.u64(beat.probe.session);
     w.u64(beat.probe.number);
     w.u64(static_cast<std::uint64_t>(beat.probe.sent.ns));
     w.u32(beat.lease_ms);
-    w.u32(static_cast<std::uint32_t>(beat.reachable.size()));
-    for (const NodeId node : beat.reachable) w.u32(node);
+    const auto reachable = beat.reachable ? std::span<const NodeId>(*beat.reachable) : std::span<const NodeId>();
+    w.u32(static_cast<std::uint32_t>(reachable.size()));
+    for (const NodeId node : reachable) w.u32(node);
     w.u8(static_cast<std::uint8_t>(beat.departure));
     write_quorate_ring(w, beat.quorate_ring);
+    w.u32(beat.has_reachable);
 }
 
 }  // namespace motet::wire

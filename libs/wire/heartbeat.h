@@ -5,6 +5,7 @@
 #pragma once
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "libs/base/time.h"
@@ -33,15 +34,22 @@ struct Heartbeat {
     Departure departure = Departure::none;  // the sender has left the ring that it shared with the receiver
     std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
-    std::uint32_t lease_ms = 0;     // of an answer: granted for so long from Probe::sent; 0: not granted
-    std::vector<NodeId> reachable;  // the nodes to which the sender has a good link, ascending
-    bool quorate = false;           // the sender is
+    std::uint32_t lease_ms = 0;  // of an answer: granted for so long from Probe::sent; 0: not granted
+    // The nodes to which the sender has a good link, ascending. Left out if the receiver has said that it has this list.
+    std::optional<std::vector<NodeId>> reachable;
+    std::uint32_t has_reachable = 0;  // digest() of the receiver's list as the sender knows it; 0: none
+    bool quorate = false;             // the sender is
     // Of a quorate sender its own ring, while that stands and unless the receiver is quorate in it.
     // Of another sender, a ring that it hears.
     std::optional<QuorateRing> quorate_ring;
 };
 
-bool is_heartbeat(ByteView frame);
+// Never 0, and the same on every machine.
+std::uint32_t digest(std::span<const NodeId> nodes);
+
+enum class FrameRole : std::uint8_t { totem, probe, answer };
+FrameRole role_of(ByteView frame);
+inline bool is_heartbeat(ByteView frame) { return role_of(frame) != FrameRole::totem; }
 Decoded<Heartbeat> decode_heartbeat(ByteView frame);
 // Appends.
 void encode_heartbeat(const Heartbeat& heartbeat, Bytes& out);

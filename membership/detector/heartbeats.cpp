@@ -17,7 +17,7 @@ Instant next_multiple(Instant after, Duration period) {
 }  // namespace
 
 Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out)
-    : session_(session), out_(out), epoch_(epoch) {
+    : session_(session), out_(out), epoch_(epoch), turn_(config.self) {
     MOTET_ASSERT(session != 0 && epoch != 0);
     reconfigure(config);
 }
@@ -64,14 +64,42 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     if (from == nullptr) return false;
     from->heartbeats = true;
     const Instant granted = from->granted.until();
-    const bool fresh = beat.answer ? on_answer(*from, beat, now) : on_probe(beat.header.nodeid, *from, beat, now);
-    if (fresh) from->report = {now, beat.admits, beat.departure, beat.reachable, beat.quorate, beat.quorate_ring};
+    const NodeId node = beat.header.nodeid;
+    const bool fresh = beat.answer ? on_answer(node, *from, beat, now) : on_probe(node, *from, beat, now);
+    if (fresh) {
+        Report& report = from->report;
+        report.at = now;
+        report.admits = beat.admits;
+        report.departure = beat.departure;
+        report.quorate = beat.quorate;
+        const bool had_ring = std::exchange(report.quorate_ring, beat.quorate_ring).has_value();
+        // This node may be the only one through which two quorate rings hear of each other.
+        if (beat.quorate_ring && !had_ring && !quorum_.quorate) tell_non_members();
+    }
     // Whoever counted on an earlier process of this node is in that ring, or has lost quorum before the ring gained it.
     if (fresh && beat.quorate && beat.quorate_ring && beat.released)
-        for (auto& [node, peer] : peers_) peer.granted.inherit({});
-    if (from->granted.until() < granted) out_.granted(beat.header.nodeid, from->granted.until());
-    schedule();
+        for (auto& [id, peer] : peers_) peer.granted.inherit({});
+    if (from->granted.until() < granted) out_.granted(node, from->granted.until());
+    // Only ever earlier: to look at all peers for each heartbeat would cost more than to wake once in vain.
+    deadline_ = std::min({deadline_, table_due_, probe_due(*from)});
     return fresh;
+}
+
+void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
+    peer.report.has_ours = beat.has_reachable;
+    if (!beat.reachable || (peer.report.digest != 0 && *beat.reachable == peer.report.reachable)) return;
+    peer.report.reachable = *beat.reachable;
+    peer.report.digest = wire::digest(*beat.reachable);
+}
+
+void Heartbeats::update_reachable(NodeId node, const Peer& peer) {
+    const auto at = std::ranges::lower_bound(reachable_, node);
+    if (peer.link.good() == (at != reachable_.end() && *at == node)) return;
+    if (peer.link.good())
+        reachable_.insert(at, node);
+    else
+        reachable_.erase(at);
+    digest_ = wire::digest(reachable_);
 }
 
 // A probe of an unknown session may be an old one: it is answered, and nothing in it is believed.
@@ -81,12 +109,13 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     answer.probe = beat.probe;
     if (beat.session != peer.session) {
         peer.urgent = true;
+        peer.report.has_ours = 0;
         send(from, peer, answer);
         return false;
     }
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
-    peer.report.reachable = beat.reachable;  // the answer says whether it is admitted
+    take_list(peer, beat);  // the answer says whether it is admitted
     if (beat.released) peer.granted.release();
     if (beat.wants_lease && peer.member && peer.link.usable()) {
         peer.granted.grant(now, config_.timeout, peer.link.sent());
@@ -99,7 +128,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     return true;
 }
 
-bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now) {
+bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
     if (beat.probe.session != session_ || !peer.link.awaits(beat.probe.number) || beat.probe.sent > now) return false;
     const bool was_good = peer.link.good();
     if (beat.session != peer.session) {
@@ -112,12 +141,16 @@ bool Heartbeats::on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now)
         // The silence between two processes says nothing of the link.
         if (peer.considered()) peer.considered_since = now;
     }
+    take_list(peer, beat);
     peer.link.answered(beat.probe.number);
+    update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
+    peer.least_round_trip = std::min(peer.least_round_trip, peer.round_trip);
     if (beat.released) peer.granted.release(beat.probe.number);
     if (beat.lease_ms != 0) {
+        const bool has_time = peer.held.until() > now + config_.timeout / 2;
         peer.held.granted(beat.probe.number, beat.probe.sent + std::min(milliseconds(beat.lease_ms), config_.timeout), now);
-        table_due_ = std::min(table_due_, now + kCoalesce);
+        table_due_ = std::min(table_due_, now + (has_time ? round() / kRenewalsWithin : kCoalesce));
     }
     // A link that works again proves that within milliseconds.
     peer.urgent |= !peer.link.good();
@@ -131,42 +164,66 @@ void Heartbeats::on_time(Instant now) {
     if (now < deadline_) return;
     if (closed_until_ <= now) closed_until_ = {};
     forget_removed(now);
+    if (round_due_ <= now) probe_in_turn(now);
     for (auto& [node, peer] : peers_)
         if (probe_due(peer) <= now) send_probe(node, peer, now);
     if (table_due_ <= now) publish(now, false);
     schedule();
 }
 
+// A round reaches half of the peers, and goes on until they are a quorum with this node. So the leases that keep the
+// quorum are never older than one round, and no link is left alone for more than two.
+void Heartbeats::probe_in_turn(Instant now) {
+    round_due_ = next_multiple(now, round());
+    std::uint64_t votes = config_.votes;
+    auto at = peers_.upper_bound(turn_);
+    for (std::size_t i = 0; i < peers_.size() && (i * 2 < peers_.size() || votes < needed()); ++i, ++at) {
+        if (at == peers_.end()) at = peers_.begin();
+        auto& [node, peer] = *at;
+        turn_ = node;
+        if (peer.link.in_doubt()) continue;
+        if (peer.member && peer.link.good()) votes += peer.votes;
+        send_probe(node, peer, now);
+    }
+}
+
+// Out of turn.
 Instant Heartbeats::probe_due(const Peer& peer) const {
     const Instant last = peer.link.sent_at();
-    if (peer.urgent) return last + kCoalesce;
-    const Duration usual = config_.timeout / kProbesPerLease;
     // At most four probes are under way at a time, or a long link would look like one that loses them.
     const Duration quick = std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
-    const Instant soon = last + std::max(quick, std::min(peer.round_trip / 4, usual));
-    // Less than half of a member's lease is left.
-    if (peer.member && peer.heartbeats && peer.held.until() < last + usual * 8) return soon;
+    const Instant soon = last + std::max(quick, std::min(peer.round_trip / 4, round()));
+    // Where the last probe had to wait, in this node, the network or the peer, more of them would make it worse.
+    const Instant paced = last + std::min((peer.round_trip - peer.least_round_trip) * kBackOff, round());
+    const Instant due = std::max(paced, peer.urgent ? last + kCoalesce : in_doubt_due(peer, soon));
+    const bool lease_runs_out = peer.held.until() > last && peer.held.until() < last + config_.timeout / 2;
+    return lease_runs_out ? std::min(due, soon) : due;
+}
+
+Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
+    const Instant last = peer.link.sent_at();
     // A ring may be waiting for this node to give its lease back.
     if (!peer.member && peer.granted.until() > last) return soon;
-    if (!peer.link.in_doubt()) return next_multiple(last, usual);
+    if (!peer.link.in_doubt()) return peer.link.suspected() ? next_multiple(last, round() / 2) : kNever;
     if (peer.considered() && peer.heartbeats) return soon;
-    return peer.link.saturated() ? next_multiple(last, std::min(usual, config_.merge)) : soon;
+    return peer.link.saturated() ? next_multiple(last, std::min(round(), config_.merge)) : soon;
 }
 
 void Heartbeats::schedule() {
-    deadline_ = table_due_;
+    deadline_ = std::min(table_due_, round_due_);
     for (const auto& [node, peer] : peers_) deadline_ = std::min(deadline_, probe_due(peer));
 }
 
 void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
     wire::Heartbeat beat;
     beat.probe = {session_, peer.link.probe(now), now};
+    update_reachable(to, peer);
     beat.wants_lease = peer.held.wanted();
     peer.urgent = false;
     send(to, peer, std::move(beat));
 }
 
-void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
+void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat) {
     beat.header.nodeid = config_.self;
     beat.header.target = to;
     beat.session = session_;
@@ -175,16 +232,26 @@ void Heartbeats::send(NodeId to, const Peer& peer, wire::Heartbeat beat) {
     beat.departure = peer.left;
     beat.quorate = quorum_.quorate;
     beat.quorate_ring = ring_for(peer);
-    for (const auto& [node, each] : peers_)
-        if (each.link.good()) beat.reachable.push_back(node);
+    beat.has_reachable = peer.report.digest;
+    if (peer.report.has_ours != digest_) {
+        beat.reachable = reachable_;
+        peer.report.has_ours = 0;  // until it says which list it has now
+    }
     frame_.clear();
     wire::encode_heartbeat(beat, frame_);
     out_.unicast(to, frame_);
 }
 
-// Non-members wait for two kinds of news from this node: that it gives their leases back, and that it admits them.
+// Non-members wait for news from this node: that it gives their leases back, that it admits them, and which ring is
+// quorate.
 void Heartbeats::tell_non_members() {
     for (auto& [node, peer] : peers_) peer.urgent |= !peer.member && peer.link.usable();
+    schedule();
+}
+
+// A ring that merges in vain again and again stands only for moments, too short for a round.
+void Heartbeats::set_counted(bool counted) {
+    if (std::exchange(counted_, counted) != counted && counted && quorum_.quorate) tell_non_members();
 }
 
 void Heartbeats::depart(wire::Departure reason, Instant now) {
@@ -255,7 +322,7 @@ void Heartbeats::publish(Instant now, bool to_be_confirmed) {
         if (peer.member && until <= now && peer.held.until() > now) table.pending.push_back({node, peer.held.until()});
     }
     // The next one comes just after the next round of probes, so that it has their answers.
-    table_due_ = ringless_ ? kNever : next_multiple(now, config_.timeout / kProbesPerLease) + kCoalesce;
+    table_due_ = ringless_ ? kNever : next_multiple(now, round()) + round() / kRenewalsWithin;
     out_.lease_table(table);
     schedule();
 }
@@ -299,7 +366,6 @@ void Heartbeats::on_quorum_state(const wire::QuorumState& state) {
     if (state.epoch > epoch_ || state == quorum_) return;
     quorum_ = state;
     tell_non_members();
-    schedule();
 }
 
 bool Heartbeats::holds_all_leases(Instant now) const {

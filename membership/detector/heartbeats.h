@@ -59,7 +59,7 @@ public:
     // The node is in no ring: it drops all leases and its own vote, until set_members().
     void withdraw(Instant now);
     // Whether the quorum worker's decision is about a ring of exactly the members.
-    void set_counted(bool counted) { counted_ = counted; }
+    void set_counted(bool counted);
     // The others are told that this node leaves them, and why.
     void depart(wire::Departure reason, Instant now);
     // The node merges with nobody until then.
@@ -84,27 +84,37 @@ public:
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
     FailureDetector detector(Instant now) const {
-        const std::uint64_t needed = needed_.votes != 0 ? needed_.votes : config_.needed;
-        return {peers_, config_.self, config_.votes, needed, config_.timeout, now, needed_.tie_breaker};
+        return {peers_, config_.self, config_.votes, needed(), config_.timeout, now, needed_.tie_breaker};
     }
     MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
 
 private:
-    static constexpr std::int64_t kProbesPerLease = 16, kProbesPerLeaseInDoubt = 128;
+    static constexpr std::int64_t kRoundsPerLease = 16, kProbesPerLeaseInDoubt = 128;
     // News that comes in together leaves in one probe, or one table.
     static constexpr Duration kCoalesce = milliseconds(2);
+    // The renewals of a round reach the worker in one table, if they come within this part of the round.
+    static constexpr std::int64_t kRenewalsWithin = 16;
+    // A probe out of turn waits so many times as long as the last round trip has spent in queues.
+    static constexpr std::int64_t kBackOff = 4;
+
+    Duration round() const { return config_.timeout / kRoundsPerLease; }
+    std::uint64_t needed() const { return needed_.votes != 0 ? needed_.votes : config_.needed; }
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
+    static void take_list(Peer& peer, const wire::Heartbeat& beat);
+    void update_reachable(NodeId node, const Peer& peer);
     bool on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
-    bool on_answer(Peer& peer, const wire::Heartbeat& beat, Instant now);
+    bool on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
+    void probe_in_turn(Instant now);
     void send_probe(NodeId to, Peer& peer, Instant now);
-    void send(NodeId to, const Peer& peer, wire::Heartbeat beat);
+    void send(NodeId to, Peer& peer, wire::Heartbeat beat);
     std::vector<NodeId> members() const;  // this node too
     std::optional<wire::QuorateRing> ring_for(const Peer& peer) const;
     std::optional<wire::QuorateRing> ring_outside() const;
     void forget_removed(Instant now);
     void tell_non_members();
     Instant probe_due(const Peer& peer) const;
+    Instant in_doubt_due(const Peer& peer, Instant soon) const;
     void schedule();
 
     Config config_;
@@ -116,7 +126,10 @@ private:
     wire::VotesNeeded needed_;  // in place of Config::needed while the worker says one
     bool ringless_ = true, counted_ = false;
     Instant closed_until_;  // to merges; zero: open
-    Instant table_due_ = kNever, deadline_;
+    Instant table_due_ = kNever, round_due_, deadline_;
+    NodeId turn_;                    // the next round begins behind this peer
+    std::vector<NodeId> reachable_;  // the peers with a good link, ascending
+    std::uint32_t digest_ = wire::digest({});
     Bytes frame_;
 };
 

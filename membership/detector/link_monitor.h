@@ -3,6 +3,7 @@
 // The score is a cumulative sum (CUSUM): each probe adds 13 and each answer takes 20 away. It stays near 0 while fewer than
 // 35 % of the round trips fail, and climbs to its maximum when more do.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 
 #include "libs/base/time.h"
@@ -24,6 +25,8 @@ public:
     // Good, or working at the moment. A lone answer among many losses does not make a link usable.
     bool usable() const { return good_ || streak_ >= kUsableStreak; }
     bool in_doubt() const { return score_ > 0; }
+    // It has lost one of its last probes.
+    bool suspected() const { return streak_ < std::min<std::uint64_t>(answered_, kCleanStreak); }
     bool saturated() const { return score_ == kScoreMax; }
     // Since when the score has not been 0; kNever if it is.
     Instant troubled_since() const { return troubled_since_; }

@@ -18,6 +18,8 @@ struct Report {
     bool admits = false;
     wire::Departure departure = wire::Departure::none;
     std::vector<NodeId> reachable;  // ascending
+    std::uint32_t digest = 0;       // of `reachable`; 0: it has sent no list yet
+    std::uint32_t has_ours = 0;     // the digest of the list of this node that it has
     bool quorate = false;
     std::optional<wire::QuorateRing> quorate_ring;
 
@@ -43,7 +45,8 @@ struct Peer {
     std::uint64_t last_probe = 0;    // the highest number among the probes of that session
 
     LinkMonitor link;
-    Duration round_trip;  // of the last answer
+    Duration round_trip;                      // of the last answer
+    Duration least_round_trip = seconds(60);  // of all answers
     Report report;
     HeldLease held;
     GrantedLease granted;

@@ -47,7 +47,10 @@ void forge(wire::Heartbeat& beat, Draw& draw) {
         case 2: beat.probe.number = draw.number(); break;
         case 3: beat.probe.sent.ns = static_cast<std::int64_t>(draw.number()); break;
         case 4: beat.lease_ms = static_cast<std::uint32_t>(draw.number()); break;
-        case 5: beat.reachable = draw_nodes(draw); break;
+        case 5:
+            beat.reachable = draw.one_in(4) ? std::nullopt : std::optional(draw_nodes(draw));
+            beat.has_reachable = wire::digest(draw_nodes(draw));
+            break;
         case 6:
             for (bool* flag : {&beat.answer, &beat.wants_lease, &beat.released, &beat.admits, &beat.quorate})
                 *flag ^= draw.one_in(4);

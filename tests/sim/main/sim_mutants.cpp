@@ -276,7 +276,7 @@ struct ShorterLeases : Mutator {
 // Every node says that its links are good.
 struct HideBadLinks : Mutator {
     explicit HideBadLinks(std::uint64_t) {}
-    void heartbeat(wire::Heartbeat& beat) override { beat.reachable = {1, 2, 3, 4, 5, 6, 7, 8, 9}; }
+    void heartbeat(wire::Heartbeat& beat) override { beat.reachable = {{1, 2, 3, 4, 5, 6, 7, 8, 9}}; }
 };
 
 // No ring admits a node.

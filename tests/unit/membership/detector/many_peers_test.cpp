@@ -1,0 +1,115 @@
+// What heartbeats cost among many nodes.
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <numeric>
+
+#include "membership/detector/heartbeats.h"
+
+namespace motet::detector {
+namespace {
+
+constexpr Duration kTimeout = seconds(8), kRound = kTimeout / 16;
+constexpr NodeId kCount = 32;
+
+// Node 1 is watched.
+class ManyPeers : public testing::Test, public Output {
+public:
+    void unicast(NodeId, ByteView frame) override {
+        const wire::Heartbeat beat = *wire::decode_heartbeat(frame);
+        under_way.emplace_back(now + delay, beat);
+        if (beat.header.nodeid != 1) return;
+        longest = std::max(longest, frame.size());
+        if (!beat.answer) ++probes[beat.header.target];
+    }
+    void lease_table(const wire::LeaseTable&) override {}
+
+    void form(std::uint64_t needed) {
+        std::vector<NodeId> all(kCount);
+        std::iota(all.begin(), all.end(), 1);
+        Config config{.timeout = kTimeout, .join = milliseconds(50), .merge = milliseconds(200), .needed = needed};
+        for (const NodeId id : all) config.nodes[id] = 1;
+        for (const NodeId id : all) {
+            config.self = id;
+            nodes.emplace_back(config, id, 1, *this).set_members(all, now);
+            nodes.back().set_considered(all, now);
+        }
+        pass(kTimeout / 2);
+        probes.clear();
+        longest = 0;
+    }
+
+    void pass(Duration time) {
+        for (const Instant end = now + time; now < end;) {
+            now = now + milliseconds(1);
+            for (Heartbeats& node : nodes) node.on_time(now);
+            for (; !under_way.empty() && under_way.front().first <= now; under_way.pop_front())
+                if (const wire::Heartbeat& beat = under_way.front().second; beat.header.nodeid != silent)
+                    nodes[beat.header.target - 1].on_heartbeat(beat, now);
+        }
+    }
+
+    // With its own.
+    std::ptrdiff_t votes_for_longer_than(Duration time) const {
+        return 1 + std::ranges::count_if(nodes[0].peers(),
+                                         [&](const auto& each) { return each.second.held.until() > now + time; });
+    }
+
+    Instant now{seconds(1000).ns};
+    Duration delay;
+    NodeId silent = 0;
+    std::deque<Heartbeats> nodes;
+    std::deque<std::pair<Instant, wire::Heartbeat>> under_way;
+    std::map<NodeId, int> probes;
+    std::size_t longest = 0;
+};
+
+TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
+    form(kCount / 2 + 1);
+    pass(kTimeout);
+    ASSERT_EQ(probes.size(), kCount - 1);
+    for (const auto& [node, count] : probes) EXPECT_TRUE(count == 8 || count == 9) << node << ": " << count;
+    EXPECT_LT(longest, 80U);
+    EXPECT_EQ(nodes[1].peers().at(1).report.reachable.size(), kCount - 1);
+}
+
+TEST_F(ManyPeers, TheLeasesOfAQuorumAreNeverOlderThanOneRound) {
+    form(kCount - 4);
+    for (int i = 0; i < 100; ++i) {
+        pass(milliseconds(37));
+        ASSERT_GE(votes_for_longer_than(kTimeout - kRound - milliseconds(2)), kCount - 4);
+        ASSERT_EQ(votes_for_longer_than(kTimeout - kRound * 2 - milliseconds(2)), kCount);
+    }
+}
+
+TEST_F(ManyPeers, AChangedListReachesAllWithinAQuarterOfTheTimeout) {
+    form(kCount / 2 + 1);
+    silent = 7;
+    pass(kTimeout / 4);
+    for (NodeId id = 2; id <= kCount; ++id) EXPECT_EQ(nodes[id - 1].peers().at(1).report.reaches(7), false) << id;
+}
+
+TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
+    form(kCount / 2 + 1);
+    silent = 7;
+    pass(kRound * 2);
+    silent = 0;
+    pass(kRound / 2);
+    probes.clear();
+    pass(kRound * 4);
+    EXPECT_GE(probes[7], 8);
+    EXPECT_LE(probes[8], 3);
+}
+
+// Without the back-off it would be eight probes in a round.
+TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
+    form(kCount / 2 + 1);
+    delay = milliseconds(100);
+    pass(kTimeout);
+    probes.clear();
+    pass(kTimeout);
+    for (const auto& [node, count] : probes) EXPECT_LE(count, 32) << node;
+}
+
+}  // namespace
+}  // namespace motet::detector
