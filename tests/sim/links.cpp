@@ -35,16 +35,19 @@ void Links::ping_all(Instant now) {
         for (NodeId to = 1; to <= nodes_; ++to) ping(from, to, now);
 }
 
-bool Links::passes(NodeId from, NodeId to, Instant now) {
+bool Links::passes(NodeId from, NodeId to, wire::FrameRole role, Instant now) {
     ping(from, to, now);
     Pair& there = pair(from, to);
     const auto arrives = [&](std::uint32_t link) {
-        there.paths[link].used(0);
+        there.paths[link].used(0, role, now);
         return there.paths[link].up() && !chance_.per_million(there.loss.at(link));
     };
-    if (knet_ && there.detour.taken(now)) return arrives(0) || arrives(1);
     const auto worth = [&](const Path& path) { return !path.up() ? -1 : knet_ ? 0 : path.worth(now); };
-    return arrives(worth(there.paths[1]) > worth(there.paths[0]) ? 1 : 0);
+    const bool passed = knet_ && there.detour.taken(now) ? arrives(0) || arrives(1)
+                                                         : arrives(worth(there.paths[1]) > worth(there.paths[0]) ? 1 : 0);
+    if (passed && role == wire::FrameRole::answer)
+        for (Path& path : pair(to, from).paths) path.heartbeat_answered(now);
+    return passed;
 }
 
 void Links::set_loss(NodeId from, NodeId to, std::uint32_t link, std::uint32_t per_million, Instant now) {

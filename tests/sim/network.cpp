@@ -14,7 +14,7 @@ void Network::send(NodeId from, NodeId to, const Frame& frame, bool multicast) {
     ++frames_;
     if (to == 0 || to > nodes_ || component_[from] != component_[to] || link(from, to).cut || (multicast && deaf_[to])) return;
     if (const std::uint32_t mtu = link(from, to).mtu; mtu != 0 && frame->size() > mtu) return;
-    if (two_links_ && !two_links_->passes(from, to, queue_.now())) return;
+    if (two_links_ && !two_links_->passes(from, to, wire::role_of(*frame), queue_.now())) return;
     const std::optional<Instant> sent = transmit(from, to, frame->size());
     if (!sent) return;
     arrive(from, to, frame, *sent);

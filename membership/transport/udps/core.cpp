@@ -35,8 +35,8 @@ void Core::send_frame(ByteView frame, std::int32_t to) {
     // Nobody could open it.
     if (to == kToAll && std::none_of(peers_.begin(), peers_.end(), [](const auto& peer) { return peer->knows_us; })) return;
     if (frame.size() <= frame_max()) {
-        seal(kFrames, to == kToAll ? sealed::Class::multicast : sealed::Class::unicast, to, kBestLink,
-             std::span(&frame, 1));
+        const sealed::Class kind = to == kToAll ? sealed::Class::multicast : sealed::Class::unicast;
+        if (seal(kFrames, kind, to, kBestLink, std::span(&frame, 1))) waiting_.back().role = wire::role_of(frame);
         return;
     }
     const std::size_t piece = frame_max() - kPartSize;
@@ -84,6 +84,7 @@ void Core::flush() {
     for (std::size_t i = 1; i <= waiting_.size(); ++i) {
         const Waiting& head = waiting_[first];
         const bool joins = i < waiting_.size() && waiting_[i].to == head.to && waiting_[i].link == head.link &&
+                           waiting_[i].role == head.role &&
                            Run::takes(waiting_[i].offset - head.offset, head.length, waiting_[i].length);
         if (joins) continue;
         add_bursts(first, i);
@@ -129,7 +130,7 @@ void Core::add_over(const Waiting& head, std::uint32_t length, std::uint32_t seg
     bursts_.push_back({.offset = head.offset, .length = length, .segment = segment, .peer = peer, .link = link});
     if (head.link != kBestLink) return;  // pings count for themselves
     OneLink& l = *peers_[peer]->links[link];
-    l.path.used(segment);
+    l.path.used(segment, head.role, now_);
     wake_by(l.path.deadline());
     l.counts.kinds[0].tx_packets += (length + segment - 1) / segment;
     l.counts.kinds[0].tx_bytes += length;
@@ -198,6 +199,9 @@ void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
     ++data.rx_packets;
     data.rx_bytes += size;
     if (envelope->kind == sealed::Class::part) return on_part(peer, *envelope, *payload, handler);
+    if (wire::role_of(*payload) == wire::FrameRole::answer)
+        for (const auto& link : peer.links)
+            if (link) link->path.heartbeat_answered(now_);
     handler(*payload);
 }
 

@@ -147,6 +147,7 @@ private:
         std::uint32_t offset, length;
         std::int32_t to;
         std::uint8_t link;
+        wire::FrameRole role = wire::FrameRole::totem;
     };
     struct Join {
         Bytes frame;

@@ -39,12 +39,14 @@ void Core::reconfigure(CoreConfig config, Instant now) {
         Peer& peer = *peers.back();
         for (std::uint8_t n = 0; n < kLinksMax; ++n) {
             std::unique_ptr<OneLink>& link = peer.links[n];
+            Path::Settings settings = config.links[n].path;
+            settings.sole = std::has_single_bit(node.links);
             if ((node.links >> n & 1) == 0)
                 link.reset();
             else if (link)
-                link->path.set(config.links[n].path);
+                link->path.set(settings);
             else {
-                link = std::make_unique<OneLink>(OneLink{Path(config.links[n].path), {}});
+                link = std::make_unique<OneLink>(OneLink{Path(settings), {}});
                 if (peer.knows_us && peer.opener.session().incarnation != 0) link->path.begin(now_);
             }
         }

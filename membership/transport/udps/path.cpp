@@ -54,12 +54,37 @@ Duration Path::interval() const {
     return crowded ? std::max(wanted, settings_.timeout / (kRemembered / 2 - 1)) : wanted;
 }
 
+Instant Path::ping_due() const {
+    const Instant due = pinged_ + interval();
+    const bool quiet = up_ && !waiting_ && !used_ && probe_size_ == 0;
+    return quiet ? std::max(due, std::min(confirmed_until_, pinged_ + kUnpingedMax)) : due;
+}
+
+// Quick pings find another path in time, or show that this one no longer takes long datagrams. Heartbeats do not need them
+// until one is lost.
+void Path::used(std::size_t size, wire::FrameRole role, Instant now) {
+    const bool large = size > PathMtu::kLeast;
+    const bool lost = role == wire::FrameRole::probe && std::exchange(heartbeat_out_, true);
+    large_ |= large;
+    used_ |= settings_.sole ? large : lost || role == wire::FrameRole::totem;
+    if (!lost || !up_) return;
+    confirmed_until_ = {};
+    suspected_until_ = now + kSuspicion;
+}
+
+// With the default times the next answer comes a little later than the next ping would go.
+void Path::heartbeat_answered(Instant now) {
+    heartbeat_out_ = false;
+    if (settings_.sole && now >= suspected_until_) confirmed_until_ = now + settings_.interval * 5 / 4;
+}
+
 void Path::set(const Settings& settings) {
     if (settings.most != settings_.most) {
         mtu_ = PathMtu(settings.most);
         probe_size_ = 0;
     }
     settings_ = settings;
+    if (!settings.sole) confirmed_until_ = {};
 }
 
 std::uint64_t Path::pings() const {
@@ -69,7 +94,7 @@ std::uint64_t Path::pings() const {
 
 Instant Path::deadline() const {
     if (resting_) return kNever;
-    Instant next = pinged_ + interval();
+    Instant next = ping_due();
     if (up_ && waiting_) next = std::min(next, waiting_since_ + settings_.timeout);
     return next;
 }
@@ -95,7 +120,7 @@ std::optional<Path::Due> Path::due(Instant now) {
         }
         up_ = false;
     }
-    if (now - pinged_ >= interval()) {
+    if (now >= ping_due()) {
         pinged_ = now;
         used_ = false;
         return Due{send(now, true), 0};

@@ -1,6 +1,6 @@
 // One link to one peer: whether it carries, how fast, and datagrams of which size. Pings find all of that out; a path that
-// frames go over is asked more often, so that another one takes over before anybody misses a token. Pure: told what
-// happened and what time it is.
+// frames go over is asked more often, so that another one takes over before anybody misses a token. The only path to a peer
+// is hardly asked while its heartbeats are answered. Pure: told what happened and what time it is.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "libs/base/time.h"
+#include "libs/wire/heartbeat.h"
 #include "membership/transport/udps/wire.h"
 
 namespace motet::transport::udps {
@@ -42,9 +43,13 @@ public:
         std::size_t most = kDatagramMax;       // largest datagram wanted
         Duration measure_again = seconds(30);  // how often a larger size is looked for
         Duration quick = kQuick;               // between pings of a path that is used, or not up yet
+        bool sole = false;                     // there is no other path to the peer
     };
     static constexpr Duration kDoubt = milliseconds(60);  // without an answer: another path is taken if one answers
     static constexpr Duration kHope = seconds(2);  // a path that is new or was lost may still carry, and is asked quickly
+    // Answered heartbeats stand in for pings, but not for longer than the first, and not within the second after a lost
+    // one.
+    static constexpr Duration kUnpingedMax = seconds(10), kSuspicion = seconds(5);
     static constexpr Duration kProbeWait = milliseconds(40);
     static constexpr unsigned kProbes = 3;  // lost ones before a size counts as too large
 
@@ -66,16 +71,18 @@ public:
     // Something could not be sent over it, whatever its size.
     void failed() { failed_ = true; }
     // A datagram of a frame went over it.
-    void used(std::size_t size) {
-        used_ = true;
-        large_ |= size > PathMtu::kLeast;
-    }
+    void used(std::size_t size, wire::FrameRole role, Instant now);
+    // The peer has answered a heartbeat, over this path or another one.
+    void heartbeat_answered(Instant now);
     // A ping of the peer has come.
     void heard(Instant now) { heard_until_ = now + settings_.interval * 2 + settings_.timeout; }
     // So long nobody looked: silence meanwhile says nothing.
     void excuse(Duration pause);
     // The next ping is due at once.
-    void ask_now(Instant now) { pinged_ = now - settings_.interval; }
+    void ask_now(Instant now) {
+        pinged_ = now - settings_.interval;
+        confirmed_until_ = {};
+    }
     // The peer has a new session, or was unknown: it is asked at once.
     void begin(Instant now);
 
@@ -111,6 +118,7 @@ private:
     };
     Duration doubt() const;
     Duration interval() const;
+    Instant ping_due() const;
     std::uint32_t send(Instant now, bool small);
     std::optional<Due> probe(Instant now);
 
@@ -118,6 +126,8 @@ private:
     PathMtu mtu_;
     bool resting_ = true;  // until begin(): the peer could not open a ping
     bool up_ = false, used_ = false, large_ = false;
+    bool heartbeat_out_ = false;  // the last one has no answer yet
+    Instant confirmed_until_{}, suspected_until_{};
     bool waiting_ = false;  // a ping is without an answer, the oldest since
     bool failed_ = false;   // and none was answered since
     Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{}, heard_until_{};

@@ -168,6 +168,25 @@ TEST(Path, StaysUpWhenItsNumbersWrap) {
     EXPECT_EQ(path.answers(), path.pings());
 }
 
+// A minute of heartbeats at the default pace, of which every n-th is lost; how many pings went with them.
+std::uint64_t pings_beside_heartbeats(bool sole, int lose_every) {
+    Path path({.most = PathMtu::kUsual, .sole = sole});
+    Instant now = Instant{} + seconds(10);
+    path.begin(now);
+    for (int tick = 0; tick < 2400; ++tick, now = now + milliseconds(25)) {
+        if (tick % 33 == 0) path.used(100, wire::FrameRole::probe, now);
+        if (tick % 33 == 0 && (tick / 33 + 1) % lose_every != 0) path.heartbeat_answered(now);
+        while (const auto due = path.due(now)) path.on_answer(due->number, due->size, now);
+    }
+    return path.pings();
+}
+
+TEST(Path, TheOnlyOneIsHardlyPingedWhileHeartbeatsAreAnswered) {
+    EXPECT_TRUE(pings_beside_heartbeats(true, 1000) >= 6 && pings_beside_heartbeats(true, 1000) <= 8);
+    EXPECT_GE(pings_beside_heartbeats(true, 5), 70U) << "its loss is to be measured";
+    EXPECT_TRUE(pings_beside_heartbeats(false, 1000) >= 80 && pings_beside_heartbeats(false, 1000) <= 82);
+}
+
 TEST(Path, IsLossyWhileItKeepsLosingPings) {
     Path path({});
     Instant now = Instant{} + seconds(10);
@@ -192,7 +211,7 @@ TEST(Path, CountsEveryAnswerWithinItsTimeoutAndShowsNoLoss) {
         std::deque<std::pair<Instant, Path::Due>> under_way;
         path.begin(now);
         for (const Instant end = now + seconds(60); now < end; now = now + milliseconds(5)) {
-            path.used(100);
+            path.used(100, wire::FrameRole::totem, now);
             while (const auto ping = path.due(now)) under_way.emplace_back(now + round_trip, *ping);
             for (; !under_way.empty() && under_way.front().first <= now; under_way.pop_front())
                 path.on_answer(under_way.front().second.number, under_way.front().second.size, now);
