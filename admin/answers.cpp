@@ -36,6 +36,12 @@ health::Answer Answers::read() {
     return all;
 }
 
+std::size_t Answers::bytes() const {
+    std::size_t sum = 0;
+    for (const auto& [name, page] : last_) sum += page.text.size();
+    return sum;
+}
+
 std::string Answers::status(std::string_view request) {
     std::string out;
     for (const auto& [name, one] : read())

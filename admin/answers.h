@@ -22,6 +22,8 @@ public:
     std::string values() const;
     std::string ignored_config();
     health::Health health() { return health::diagnose(read()).health; }
+    // Of the pages as they were last read.
+    std::size_t bytes() const;
 
 private:
     health::Answer read();

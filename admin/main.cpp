@@ -24,7 +24,9 @@ constexpr std::uint64_t kControlTag = 0;
 constexpr std::size_t kStartFds = 5, kStackBytes = std::size_t{256} << 10;
 constexpr std::uint64_t kOpenFilesMax = 256;
 constexpr int kControlPerWake = 32;
-constexpr Duration kPublishEvery = milliseconds(500), kDiagnoseEvery = seconds(1), kLoadMax = seconds(1);
+constexpr Duration kPublishEvery = milliseconds(500), kLoadMax = seconds(1);
+// The health figure takes all pages to find, and they grow with the cluster: it waits so long for each kB of them.
+constexpr Duration kDiagnosePerKb = milliseconds(125), kDiagnoseEveryMin = seconds(1), kDiagnoseEveryMax = seconds(5);
 constexpr Duration kLossShown = seconds(std::int64_t{24} * 3600);
 
 using Starts = std::array<std::promise<Destination*>, spool::kDestinations>;
@@ -163,7 +165,8 @@ private:
         publish_due_ = now_ + kPublishEvery;
         metrics::StatusWriter(page_.data(), metrics::kStatusArea)
             .publish(JsonWriter().open('{').list("troubles", troubles()).close().str(), now_.ns);
-        if (now_ - diagnosed_ < kDiagnoseEvery) return;
+        const Duration wanted = kDiagnosePerKb * static_cast<std::int64_t>(answers_.bytes() / 1000);
+        if (now_ - diagnosed_ < std::clamp(wanted, kDiagnoseEveryMin, kDiagnoseEveryMax)) return;
         diagnosed_ = now_;
         values_.begin();
         values_.u32("stats.worker." + name_ + ".health", static_cast<std::uint32_t>(answers_.health()));

@@ -33,6 +33,8 @@ constexpr int kReceives = 4;                    // batches of datagrams per roun
 constexpr std::size_t kLoopedMax = 4096;        // own frames waiting; Totem never has more than a few under way
 constexpr unsigned kLookEvery = 32;             // busy rounds between two looks at the other descriptors
 constexpr Duration kStatusEvery = milliseconds(250);
+// While only counters change, the pages of many links are written less often: so long for each link, and at most.
+constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
 constexpr Duration kThrottleMax = milliseconds(100);   // longest pause of receiving for the sake of a slow worker
 constexpr Duration kFarewellMax = milliseconds(500);    // of an orderly end, for what is still to be sent
 constexpr Duration kWithdrawalMax = milliseconds(200);  // and for a quorum worker that is still there
@@ -659,7 +661,7 @@ void Process::log_events() {
                 ready_sent_ = true;
                 break;
         }
-        status_due_ = now_;
+        status_due_ = pages_due_ = now_;
     }
 }
 
@@ -677,7 +679,17 @@ void Process::publish_status() {
     if (transport_->take_reopened()) ask_for_buffers();
     ask_for_addresses();
     limit_frames();
-    status_->publish(status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_), now_.ns);
+    const std::span<const transport::LinkState> links = transport_->links();
+    const bool news = node_->totem().state() != totem::State::operational ||
+                      std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });
+    if (news || now_ >= pages_due_) write_pages();
+    status_->publish(status_text_, now_.ns);    // also if it is the same: the supervisor sees by it that this process runs
+}
+
+void Process::write_pages() {
+    pages_at_ = now_;
+    pages_due_ = now_ + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_->links().size()), kPagesEveryMax);
+    status_text_ = status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_);
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);
     late_.write(*values_);

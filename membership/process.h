@@ -98,6 +98,7 @@ private:
     void tell_departures();
     void log_events();
     void publish_status();
+    void write_pages();
     void dump();
 
     Options options_;
@@ -126,7 +127,8 @@ private:
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.
     std::deque<control::Header> owed_;
-    Instant now_, status_due_, owed_due_{}, throttled_since_{}, watched_at_{};
+    std::string status_text_;
+    Instant now_, status_due_, pages_due_{}, pages_at_{}, owed_due_{}, throttled_since_{}, watched_at_{};
     node::Node::Awaited watched_;           // the step of a synchronisation that is waited for, and how long already
     Duration watched_for_{}, watched_idle_{};
     std::uint64_t watched_cursor_ = 0;

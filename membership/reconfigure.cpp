@@ -41,7 +41,7 @@ void Process::take_config(control::Message& message) {
     if (done && key_lost_ && !with_key) done = error("the key of an earlier reload is not in use; restart motet on this node");
     if (with_key) key_lost_ = !done;
     not_in_force_ = done ? "" : done.error().text;
-    status_due_ = now_;
+    status_due_ = pages_due_ = now_;
     if (!done) MOTET_LOG(error, "the new configuration is not in force here: %s", done.error().text.c_str());
     ask_for_buffers();
     answer_config(message.as<control::Config>().number, done);
@@ -92,7 +92,7 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     if (!reached) return reached;
     settings_ = std::move(*settings);
     node_->reconfigure(node_config(settings_));
-    status_due_ = now_;
+    status_due_ = pages_due_ = now_;
     MOTET_LOG(notice, "%zu nodes, token %lld ms, consensus %lld ms from now on", settings_.nodes.size(),
               static_cast<long long>(settings_.token.ms()), static_cast<long long>(settings_.consensus.ms()));
     return Done{};

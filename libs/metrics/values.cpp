@@ -95,7 +95,7 @@ std::uint64_t values_sequence(std::span<const std::uint8_t> area) {
     return area.size() < kHeader ? 0 : sequence_of(area).load(std::memory_order_acquire) & ~std::uint64_t{1};
 }
 
-std::optional<Values> read_values(std::span<const std::uint8_t> area) {
+std::optional<Values> read_values(std::span<const std::uint8_t> area, std::string_view but) {
     Head head;
     Bytes bytes;
     if (!read(area, head, bytes)) return std::nullopt;
@@ -110,7 +110,7 @@ std::optional<Values> read_values(std::span<const std::uint8_t> area) {
         const std::string_view name = as_text(in.bytes(name_length)), value = as_text(in.bytes(length));
         if (!in.ok() || type == 0 || type > kTypeMax || name.empty() || length > kValueTextMax) return std::nullopt;
         if (const std::size_t size = size_of(type); size != 0 && size != length) return std::nullopt;
-        values.all.push_back({std::string(name), static_cast<ValueType>(type), std::string(value)});
+        if (but.empty() || !name.starts_with(but)) values.all.push_back({std::string(name), static_cast<ValueType>(type), std::string(value)});
     }
     if (in.remaining() != 0) return std::nullopt;
     return values;

@@ -74,7 +74,8 @@ struct Values {
 // Changes with every set that becomes visible; 0: never written.
 std::uint64_t values_sequence(std::span<const std::uint8_t> area);
 // The whole last set. nullopt: never written, torn (a writer that died in the middle), or not what a ValueWriter writes.
-std::optional<Values> read_values(std::span<const std::uint8_t> area);
+// Values whose names begin with `but` are left out, if it is not empty.
+std::optional<Values> read_values(std::span<const std::uint8_t> area, std::string_view but = {});
 
 // What a worker tells of each of its clients; shown under stats.ipcs.
 struct ConnectionValues {

@@ -15,7 +15,9 @@ namespace {
 
 constexpr Duration kLookEvery = milliseconds(200), kStatisticsEvery = milliseconds(1500);
 
-bool is_statistic(std::string_view key) { return key.starts_with("stats."); }
+constexpr std::string_view kStatistics = "stats.";
+
+bool is_statistic(std::string_view key) { return key.starts_with(kStatistics); }
 
 Value value_of(const metrics::NamedValue& named) { return {static_cast<Type>(named.type), named.bytes}; }
 
@@ -165,12 +167,12 @@ Bytes Pages::look(Instant now, bool statistics_wanted) {
         const metrics::MappedPages::Page& page = pages_[i];
         const std::uint64_t sequence = metrics::values_sequence(metrics::values_area(page.at));
         if (sequence == seen_[i]) continue;
-        const auto values = metrics::read_values(metrics::values_area(page.at));
+        const auto values = metrics::read_values(metrics::values_area(page.at), kStatistics);
         if (!values) continue;
         seen_[i] = sequence;
         ValueMap keys;
         for (const metrics::NamedValue& one : values->all)
-            if (!is_statistic(one.name) && metrics::may_publish(page.name, one.name)) keys.insert_or_assign(one.name, value_of(one));
+            if (metrics::may_publish(page.name, one.name)) keys.insert_or_assign(one.name, value_of(one));
         out.u8(static_cast<std::uint8_t>(i + 1));
         encode(keys, out);
         any = true;

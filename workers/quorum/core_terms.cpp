@@ -32,6 +32,7 @@ std::map<std::string_view, std::string_view> settings_in(std::string_view lines)
 // "totem.token is 3000 here and 5000 on node 2"; "" if no key differs.
 std::string first_difference(std::string_view own, NodeId node, std::string_view theirs) {
     constexpr std::size_t kShownMax = 128;
+    if (own == theirs) return {};
     const auto here = settings_in(own), there = settings_in(theirs);
     const auto value = [](const auto& settings, std::string_view key) {
         const auto found = settings.find(key);
