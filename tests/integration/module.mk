@@ -55,6 +55,7 @@ integration_tests = \
 	tests/integration/reachability.py \
 	tests/integration/rejoin.py \
 	tests/integration/reload_keys.py \
+	tests/integration/many_nodes.py \
 	tests/integration/reload_outcome.py \
 	tests/integration/replace_supervisor.py \
 	tests/integration/resources.py \
@@ -139,6 +140,7 @@ check_PROGRAMS += \
 	tests/integration/clients/quorum_api \
 	tests/integration/clients/quorum_watch \
 	tests/integration/clients/quorum_witness \
+	tests/integration/clients/many_groups \
 	tests/integration/clients/sam_app \
 	tests/integration/clients/service_load \
 	tests/integration/clients/silent \
@@ -166,6 +168,7 @@ tests_integration_clients_hostile_worker_LDADD = $(WORKER_LIBS)
 tests_integration_clients_ordercheck_LDADD = $(cpg_client_libs)
 tests_integration_clients_quorum_api_LDADD = libs/client/libquorum.la libs/client/libvotequorum.la
 tests_integration_clients_quorum_watch_LDADD = libs/client/libquorum.la libs/client/libvotequorum.la $(cpg_client_libs)
+tests_integration_clients_many_groups_LDADD = $(cpg_client_libs)
 tests_integration_clients_quorum_witness_LDADD = libs/client/libquorum.la $(cpg_client_libs)
 tests_integration_clients_sam_app_LDADD = libs/client/libsam.la
 tests_integration_clients_service_load_LDADD = libs/client/libcmap.la libs/client/libcpg.la libs/client/libcfg.la libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcorosync_common.la
