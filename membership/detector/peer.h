@@ -18,10 +18,10 @@ struct Report {
     bool admits = false;
     wire::Departure departure = wire::Departure::none;
     std::vector<NodeId> reachable;  // ascending
-    std::uint32_t digest = 0;       // of `reachable`; 0: it has sent no list yet
-    std::uint32_t has_ours = 0;     // the digest of the list of this node that it has
     bool quorate = false;
     std::optional<wire::QuorateRing> quorate_ring;
+    std::uint32_t digest = 0;    // of `reachable`; 0: it has sent no list yet
+    std::uint32_t has_ours = 0;  // the digest of the list of this node that it has
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };

@@ -47,7 +47,7 @@ def edit(cluster, old, new):
 
 
 def reload(cluster, name):
-    done = timed(name, lambda: cluster.node(2).ctl("reload", timeout=90))
+    done = timed(name, lambda: cluster.node(2).run("corosync-cfgtool", "-R", timeout=90))
     checks.that(f"{name} is accepted", done.returncode == 0, done.stdout + done.stderr)
 
 

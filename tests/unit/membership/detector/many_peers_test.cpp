@@ -27,7 +27,7 @@ public:
     void form(std::uint64_t needed) {
         std::vector<NodeId> all(kCount);
         std::iota(all.begin(), all.end(), 1);
-        Config config{.timeout = kTimeout, .join = milliseconds(50), .merge = milliseconds(200), .needed = needed};
+        Config config{0, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), {}, needed};
         for (const NodeId id : all) config.nodes[id] = 1;
         for (const NodeId id : all) {
             config.self = id;
@@ -92,7 +92,8 @@ TEST_F(ManyPeers, AChangedListReachesAllWithinAQuarterOfTheTimeout) {
 TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
     form(kCount / 2 + 1);
     silent = 7;
-    pass(kRound * 2);
+    for (int ms = 0; ms < 2000 && probes[7] == 0; ++ms) pass(milliseconds(1));
+    pass(milliseconds(1));
     silent = 0;
     pass(kRound / 2);
     probes.clear();
