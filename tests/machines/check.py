@@ -473,6 +473,7 @@ def main() -> int:
         if "upgrade" in steps and (first := older_release(directory, root["bookworm"], FIRST_RELEASE, "--install")):
             up(UPGRADED, root)
             upgrade(checks, packages["bookworm"], first)
+            tool("down", *UPGRADED)  # their clients would keep the processors busy
         if "releases" in steps:
             up({node: suite for suite, pair in PAIRS.items() for node in pair}, root)
             releases(checks, packages)
