@@ -137,8 +137,8 @@ def in_a_container(checks: Checks, packages: Path) -> None:
         run(NODE, f"rm -rf /run/motet /var/lib/motet; install -d -o {who} /run/motet /var/lib/motet")
         run(NODE, f"setsid setpriv {rights} corosync -f -l /run/motet/other.pid >log 2>&1 </dev/null &")
         checks.soon(f"a node runs as {who} in a container", ring_of(NODE, 1), 30, lambda: said_by("cat log"))
-        status = said_by("motetctl status")
-        checks.that("and status names what is not enforced once", status.count("own namespaces") <= 5 and "not enforced" in status, status)
+        notices = [line for line in said_by("motetctl status").splitlines() if "not enforced" in line]
+        checks.that("and status names what is not enforced once", 0 < len(notices) == len(set(notices)), notices)
         run(NODE, "pid=$(cat /run/motet/other.pid) && kill $pid && timeout 20 tail --pid=$pid -f /dev/null")
     said = said_by("setpriv --bounding-set=-all motet --foreground 2>&1; echo status $?")
     checks.that("root without capabilities is told what it lacks", "CAP_SETUID" in said and said.endswith("status 3"), said)
