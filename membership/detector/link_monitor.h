@@ -42,11 +42,13 @@ private:
     static constexpr int kScoreSuspect = 100, kScoreFailing = 260, kScoreMax = 300;
     // So many answers in a row end an outage at once. A link that loses half its packets does that once in 2^25 probes.
     static constexpr std::uint32_t kCleanStreak = 24, kUsableStreak = 2;
+    // So many are enough behind an outage of so many probes. No steady loss brings both about more often than that.
+    static constexpr std::uint32_t kStreakAfterOutage = 8, kOutage = 32;
 
     std::uint64_t sent_ = 0, answered_ = 0;  // answered_ <= sent_
     int score_ = 0;                          // 0 to kScoreMax
     std::uint32_t streak_ = 0;
-    bool good_ = false;
+    bool good_ = false, after_outage_ = false;
     Instant sent_at_, troubled_since_ = kNever, unusable_since_ = kNever;
 };
 
