@@ -28,7 +28,7 @@ namespace {
 
 constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
-constexpr Duration kFastestPing = milliseconds(20), kPingPerNode = milliseconds(3);     // many nodes must not drown in pings of all
+constexpr Duration kFastestPing = milliseconds(20), kPingPerNode = milliseconds(25);     // many nodes must not drown in pings of all
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
 constexpr std::uint8_t kPolicies[] = {KNET_LINK_POLICY_PASSIVE, KNET_LINK_POLICY_ACTIVE, KNET_LINK_POLICY_RR};
 

@@ -89,7 +89,7 @@ void Path::set(const Settings& settings) {
 
 std::uint64_t Path::pings() const {
     const auto under_way = [this](const Sent& sent) { return sent.number != 0 && sent.small && sent.at > heard_after_; };
-    return pings_ - (up_ ? static_cast<std::uint64_t>(std::ranges::count_if(sent_, under_way)) : 0);
+    return pings_ - (up_ && waiting_ ? static_cast<std::uint64_t>(std::ranges::count_if(sent_, under_way)) : 0);
 }
 
 Instant Path::deadline() const {

@@ -93,7 +93,7 @@ public:
     // It answers, but has lost more than one of its last pings since it came up.
     bool lossy() const;
     // Added to the link's priority, which is below 256: the highest sum carries.
-    int worth(Instant now) const { return (lossy() ? 0 : 256) + (doubtful(now) ? 0 : 512); }
+    int worth(Instant now) const { return settings_.sole ? 0 : (lossy() ? 0 : 256) + (doubtful(now) ? 0 : 512); }
     // It may carry, although no answer has come yet, or none any more. While the peer is heard on it, it is not given up.
     bool hopeful(Instant now) const { return up_ || (!resting_ && (now - changed_ < kHope || now < heard_until_)); }
     std::size_t datagram_max() const { return mtu_.size(); }
