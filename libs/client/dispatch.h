@@ -62,7 +62,7 @@ cs_error_t dispatch_each(const Ref& ref, ipc::ClientLink& link, const std::atomi
     const bool waits = flags != CS_DISPATCH_ALL && flags != CS_DISPATCH_ONE_NONBLOCKING;
     const auto ended = [&](ipc::Outcome why) { return ref.closed() ? CS_ERR_BAD_HANDLE : to_cs(why); };
     // What a dead service had queued is not delivered any more.
-    if (const ipc::Outcome state = link.health_now(); state != ipc::Outcome::ok) return ended(state);
+    if (const ipc::Outcome state = link.health_lately(); state != ipc::Outcome::ok) return ended(state);
 
     for (bool first = true;; first = false) {
         Taken taken;

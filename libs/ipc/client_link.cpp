@@ -198,6 +198,15 @@ Outcome ClientLink::health_now() {
     return health();
 }
 
+Outcome ClientLink::health_lately() {
+    timespec now{};
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    const std::int64_t ns = std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
+    if (ns - asked_ns_.load(std::memory_order_relaxed) < kAnswerHoldsNs) return health();
+    asked_ns_.store(ns, std::memory_order_relaxed);
+    return health_now();
+}
+
 void ClientLink::token(char kind) {
     // EAGAIN: tokens are waiting already. EPIPE: the other side is gone.
     if (send(fd_, &kind, 1, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno != EAGAIN && errno != EINTR) fail(cut_reason());

@@ -36,6 +36,8 @@ public:
     // ok, or why the link is dead. The first looks at shared words only; the second asks the kernel.
     Outcome health();
     Outcome health_now();
+    // health_now(), unless it was asked less than kAnswerHoldsNs ago: a client that takes one event a call asks for each.
+    Outcome health_lately();
     // What a reply says is still true while this is what it was before the request; only where the service says so
     // (worker::Host::changed()).
     std::uint64_t epoch() const { return worker_.page()->epoch.load(std::memory_order_acquire); }
@@ -105,6 +107,8 @@ private:
     Outcome copy_reply(std::span<std::uint8_t> reply, std::size_t& got);
     Outcome cut_reason() const;
 
+    static constexpr std::int64_t kAnswerHoldsNs = 50'000;
+    std::atomic<std::int64_t> asked_ns_{0};
     static constexpr std::uint32_t kAskKernelEvery = 64;   // requests between two looks at the socket while no token is due
 
     const int fd_;
