@@ -19,6 +19,6 @@ tests_sim_sim_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_mutants_SOURCES = tests/sim/main/sim_mutants.cpp
 tests_sim_sim_mutants_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 
-TESTS += tests/sim/sim_mutants tests/sim/scenarios.sh tests/sim/seeds.sh
-dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/seeds.sh
-EXTRA_DIST += tests/sim/scenarios tests/sim/README.md
+TESTS += tests/sim/sim_mutants tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh
+dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh
+EXTRA_DIST += tests/sim/scenarios tests/sim/large tests/sim/README.md
