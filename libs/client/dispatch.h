@@ -61,7 +61,7 @@ cs_error_t dispatch_each(const Ref& ref, ipc::ClientLink& link, const std::atomi
     const bool one = flags == CS_DISPATCH_ONE || flags == CS_DISPATCH_ONE_NONBLOCKING;
     const bool waits = flags != CS_DISPATCH_ALL && flags != CS_DISPATCH_ONE_NONBLOCKING;
     const auto ended = [&](ipc::Outcome why) { return ref.closed() ? CS_ERR_BAD_HANDLE : to_cs(why); };
-    // What a dead service had queued is not delivered any more.
+    // What a dead service had queued is not delivered any more, from 50 microseconds after its death on.
     if (const ipc::Outcome state = link.health_lately(); state != ipc::Outcome::ok) return ended(state);
 
     for (bool first = true;; first = false) {
