@@ -1,6 +1,5 @@
 #include "libs/base/json.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -42,19 +41,10 @@ JsonWriter& JsonWriter::key(std::string_view name) {
 JsonWriter& JsonWriter::value(std::string_view text, std::size_t most) {
     literal("\"");
     for (const std::size_t begin = out_.size(); !text.empty() && out_.size() - begin < most;) {
-        const auto plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
-        const std::string_view room = text.substr(0, most - (out_.size() - begin));
-        if (const auto run = static_cast<std::size_t>(std::ranges::find_if_not(room, plain) - room.begin()); run != 0) {
-            out_ += text.substr(0, run);
-            text.remove_prefix(run);
-            continue;
-        }
         const auto [code, length] = first_character(text);
         if (code == '"' || code == '\\') out_ += '\\';
-        if (length == 0)
-            out_ += escaped(static_cast<std::uint8_t>(text[0]));
-        else if (code < 0x20 || (code >= 0x7f && code < 0xa0))
-            out_ += escaped(code);
+        if (length == 0 || code < 0x20 || (code >= 0x7f && code < 0xa0))
+            out_ += escaped(length == 0 ? static_cast<std::uint8_t>(text[0]) : code);
         else
             out_ += text.substr(0, length);
         text.remove_prefix(length == 0 ? 1 : length);
