@@ -145,7 +145,8 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     peer.link.answered(beat.probe.number);
     update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
-    peer.least_round_trip = std::min(peer.least_round_trip, peer.round_trip);
+    const Duration queued = peer.round_trip - peer.least_round_trip;
+    peer.least_round_trip = std::min(peer.round_trip, peer.least_round_trip + queued / kAnswersToForget);
     if (beat.released) peer.granted.release(beat.probe.number);
     if (beat.lease_ms != 0) {
         const bool has_time = peer.held.until() > now + config_.timeout / 2;

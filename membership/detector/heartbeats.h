@@ -96,6 +96,8 @@ private:
     static constexpr std::int64_t kRenewalsWithin = 16;
     // A probe out of turn waits so many times as long as the last round trip has spent in queues.
     static constexpr std::int64_t kBackOff = 4;
+    // A delay that has lasted for some multiples of so many answers is taken for the length of the path.
+    static constexpr std::int64_t kAnswersToForget = 64;
 
     Duration round() const { return config_.timeout / kRoundsPerLease; }
     std::uint64_t needed() const { return needed_.votes != 0 ? needed_.votes : config_.needed; }

@@ -46,7 +46,7 @@ struct Peer {
 
     LinkMonitor link;
     Duration round_trip;                      // of the last answer
-    Duration least_round_trip = seconds(60);  // of all answers
+    Duration least_round_trip = seconds(60);  // of the recent answers
     Report report;
     HeldLease held;
     GrantedLease granted;

@@ -112,5 +112,17 @@ TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
     for (const auto& [node, count] : probes) EXPECT_LE(count, 32) << node;
 }
 
+// With the back-off it would be one probe in a round.
+TEST_F(ManyPeers, APathThatStaysLongerIsNotTakenForAQueue) {
+    form(kCount / 2 + 1);
+    delay = milliseconds(100);
+    pass(kTimeout * 30);
+    silent = 7;
+    pass(kRound * 3);
+    probes.clear();
+    pass(kRound * 2);
+    EXPECT_GE(probes[7], 12);
+}
+
 }  // namespace
 }  // namespace motet::detector
