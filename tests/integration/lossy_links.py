@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Links that lose packets: a bad first link costs no member while the second is sound, and long frames get through.
 
-lossy_links.py [udps knet passive rr]: long frames over these transports, a bad first link in these modes of knet."""
+lossy_links.py [udps knet passive rr pings]: long frames over these transports, a bad first link in these modes of knet, its pings."""
 from __future__ import annotations
 
 import os
@@ -27,6 +27,23 @@ def first_link(checks: Checks, mode: str = "passive", percent: int = 50) -> None
         time.sleep(6)  # well beyond token + consensus
         checks.steady(f"{mode}: nobody loses a member or quorum", not upsets(witnesses, began), upsets(witnesses, began)[:5])
         checks.that(f"{mode}: the log tells of it", cluster.node(1).wait_log("packets to or from node 3 get lost again and again", 30))
+
+
+def pings(checks: Checks) -> None:
+    """At the usual pace two lost pings take a link down. Three nodes of many run."""
+    with Cluster("m" * 24, transport="knet", token=2400, token_coefficient=0, start=False) as cluster:
+        for node in cluster.nodes[:3]:
+            node.start()
+        first = cluster.node(1)
+
+        def sent(peer: int) -> int:
+            return first.links()[peer, 0]["tx_ping_packets"]
+
+        wait_for("the links", lambda: all(first.links().get((peer, 0), {}).get("connected") for peer in (2, 3)), 20)
+        lose(cluster, [Loss(3, 1, 25)])
+        sound, lossy = sent(2), sent(3)
+        wait_for("a lead of the lossy link", lambda: sent(3) - lossy > sent(2) - sound + 12, 60)
+        checks.that("a link that is down is not pinged like a lossy one", sent(4) < sent(3), (sent(4), sent(3)))
 
 
 def long_frames(checks: Checks, transport: str) -> None:
@@ -57,7 +74,7 @@ def main() -> None:
     parts = {"udps": lambda: long_frames(checks, "udps")}
     if has_knet():
         parts |= {"knet": lambda: long_frames(checks, "knet"), "passive": lambda: first_link(checks)}
-        parts |= {"rr": lambda: first_link(checks, "rr", 90)}
+        parts |= {"rr": lambda: first_link(checks, "rr", 90), "pings": lambda: pings(checks)}
     for name in sys.argv[1:] or [name for name in parts if name != "rr"]:
         parts[name]()
     checks.end()

@@ -28,7 +28,8 @@ namespace {
 
 constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
-constexpr Duration kFastestPing = milliseconds(20), kPingPerNode = milliseconds(25);     // many nodes must not drown in pings of all
+// Many nodes must not drown in pings. After a start or a split most links of the cluster connect at once; few are lossy at once.
+constexpr Duration kFastestPing = milliseconds(20), kConnectingPerNode = milliseconds(25), kLossyPerNode = milliseconds(3);
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
 constexpr std::uint8_t kPolicies[] = {KNET_LINK_POLICY_PASSIVE, KNET_LINK_POLICY_ACTIVE, KNET_LINK_POLICY_RR};
 
@@ -336,10 +337,12 @@ Status Handle::set_parameters(const KnetConfig& config) {
     return Done{};
 }
 
-void Handle::hurry(const KnetConfig& config, NodeId node, std::uint8_t n, bool on) {
+void Handle::set_pace(const KnetConfig& config, NodeId node, std::uint8_t n, Pace pace) {
+    const bool on = pace != Pace::usual;
     const KnetLink& link = config.links[n];
     const auto id = static_cast<knet_node_id_t>(node);
-    const Duration quick = std::max(kFastestPing, kPingPerNode * static_cast<std::int64_t>(config.nodes.size()));
+    const Duration per_node = pace == Pace::lossy ? kLossyPerNode : kConnectingPerNode;
+    const Duration quick = std::max(kFastestPing, per_node * static_cast<std::int64_t>(config.nodes.size()));
     const Duration interval = on ? std::min(quick, link.ping_interval) : link.ping_interval;
     (void)knet_link_set_ping_timers(handle_, id, n, interval.ms(), link.ping_timeout.ms(), link.ping_precision);
     (void)knet_link_set_pong_count(handle_, id, n, on ? std::uint8_t{1} : link.pong_count);

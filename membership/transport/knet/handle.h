@@ -29,8 +29,9 @@ public:
     // Takes a configured link away and makes it again.
     Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
     void set_mode(NodeId node, KnetConfig::Mode mode);
-    // Until a peer is reached, its link is tried as often as libknet can, and one answer is enough; then the configured timers count.
-    void hurry(const KnetConfig& config, NodeId node, std::uint8_t link, bool on);
+    // How often a link is pinged: as configured; or more often, and one answer brings it up.
+    enum class Pace : std::uint8_t { usual, connecting, lossy };
+    void set_pace(const KnetConfig& config, NodeId node, std::uint8_t link, Pace pace);
     // Whether data is sent to this node at all: a link is up, and its path is measured.
     bool reaches(NodeId node) const;
     // Whether that has changed for somebody since the last call, and what is readable then.

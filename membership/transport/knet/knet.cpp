@@ -156,12 +156,13 @@ private:
     Guard guard_;
     std::vector<LinkWatch> watches_;
     std::vector<LinkState> links_;
-    std::vector<bool> hurried_;         // for each link: it has the timers of one that is down
+    std::vector<Handle::Pace> paces_;   // of each link
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
     bool stalled_ = false, reopened_ = false;
     std::size_t packet_max_ = 0;
     PathSearch paths_;
+    std::ptrdiff_t measured_ = 0;       // links, at the last look
     Instant unused_since_ = kNever;     // some link is up and gets no frames
     Instant renewed_{};
     struct Way {
@@ -198,7 +199,7 @@ void Knet::watch_links() {
     handle_.notes().watch(addresses);
     links_.clear();
     for (const LinkWatch& watch : watches_) links_.push_back(watch.state());
-    hurried_.assign(watches_.size(), false);
+    paces_.assign(watches_.size(), Handle::Pace::usual);
     next_sample_ = 0;
 }
 
@@ -341,11 +342,12 @@ void Knet::sample(std::size_t index, Instant now) {
     state.carries = state.connected && handle_.reaches(state.peer);
     // Not while paths are being measured: a change of timers would begin that anew. At the usual pace two lost pings take a link
     // down, so one that loses some is asked often too.
-    const bool sound = state.connected && state.loss_permille == 0;
-    if (hurried_[index] ? sound && state.carries && now - state.changed > kYoung : !sound) {
-        hurried_[index] = !hurried_[index];
-        handle_.hurry(config_, state.peer, static_cast<std::uint8_t>(state.link), hurried_[index]);
-    }
+    using enum Handle::Pace;
+    Handle::Pace pace = paces_[index];
+    if (!state.connected) pace = connecting;
+    else if (state.carries && state.loss_permille != 0) pace = lossy;
+    else if (state.carries && now - state.changed > kYoung) pace = usual;
+    if (std::exchange(paces_[index], pace) != pace) handle_.set_pace(config_, state.peer, static_cast<std::uint8_t>(state.link), pace);
     links_[index] = state;
     std::uint64_t all = 0;
     for (const LinkState& l : links_)
@@ -373,9 +375,10 @@ void Knet::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
     // Before a link is measured libknet cuts data to what every path takes. One that is set up anew is down for a moment.
-    const bool cut_off = now - renewed_ < kUnusedMax * 2 || std::any_of(links_.begin(), links_.end(), [](const LinkState& link) {
-        return link.connected && link.mtu <= PathSearch::kSmallest;
-    });
+    // It measures one link after the other, so that many of them wait for a while although nothing is wrong.
+    const auto measured = std::ranges::count_if(links_, [](const LinkState& link) { return link.connected && link.mtu > PathSearch::kSmallest; });
+    const bool advances = measured > std::exchange(measured_, measured);
+    const bool cut_off = now - renewed_ < kUnusedMax * 2 || (!advances && measured < std::ranges::count(links_, true, &LinkState::connected));
     const PathSearch::Step step = paths_.on_time(cut_off, stalled, now);
     if (step.changed) handle_.limit_packets(paths_.limit());
     // A limit counts only when the running measurement has ended, which on such a path takes hours.
@@ -395,7 +398,7 @@ void Knet::renew_unused_links(Instant now) {
     for (std::size_t i = 0; i < links_.size(); ++i) {
         if (!unused(links_[i])) continue;
         MOTET_LOG(notice, "link %u to node %u is set up anew: libknet has failed to measure its path", links_[i].link, links_[i].peer);
-        hurried_[i] = false;
+        paces_[i] = Handle::Pace::usual;
         if (const Status renewed = handle_.renew_link(config_, links_[i].peer, static_cast<std::uint8_t>(links_[i].link)); !renewed)
             MOTET_LOG(error, "%s", renewed.error().text.c_str());
     }
