@@ -65,6 +65,7 @@ Instant Path::ping_due() const {
 void Path::used(std::size_t size, wire::FrameRole role, Instant now) {
     const bool large = size > PathMtu::kLeast;
     const bool lost = role == wire::FrameRole::probe && std::exchange(heartbeat_out_, true);
+    pings_ += counts_heartbeats_ && role == wire::FrameRole::probe;
     large_ |= large;
     used_ |= settings_.sole ? large : lost || role == wire::FrameRole::totem;
     if (!lost || !up_) return;
@@ -75,6 +76,7 @@ void Path::used(std::size_t size, wire::FrameRole role, Instant now) {
 // With the default times the next answer comes a little later than the next ping would go.
 void Path::heartbeat_answered(Instant now) {
     heartbeat_out_ = false;
+    answers_ += std::exchange(counts_heartbeats_, settings_.sole);
     if (settings_.sole && now >= suspected_until_) confirmed_until_ = now + settings_.interval * 5 / 4;
 }
 
@@ -85,6 +87,7 @@ void Path::set(const Settings& settings) {
     }
     settings_ = settings;
     if (!settings.sole) confirmed_until_ = {};
+    counts_heartbeats_ &= settings.sole;
 }
 
 std::uint64_t Path::pings() const {
@@ -207,7 +210,7 @@ void Path::excuse(Duration pause) {
 void Path::begin(Instant now) {
     resting_ = false;
     ask_now(now);
-    waiting_ = failed_ = false;
+    waiting_ = failed_ = counts_heartbeats_ = false;
     row_ = 0;
     probe_size_ = 0;
     changed_ = now;

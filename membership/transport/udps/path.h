@@ -105,7 +105,7 @@ public:
     std::uint32_t ups() const { return ups_; }
     std::uint32_t downs() const { return downs_; }
     // Those that are as small as they can be: what is lost of the others says nothing of the path. While it is up,
-    // those that may still be under way are left out.
+    // those that may still be under way are left out. Heartbeats that stand in for pings count as such.
     std::uint64_t pings() const;
     std::uint64_t answers() const { return answers_; }
 
@@ -126,7 +126,8 @@ private:
     PathMtu mtu_;
     bool resting_ = true;  // until begin(): the peer could not open a ping
     bool up_ = false, used_ = false, large_ = false;
-    bool heartbeat_out_ = false;  // the last one has no answer yet
+    bool heartbeat_out_ = false;      // the last one has no answer yet
+    bool counts_heartbeats_ = false;  // it is the only path, and this process of the peer answers them
     Instant confirmed_until_{}, suspected_until_{};
     bool waiting_ = false;  // a ping is without an answer, the oldest since
     bool failed_ = false;   // and none was answered since

@@ -169,16 +169,32 @@ TEST(Path, StaysUpWhenItsNumbersWrap) {
 }
 
 // A minute of heartbeats at the default pace, of which every n-th is lost; how many pings went with them.
-std::uint64_t pings_beside_heartbeats(bool sole, int lose_every) {
-    Path path({.most = PathMtu::kUsual, .sole = sole});
+std::uint64_t pings_beside_heartbeats(Path& path, int lose_every) {
+    std::uint64_t pings = 0;
     Instant now = Instant{} + seconds(10);
     path.begin(now);
     for (int tick = 0; tick < 2400; ++tick, now = now + milliseconds(25)) {
         if (tick % 33 == 0) path.used(100, wire::FrameRole::probe, now);
         if (tick % 33 == 0 && (tick / 33 + 1) % lose_every != 0) path.heartbeat_answered(now);
-        while (const auto due = path.due(now)) path.on_answer(due->number, due->size, now);
+        while (const auto due = path.due(now)) {
+            pings += due->size == 0;
+            path.on_answer(due->number, due->size, now);
+        }
     }
-    return path.pings();
+    return pings;
+}
+
+std::uint64_t pings_beside_heartbeats(bool sole, int lose_every) {
+    Path path({.most = PathMtu::kUsual, .sole = sole});
+    return pings_beside_heartbeats(path, lose_every);
+}
+
+// The figures of loss and of silence follow from these counts.
+TEST(Path, TheOnlyOneCountsItsHeartbeats) {
+    Path path({.most = PathMtu::kUsual, .sole = true});
+    const std::uint64_t pings = pings_beside_heartbeats(path, 20);
+    EXPECT_EQ(path.pings(), pings + 72);
+    EXPECT_EQ(path.pings() - path.answers(), 3U);
 }
 
 TEST(Path, TheOnlyOneIsHardlyPingedWhileHeartbeatsAreAnswered) {
