@@ -88,6 +88,13 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
 void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
     peer.report.has_ours = beat.has_reachable;
     if (!beat.reachable || (peer.report.digest != 0 && *beat.reachable == peer.report.reachable)) return;
+    // The few probes at rest can all pass a link that loses half of them, and the peer will rely on this node's report.
+    for (const NodeId node : peer.report.reachable) {
+        const auto lost = std::ranges::binary_search(*beat.reachable, node) ? peers_.end() : peers_.find(node);
+        if (lost == peers_.end()) continue;
+        lost->second.link.suspect();
+        deadline_ = std::min(deadline_, probe_due(lost->second));
+    }
     peer.report.reachable = *beat.reachable;
     peer.report.digest = wire::digest(*beat.reachable);
 }
@@ -194,9 +201,11 @@ Instant Heartbeats::probe_due(const Peer& peer) const {
     // At most four probes are under way at a time, or a long link would look like one that loses them.
     const Duration quick = std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
     const Instant soon = last + std::max(quick, std::min(peer.round_trip / 4, round()));
-    // Where the last probe had to wait, in this node, the network or the peer, more of them would make it worse.
-    const Instant paced = last + std::min((peer.round_trip - peer.least_round_trip) * kBackOff, round());
-    const Instant due = std::max(paced, peer.urgent ? last + kCoalesce : in_doubt_due(peer, soon));
+    // Where the last probe had to wait, in this node, the network or the peer, news at once would make it worse. A link in
+    // doubt keeps its pace: it is judged by a count of probes, and the others rely on the time that this takes.
+    const Instant news =
+        last + std::max(kCoalesce, std::min((peer.round_trip - peer.least_round_trip) * kBackOff, round()));
+    const Instant due = std::min(peer.urgent ? news : kNever, in_doubt_due(peer, soon));
     const bool lease_runs_out = peer.held.until() > last && peer.held.until() < last + config_.timeout / 2;
     return lease_runs_out ? std::min(due, soon) : due;
 }

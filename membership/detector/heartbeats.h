@@ -94,7 +94,7 @@ private:
     static constexpr Duration kCoalesce = milliseconds(2);
     // The renewals of a round reach the worker in one table, if they come within this part of the round.
     static constexpr std::int64_t kRenewalsWithin = 16;
-    // A probe out of turn waits so many times as long as the last round trip has spent in queues.
+    // A probe with news waits so many times as long as the last round trip has spent in queues.
     static constexpr std::int64_t kBackOff = 4;
     // A delay that has lasted for some multiples of so many answers is taken for the length of the path.
     static constexpr std::int64_t kAnswersToForget = 64;
@@ -103,7 +103,7 @@ private:
     std::uint64_t needed() const { return needed_.votes != 0 ? needed_.votes : config_.needed; }
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
-    static void take_list(Peer& peer, const wire::Heartbeat& beat);
+    void take_list(Peer& peer, const wire::Heartbeat& beat);
     void update_reachable(NodeId node, const Peer& peer);
     bool on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
     bool on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);

@@ -19,8 +19,6 @@ std::uint64_t LinkMonitor::probe(Instant now) {
 void LinkMonitor::answered(std::uint64_t number) {
     MOTET_ASSERT(awaits(number));
     streak_ = number == answered_ + 1 ? std::min(streak_ + 1, kCleanStreak) : 1;
-    if (streak_ == 1) after_outage_ = number - answered_ > kOutage;
-    if (after_outage_ && streak_ == kStreakAfterOutage) streak_ = kCleanStreak;
     answered_ = number;
     score_ = std::max(score_ - kPerAnswer, 0);
     if (score_ == 0 || streak_ == kCleanStreak) {

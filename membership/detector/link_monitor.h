@@ -17,6 +17,8 @@ public:
     // Whether this is the number of a probe that is later than all that have been answered.
     bool awaits(std::uint64_t number) const { return number > answered_ && number <= sent_; }
     void answered(std::uint64_t number);
+    // Another node has found its link to this peer bad. This one is watched as after a loss.
+    void suspect() { streak_ = good_ ? 0 : streak_; }
 
     std::uint64_t sent() const { return sent_; }
     Instant sent_at() const { return sent_at_; }
@@ -24,7 +26,8 @@ public:
     bool good() const { return good_; }
     // Good, or working at the moment. A lone answer among many losses does not make a link usable.
     bool usable() const { return good_ || streak_ >= kUsableStreak; }
-    bool in_doubt() const { return score_ > 0; }
+    // A probe is unanswered, or one of the very last ones was lost.
+    bool in_doubt() const { return score_ > 0 || streak_ < std::min<std::uint64_t>(answered_, kDoubtStreak); }
     // It has lost one of its last probes.
     bool suspected() const { return streak_ < std::min<std::uint64_t>(answered_, kCleanStreak); }
     bool saturated() const { return score_ == kScoreMax; }
@@ -41,14 +44,12 @@ private:
     static constexpr int kPerProbe = 13, kPerAnswer = 20;
     static constexpr int kScoreSuspect = 100, kScoreFailing = 260, kScoreMax = 300;
     // So many answers in a row end an outage at once. A link that loses half its packets does that once in 2^25 probes.
-    static constexpr std::uint32_t kCleanStreak = 24, kUsableStreak = 2;
-    // So many are enough behind an outage of so many probes. No steady loss brings both about more often than that.
-    static constexpr std::uint32_t kStreakAfterOutage = 8, kOutage = 32;
+    static constexpr std::uint32_t kCleanStreak = 24, kDoubtStreak = 6, kUsableStreak = 2;
 
     std::uint64_t sent_ = 0, answered_ = 0;  // answered_ <= sent_
     int score_ = 0;                          // 0 to kScoreMax
     std::uint32_t streak_ = 0;
-    bool good_ = false, after_outage_ = false;
+    bool good_ = false;
     Instant sent_at_, troubled_since_ = kNever, unusable_since_ = kNever;
 };
 

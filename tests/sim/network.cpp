@@ -42,7 +42,7 @@ void Network::arrive(NodeId from, NodeId to, const Frame& frame, Instant sent) {
     Duration delay = microseconds(profile_.delay_us) + Duration{static_cast<std::int64_t>(chance_.below(profile_.jitter_us * 1000ull))};
     const bool late = chance_.per_million(profile_.reorder);
     if (late) delay = delay + Duration{static_cast<std::int64_t>(chance_.below(profile_.reorder_us * 1000ull))};
-    Instant when = sent + delay;
+    Instant when = sent + delay + microseconds(link(from, to).lag_us);
     if (profile_.fifo && !late) {
         Link& l = link(from, to);
         if (when < l.last) when = l.last;
@@ -81,6 +81,11 @@ void Network::set_mtu(NodeId from, NodeId to, std::uint32_t bytes) {
         if (to == 0 || to == n) link(from, n).mtu = bytes;
 }
 
+void Network::set_lag(NodeId from, NodeId to, std::uint32_t us) {
+    for (NodeId n = 1; n <= nodes_; ++n)
+        if (to == 0 || to == n) link(from, n).lag_us = us;
+}
+
 void Network::set_deaf(NodeId node, bool deaf) {
     if (node <= nodes_) deaf_[node] = deaf;
 }
@@ -98,7 +103,7 @@ void Network::heal() {
     if (two_links_) two_links_->heal(queue_.now());
     deaf_.assign(deaf_.size(), false);
     for (auto& c : component_) c = 0;
-    for (Link& l : links_) l.cut = false, l.loss = l.mtu = 0;
+    for (Link& l : links_) l.cut = false, l.loss = l.mtu = l.lag_us = 0;
     profile_.duplicate = profile_.reorder = profile_.mbit = 0;
 }
 

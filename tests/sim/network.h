@@ -27,6 +27,7 @@ public:
     void set_loss(NodeId from, NodeId to, std::uint32_t per_million);   // to 0: all
     void set_deaf(NodeId node, bool deaf);
     void set_mtu(NodeId from, NodeId to, std::uint32_t bytes);          // to 0: all; 0 bytes: no limit
+    void set_lag(NodeId from, NodeId to, std::uint32_t us);             // to 0: all
     void heal();    // also takes loss, duplication and reordering away
     bool is_dead(NodeId from, NodeId to);
     // Frames of every kind pass, but for at most so many in a million.
@@ -37,7 +38,7 @@ public:
 private:
     struct Link {
         bool cut = false;
-        std::uint32_t loss = 0, mtu = 0;
+        std::uint32_t loss = 0, mtu = 0, lag_us = 0;
         Instant last{};
         Instant port_free{};    // a queue for each sender, since only the holder of the token sends much
     };

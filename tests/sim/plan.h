@@ -28,6 +28,7 @@ enum class Act : std::uint8_t {
     starve,          // node, a: a frame takes it so many microseconds, in a plan with processors; 0: as long as the others
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
+    lag,             // node -> other (0: all), a: frames wait so many microseconds in a queue that others fill
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
     replace_membership,  // node, a: the membership process dies; so many microseconds later another serves the worker
     new_key,         // node: all nodes have a new key in their files, and this one reloads

@@ -472,6 +472,7 @@ void World::take_step(const Step& step) {
     case Act::slow: at(step.node).worker_delay_us_ = step.a == 0 ? plan_.worker_delay_us : static_cast<std::uint32_t>(step.a); break;
     case Act::starve: at(step.node).starved_us_ = static_cast<std::uint32_t>(step.a); break;
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
+    case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;
     case Act::replace_membership: replace_membership(at(step.node), microseconds(static_cast<std::int64_t>(step.a))); break;

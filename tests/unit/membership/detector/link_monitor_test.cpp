@@ -45,7 +45,7 @@ TEST(LinkMonitor, ADeadLinkFailsFromItsFirstLostProbeOn) {
     EXPECT_EQ(link.monitor.lossy_since(), first);
 }
 
-TEST(LinkMonitor, AfterAnOutageItIsUsableWithTheSecondAnswerAndGoodWithThe8th) {
+TEST(LinkMonitor, AfterAnOutageItIsUsableWithTheSecondAnswerAndGoodWithThe24th) {
     Link link;
     link.probe(500, false);
     link.probe(1, true);
@@ -53,18 +53,7 @@ TEST(LinkMonitor, AfterAnOutageItIsUsableWithTheSecondAnswerAndGoodWithThe8th) {
     link.probe(1, true);
     EXPECT_TRUE(link.monitor.usable());
     EXPECT_EQ(link.monitor.lossy_since(), kNever);
-    link.probe(5, true);
-    EXPECT_FALSE(link.monitor.good());
-    link.probe(1, true);
-    EXPECT_TRUE(link.monitor.good());
-}
-
-TEST(LinkMonitor, AFurtherLossAfterAnOutageAsksFor24Answers) {
-    Link link;
-    link.probe(500, false);
-    link.probe(7, true);
-    link.probe(1, false);
-    link.probe(23, true);
+    link.probe(21, true);
     EXPECT_FALSE(link.monitor.good());
     link.probe(1, true);
     EXPECT_TRUE(link.monitor.good());

@@ -102,27 +102,36 @@ TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
     EXPECT_LE(probes[8], 3);
 }
 
-// Without the back-off it would be eight probes in a round.
-TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
+TEST_F(ManyPeers, ALinkInDoubtKeepsItsPaceBehindAQueue) {
     form(kCount / 2 + 1);
     delay = milliseconds(100);
     pass(kTimeout);
-    probes.clear();
-    pass(kTimeout);
-    for (const auto& [node, count] : probes) EXPECT_LE(count, 32) << node;
-}
-
-// With the back-off it would be one probe in a round.
-TEST_F(ManyPeers, APathThatStaysLongerIsNotTakenForAQueue) {
-    form(kCount / 2 + 1);
-    delay = milliseconds(100);
-    pass(kTimeout * 30);
     silent = 7;
     pass(kRound * 3);
     probes.clear();
     pass(kRound * 2);
-    EXPECT_GE(probes[7], 12);
+    EXPECT_GE(probes[7], 16);
 }
+
+// How long it takes after a cut until the link is good again, if a frame is under way for 4 ms.
+class ManyPeersAndAHeal : public ManyPeers {
+public:
+    Duration heal(Duration delayed_for) {
+        form(kCount / 2 + 1);
+        delay = milliseconds(4);
+        pass(delayed_for);
+        silent = 7;
+        pass(kTimeout / 2);
+        silent = 0;
+        const Instant began = now;
+        while (!nodes[0].peers().at(7).link.good() && now < began + kTimeout) pass(milliseconds(1));
+        return now - began;
+    }
+};
+
+TEST_F(ManyPeersAndAHeal, LateAnswersSlowTheProofOfALinkDown) { EXPECT_GT(heal(kRound * 2), milliseconds(500)); }
+
+TEST_F(ManyPeersAndAHeal, APathThatStaysLongerIsNotTakenForAQueue) { EXPECT_LT(heal(kTimeout * 30), milliseconds(300)); }
 
 }  // namespace
 }  // namespace motet::detector
