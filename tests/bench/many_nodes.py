@@ -61,7 +61,7 @@ def at_rest(cluster: Cluster, network: Namespaces) -> dict[str, float]:
     return {
         "ms/s": (processor_ns(pids) - used) / 1e6 / share,
         "kB/s": (bytes_sent(network) - sent) / 1e3 / share,
-        "MiB": sum(map(memory_kib, pids)) / 1024 / cluster.n,
+        "MiB": sum(map(memory_kib, filter(alive, pids))) / 1024 / cluster.n,
     }
 
 
