@@ -165,6 +165,7 @@ private:
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<Processor> processors_;
+    Instant healed_at_{};       // at the last event before the plan's end
     std::vector<Client> clients_;
     std::map<std::uint32_t, std::uint32_t> client_of_;    // conn -> index
     std::vector<std::uint32_t> waiting_steps_;

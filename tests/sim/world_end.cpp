@@ -12,6 +12,7 @@ void World::finish() {
     promises_.healed(Instant{} + microseconds(plan_.end_us));
     waiting_steps_.clear();
     network_.heal();
+    healed_at_ = queue_.now();
     disturb();
     trace("healed: the cluster must become one ring");
     for (const auto& n : nodes_) {
@@ -129,7 +130,7 @@ bool World::converged(std::string* why) {
             *why = name + " has not announced its ring";
         } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {
                        const detector::LinkMonitor& link = each.second.link;
-                       const bool good = link.good() && link.troubled_since() >= Instant{} + microseconds(plan_.end_us);
+                       const bool good = link.good() && link.troubled_since() >= healed_at_;
                        return !each.second.member || (good && each.second.held.unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
