@@ -30,6 +30,7 @@ constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
 // Many nodes must not drown in pings. After a start or a split most links of the cluster connect at once; few are lossy at once.
 constexpr Duration kFastestPing = milliseconds(20), kConnectingPerNode = milliseconds(25), kLossyPerNode = milliseconds(3);
+constexpr Duration kLossyTimeout = milliseconds(1500);      // seven pings at libknet's fastest pace
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
 constexpr std::uint8_t kPolicies[] = {KNET_LINK_POLICY_PASSIVE, KNET_LINK_POLICY_ACTIVE, KNET_LINK_POLICY_RR};
 
@@ -344,7 +345,10 @@ void Handle::set_pace(const KnetConfig& config, NodeId node, std::uint8_t n, Pac
     const Duration per_node = pace == Pace::lossy ? kLossyPerNode : kConnectingPerNode;
     const Duration quick = std::max(kFastestPing, per_node * static_cast<std::int64_t>(config.nodes.size()));
     const Duration interval = on ? std::min(quick, link.ping_interval) : link.ping_interval;
-    (void)knet_link_set_ping_timers(handle_, id, n, interval.ms(), link.ping_timeout.ms(), link.ping_precision);
+    // To take the only link to a node down would turn the loss of some frames into the loss of all.
+    const bool sole = std::ranges::count_if(config.find(node)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
+    const Duration timeout = pace == Pace::lossy && sole ? std::max(link.ping_timeout, kLossyTimeout) : link.ping_timeout;
+    (void)knet_link_set_ping_timers(handle_, id, n, interval.ms(), timeout.ms(), link.ping_precision);
     (void)knet_link_set_pong_count(handle_, id, n, on ? std::uint8_t{1} : link.pong_count);
 }
 

@@ -39,6 +39,7 @@ constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in 
 constexpr Duration kOtherLinesPer = seconds(60);
 constexpr Duration kTellIntrudersEvery = seconds(60);
 constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
+constexpr Duration kFlap = seconds(2);              // a link that went down less long ago may just have lost a ping
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
 
 // libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
@@ -344,7 +345,7 @@ void Knet::sample(std::size_t index, Instant now) {
     // down, so one that loses some is asked often too.
     using enum Handle::Pace;
     Handle::Pace pace = paces_[index];
-    if (!state.connected) pace = connecting;
+    if (!state.connected) pace = state.up_count != 0 && now - state.changed < kFlap ? lossy : connecting;
     else if (state.carries && state.loss_permille != 0) pace = lossy;
     else if (state.carries && now - state.changed > kYoung) pace = usual;
     if (std::exchange(paces_[index], pace) != pace) handle_.set_pace(config_, state.peer, static_cast<std::uint8_t>(state.link), pace);
