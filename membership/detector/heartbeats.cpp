@@ -152,6 +152,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     peer.link.answered(beat.probe.number);
     update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
+    peer.awaited_since = now;
     const Duration queued = peer.round_trip - peer.least_round_trip;
     peer.least_round_trip = std::min(peer.round_trip, peer.least_round_trip + queued / kAnswersToForget);
     if (beat.released) peer.granted.release(beat.probe.number);
@@ -215,6 +216,8 @@ Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
     // A ring may be waiting for this node to give its lease back.
     if (!peer.member && peer.granted.until() > last) return soon;
     if (!peer.link.in_doubt()) return peer.link.suspected() ? next_multiple(last, round() / 2) : kNever;
+    // A late answer is not a lost one. To ask again before it is overdue would keep the queue full that makes it late.
+    if (!peer.link.has_lost()) return std::max(soon, peer.awaited_since + std::min(peer.round_trip * 2, round()));
     if (peer.considered() && peer.heartbeats) return soon;
     return peer.link.saturated() ? next_multiple(last, std::min(round(), config_.merge)) : soon;
 }
@@ -225,6 +228,7 @@ void Heartbeats::schedule() {
 }
 
 void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
+    if (!peer.link.awaits(peer.link.sent())) peer.awaited_since = now;
     wire::Heartbeat beat;
     beat.probe = {session_, peer.link.probe(now), now};
     update_reachable(to, peer);

@@ -27,7 +27,8 @@ public:
     // Good, or working at the moment. A lone answer among many losses does not make a link usable.
     bool usable() const { return good_ || streak_ >= kUsableStreak; }
     // A probe is unanswered, or one of the very last ones was lost.
-    bool in_doubt() const { return score_ > 0 || streak_ < std::min<std::uint64_t>(answered_, kDoubtStreak); }
+    bool in_doubt() const { return score_ > 0 || has_lost(); }
+    bool has_lost() const { return streak_ < std::min<std::uint64_t>(answered_, kDoubtStreak); }
     // It has lost one of its last probes.
     bool suspected() const { return streak_ < std::min<std::uint64_t>(answered_, kCleanStreak); }
     bool saturated() const { return score_ == kScoreMax; }

@@ -47,6 +47,7 @@ struct Peer {
     LinkMonitor link;
     Duration round_trip;                      // of the last answer
     Duration least_round_trip = seconds(60);  // of the recent answers
+    Instant awaited_since;                    // the last answer, or the first probe after it if none was under way
     Report report;
     HeldLease held;
     GrantedLease granted;
