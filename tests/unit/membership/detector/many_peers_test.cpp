@@ -102,6 +102,16 @@ TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
     EXPECT_LE(probes[8], 3);
 }
 
+// If each late answer raised doubt, it would be eight probes in a round.
+TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
+    form(kCount / 2 + 1);
+    delay = milliseconds(100);
+    pass(kTimeout);
+    probes.clear();
+    pass(kTimeout);
+    for (const auto& [node, count] : probes) EXPECT_LE(count, 16) << node;
+}
+
 TEST_F(ManyPeers, ALinkInDoubtKeepsItsPaceBehindAQueue) {
     form(kCount / 2 + 1);
     delay = milliseconds(100);
