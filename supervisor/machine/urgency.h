@@ -32,7 +32,7 @@ public:
         last_ = waits;
         known_ = true;
         if (realtime_) {
-            if (now < until_) return false;
+            if (now < until_ || mean_ >= kLong) return false;   // who waits even now has real-time rivals, and would starve
             realtime_ = long_before_ = false;
             return true;
         }

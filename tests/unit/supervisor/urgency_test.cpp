@@ -63,6 +63,14 @@ TEST(Urgency, WhatWasBeforeTheFirstLookDoesNotCount) {
     EXPECT_FALSE(m.urgency.realtime());
 }
 
+TEST(Urgency, DoesNotEndWhileItWaitsEvenSo) {
+    Machine m;
+    m.second(Duration{});
+    ASSERT_TRUE(m.second(milliseconds(80)));
+    for (int i = 0; i < 100; ++i) EXPECT_FALSE(m.second(milliseconds(5)));
+    EXPECT_EQ(m.seconds_until_ordinary(microseconds(1)), 1);
+}
+
 TEST(Urgency, LastsAMinuteAndLongerEachTimeThatItIsNeededAgainSoon) {
     Machine m;
     m.second(Duration{});
