@@ -89,6 +89,8 @@ void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
     peer.report.has_ours = beat.has_reachable;
     if (!beat.reachable || (peer.report.digest != 0 && *beat.reachable == peer.report.reachable)) return;
     // The few probes at rest can all pass a link that loses half of them, and the peer will rely on this node's report.
+    // What a peer has lost while it was cut off, or with its last process, says nothing of the others.
+    if (!peer.link.good()) peer.report.reachable.clear();
     for (const NodeId node : peer.report.reachable) {
         const auto lost = std::ranges::binary_search(*beat.reachable, node) ? peers_.end() : peers_.find(node);
         if (lost == peers_.end()) continue;
@@ -145,6 +147,8 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         peer.last_probe = 0;
         peer.urgent = true;
         peer.held.peer_restarted();
+        peer.report.reachable.clear();
+        peer.report.digest = 0;
         // The silence between two processes says nothing of the link.
         if (peer.considered()) peer.considered_since = now;
     }
@@ -163,7 +167,12 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     }
     // A link that works again proves that within milliseconds.
     peer.urgent |= !peer.link.good();
-    if (peer.link.good() && !was_good) tell_non_members();
+    if (peer.link.good() && !was_good) {
+        // After a split many links come back together, and the last of them brings the news of all.
+        const auto proving = [](const auto& each) { return each.second.link.usable() && !each.second.link.good(); };
+        peer.urgent |= !peer.member;
+        if (std::ranges::none_of(peers_, proving)) tell_non_members();
+    }
     return true;
 }
 
@@ -216,10 +225,13 @@ Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
     // A ring may be waiting for this node to give its lease back.
     if (!peer.member && peer.granted.until() > last) return soon;
     if (!peer.link.in_doubt()) return peer.link.suspected() ? next_multiple(last, round() / 2) : kNever;
-    // A late answer is not a lost one. To ask again before it is overdue would keep the queue full that makes it late.
-    if (!peer.link.has_lost()) return std::max(soon, peer.awaited_since + std::min(peer.round_trip * 2, round()));
-    if (peer.considered() && peer.heartbeats) return soon;
-    return peer.link.saturated() ? next_multiple(last, std::min(round(), config_.merge)) : soon;
+    if (peer.link.saturated() && !(peer.considered() && peer.heartbeats))
+        return next_multiple(last, std::min(round(), config_.merge));
+    if (peer.link.has_lost()) return soon;
+    // A late answer is not a lost one. To ask again before it is overdue would keep the queue full that makes it late. A
+    // stall makes all answers late at once, so the more peers a node has, the longer it waits.
+    const Duration stall = round() * static_cast<std::int64_t>(peers_.size()) / kPeersToWaitARound;
+    return std::max(soon, peer.awaited_since + std::min(std::max(peer.round_trip * 2, stall), round()));
 }
 
 void Heartbeats::schedule() {

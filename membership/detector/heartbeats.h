@@ -96,6 +96,8 @@ private:
     static constexpr std::int64_t kRenewalsWithin = 16;
     // A probe with news waits so many times as long as the last round trip has spent in queues.
     static constexpr std::int64_t kBackOff = 4;
+    // With so many peers an answer is overdue only after a round.
+    static constexpr std::int64_t kPeersToWaitARound = 32;
     // A delay that has lasted for some multiples of so many answers is taken for the length of the path.
     static constexpr std::int64_t kAnswersToForget = 64;
 

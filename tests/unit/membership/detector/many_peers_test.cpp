@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <memory>
 #include <numeric>
 
 #include "membership/detector/heartbeats.h"
@@ -110,6 +111,41 @@ TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
     probes.clear();
     pass(kTimeout);
     for (const auto& [node, count] : probes) EXPECT_LE(count, 16) << node;
+}
+
+TEST_F(ManyPeers, NorDoesAStallOfLessThanARound) {
+    form(kCount / 2 + 1);
+    delay = kRound * 2 / 5;
+    pass(kRound * 2);
+    for (const auto& [node, count] : probes) EXPECT_LE(count, 2) << node;
+}
+
+TEST_F(ManyPeers, ANodeThatWasNeverHeardIsProbedNoMoreThanTotemLooksForIt) {
+    silent = 7;
+    form(kCount / 2 + 1);
+    pass(seconds(10));
+    EXPECT_LE(probes[7], 51);
+}
+
+TEST_F(ManyPeers, WhatAPeerHasLostWhileItWasCutOffRaisesNoSuspicion) {
+    form(kCount / 2 + 1);
+    silent = 7;
+    pass(kTimeout / 2);
+    ASSERT_FALSE(nodes[6].peers().at(8).link.good());
+    silent = 0;
+    probes.clear();
+    pass(kRound * 4);
+    EXPECT_LE(probes[8], 3);
+}
+
+TEST_F(ManyPeers, NorDoesTheEmptyListOfANewProcess) {
+    form(kCount / 2 + 1);
+    Config config{7, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), {}, kCount / 2 + 1};
+    for (NodeId id = 1; id <= kCount; ++id) config.nodes[id] = 1;
+    std::destroy_at(&nodes[6]);
+    std::construct_at(&nodes[6], config, 107, 1, *this);
+    pass(kRound * 4);
+    EXPECT_LE(probes[8], 3);
 }
 
 TEST_F(ManyPeers, ALinkInDoubtKeepsItsPaceBehindAQueue) {
