@@ -103,7 +103,7 @@ transport::KnetConfig knet_config(const config::TotemSettings& s) {
     const config::KnetSettings& k = s.knet;
     for (std::size_t i = 0; i < config::kLinksMax; ++i) {
         const config::KnetLinkSettings& l = k.links[i];
-        c.links[i] = {.port = l.port, .priority = l.priority, .pong_count = l.pong_count, .ping_interval = l.ping_interval,
+        c.links[i] = {.port = l.port, .priority = l.priority, .ping_interval = l.ping_interval,
                       .ping_timeout = l.ping_timeout, .ping_precision = l.ping_precision};
     }
     c.mode = k.link_mode == config::LinkMode::active ? transport::KnetConfig::Mode::active

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Links that lose packets: a bad first link costs no member while the second is sound, and long frames get through.
 
-lossy_links.py [udps knet passive rr pings]: long frames over these transports, a bad first link in these modes of knet, its pings."""
+lossy_links.py [udps knet passive rr only]: long frames over these transports, a bad first link in these modes of knet, its only link."""
 from __future__ import annotations
 
 import os
 import shutil
 import sys
 import time
+from typing import Any
 
 from harness import Checks, Cluster, Member, check_traffic, has_knet, need_namespaces, skip, wait_for
 from harness.losses import Loss, lose, single_packets
@@ -29,21 +30,20 @@ def first_link(checks: Checks, mode: str = "passive", percent: int = 50) -> None
         checks.that(f"{mode}: the log tells of it", cluster.node(1).wait_log("packets to or from node 3 get lost again and again", 30))
 
 
-def pings(checks: Checks) -> None:
-    """At the usual pace two lost pings take a link down. Three nodes of many run."""
-    with Cluster("m" * 24, transport="knet", token=2400, token_coefficient=0, start=False) as cluster:
-        for node in cluster.nodes[:3]:
-            node.start()
-        first = cluster.node(1)
+def only_link(checks: Checks) -> None:
+    """libknet would drop all frames for a link that has lost two pings."""
+    with Cluster("mm", transport="knet", ping="1000/2000") as cluster:
 
-        def sent(peer: int) -> int:
-            return first.links()[peer, 0]["tx_ping_packets"]
+        def link() -> dict[str, Any]:
+            return cluster.node(1).links()[2, 0]
 
-        wait_for("the links", lambda: all(first.links().get((peer, 0), {}).get("connected") for peer in (2, 3)), 20)
-        lose(cluster, [Loss(3, 1, 25)])
-        sound, lossy = sent(2), sent(3)
-        wait_for("a lead of the lossy link", lambda: sent(3) - lossy > sent(2) - sound + 12, 60)
-        checks.that("a link that is down is not pinged like a lossy one", sent(4) < sent(3), (sent(4), sent(3)))
+        time.sleep(11)  # libknet is patient with a young link
+        before = link()
+        lose(cluster, [Loss(2, 1)])
+        wait_for("the report", lambda: not link()["connected"], 20)
+        down = link()
+        wait_for("frames over a link that is reported as down", lambda: link()["tx_data_packets"] > down["tx_data_packets"] + 10, 3)
+        checks.that("the outage is counted", down["down_count"] == before["down_count"] + 1, (before, down))
 
 
 def long_frames(checks: Checks, transport: str) -> None:
@@ -74,7 +74,7 @@ def main() -> None:
     parts = {"udps": lambda: long_frames(checks, "udps")}
     if has_knet():
         parts |= {"knet": lambda: long_frames(checks, "knet"), "passive": lambda: first_link(checks)}
-        parts |= {"rr": lambda: first_link(checks, "rr", 90), "pings": lambda: pings(checks)}
+        parts |= {"rr": lambda: first_link(checks, "rr", 90), "only": lambda: only_link(checks)}
     for name in sys.argv[1:] or [name for name in parts if name != "rr"]:
         parts[name]()
     checks.end()

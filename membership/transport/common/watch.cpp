@@ -75,7 +75,7 @@ std::string LinkWatch::describe(Cause cause, Instant now) const {
 }
 
 void LinkWatch::measure_loss(const LinkSample& sample, Instant now) {
-    if (sample.connected && !state_.connected) slots_ = next_slot_ = 0;     // what nobody was there to answer is not lost
+    if (sample.connected && !state_.connected) slots_ = next_slot_ = state_.loss_permille = 0;     // what nobody was there to answer is not lost
     if (slots_ > 0 && now < slot_due_) {
         const Pings& oldest = history_[slots_ < kLossSlots ? 0 : next_slot_];
         const std::uint64_t sent = sample.pings_sent - std::min(oldest.sent, sample.pings_sent);

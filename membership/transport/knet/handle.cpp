@@ -28,9 +28,10 @@ namespace {
 
 constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
-// Many nodes must not drown in pings. After a start or a split most links of the cluster connect at once; few are lossy at once.
-constexpr Duration kFastestPing = milliseconds(20), kConnectingPerNode = milliseconds(25), kLossyPerNode = milliseconds(3);
-constexpr Duration kLossyTimeout = milliseconds(1500);      // seven pings at libknet's fastest pace
+// Many nodes must not drown in pings: after a start or a split most links of the cluster connect at once.
+constexpr Duration kFastestPing = milliseconds(20), kEagerPerNode = milliseconds(25);
+constexpr Duration kTick = milliseconds(200);       // libknet sends a ping up to so much later than it is due
+constexpr std::int64_t kSolePings = 5;              // lost in a row, before libknet gives up the only link to a node
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
 constexpr std::uint8_t kPolicies[] = {KNET_LINK_POLICY_PASSIVE, KNET_LINK_POLICY_ACTIVE, KNET_LINK_POLICY_RR};
 
@@ -284,9 +285,8 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
 Status Handle::enable_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     const auto id = static_cast<knet_node_id_t>(node);
     const KnetLink& link = config.links[n];
-    if (knet_link_set_ping_timers(handle_, id, n, link.ping_interval.ms(), link.ping_timeout.ms(), link.ping_precision) != 0)
-        return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
-    if (knet_link_set_pong_count(handle_, id, n, link.pong_count) != 0) return failed("knet_pong_count");
+    if (!set_timers(config, node, n, link.ping_interval)) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
     if (knet_link_set_enable(handle_, id, n, 1) != 0) return failed("enabling a link");
     return Done{};
@@ -338,18 +338,18 @@ Status Handle::set_parameters(const KnetConfig& config) {
     return Done{};
 }
 
-void Handle::set_pace(const KnetConfig& config, NodeId node, std::uint8_t n, Pace pace) {
-    const bool on = pace != Pace::usual;
+void Handle::set_eager(const KnetConfig& config, NodeId node, std::uint8_t n, bool on) {
+    const Duration usual = config.links[n].ping_interval;
+    const Duration quick = std::max(kFastestPing, kEagerPerNode * static_cast<std::int64_t>(config.nodes.size()));
+    // A change waits for all of libknet's threads, and ends the measurement of paths.
+    if (quick < usual) (void)set_timers(config, node, n, on ? quick : usual);
+}
+
+// libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
+bool Handle::set_timers(const KnetConfig& config, NodeId node, std::uint8_t n, Duration interval) {
     const KnetLink& link = config.links[n];
-    const auto id = static_cast<knet_node_id_t>(node);
-    const Duration per_node = pace == Pace::lossy ? kLossyPerNode : kConnectingPerNode;
-    const Duration quick = std::max(kFastestPing, per_node * static_cast<std::int64_t>(config.nodes.size()));
-    const Duration interval = on ? std::min(quick, link.ping_interval) : link.ping_interval;
-    // To take the only link to a node down would turn the loss of some frames into the loss of all.
-    const bool sole = std::ranges::count_if(config.find(node)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
-    const Duration timeout = pace == Pace::lossy && sole ? std::max(link.ping_timeout, kLossyTimeout) : link.ping_timeout;
-    (void)knet_link_set_ping_timers(handle_, id, n, interval.ms(), timeout.ms(), link.ping_precision);
-    (void)knet_link_set_pong_count(handle_, id, n, on ? std::uint8_t{1} : link.pong_count);
+    const Duration timeout = std::max(link.ping_timeout, config.find(node)->has_one_link() ? (link.ping_interval + kTick) * kSolePings : Duration{});
+    return knet_link_set_ping_timers(handle_, static_cast<knet_node_id_t>(node), n, interval.ms(), timeout.ms(), link.ping_precision) == 0;
 }
 
 bool Handle::reaches(NodeId node) const {

@@ -29,9 +29,8 @@ public:
     // Takes a configured link away and makes it again.
     Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
     void set_mode(NodeId node, KnetConfig::Mode mode);
-    // How often a link is pinged: as configured; or more often, and one answer brings it up.
-    enum class Pace : std::uint8_t { usual, connecting, lossy };
-    void set_pace(const KnetConfig& config, NodeId node, std::uint8_t link, Pace pace);
+    // Whether a link is pinged more often than configured, so that it comes up sooner.
+    void set_eager(const KnetConfig& config, NodeId node, std::uint8_t link, bool on);
     // Whether data is sent to this node at all: a link is up, and its path is measured.
     bool reaches(NodeId node) const;
     // Whether that has changed for somebody since the last call, and what is readable then.
@@ -56,6 +55,7 @@ private:
     static void tell_change(void* changes, std::uint16_t node, std::uint8_t, std::uint8_t, std::uint8_t);
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
     Status enable_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    bool set_timers(const KnetConfig& config, NodeId node, std::uint8_t link, Duration interval);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);
     void load_crypto_models(const Crypto& in_use);

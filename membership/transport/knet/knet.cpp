@@ -39,7 +39,6 @@ constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in 
 constexpr Duration kOtherLinesPer = seconds(60);
 constexpr Duration kTellIntrudersEvery = seconds(60);
 constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
-constexpr Duration kFlap = seconds(2);              // a link that went down less long ago may just have lost a ping
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
 
 // libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
@@ -73,7 +72,9 @@ public:
     void multicast(ByteView frame) override {
         if (!deserted_) enqueue(frame, 0);
     }
-    void unicast(NodeId to, ByteView frame) override { enqueue(frame, to); }
+    void unicast(NodeId to, ByteView frame) override {
+        if (std::ranges::any_of(links_, [to](const LinkState& link) { return link.peer == to && link.carries; })) enqueue(frame, to);
+    }
     void flush() override;
     std::span<const int> descriptors() const override { return descriptors_; }
     Received receive(const std::function<void(ByteView)>& handler) override;
@@ -157,13 +158,12 @@ private:
     Guard guard_;
     std::vector<LinkWatch> watches_;
     std::vector<LinkState> links_;
-    std::vector<Handle::Pace> paces_;   // of each link
+    std::vector<bool> eager_;           // of each link
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
     bool stalled_ = false, reopened_ = false;
     std::size_t packet_max_ = 0;
     PathSearch paths_;
-    std::ptrdiff_t measured_ = 0;       // links, at the last look
     Instant unused_since_ = kNever;     // some link is up and gets no frames
     Instant renewed_{};
     struct Way {
@@ -200,7 +200,7 @@ void Knet::watch_links() {
     handle_.notes().watch(addresses);
     links_.clear();
     for (const LinkWatch& watch : watches_) links_.push_back(watch.state());
-    paces_.assign(watches_.size(), Handle::Pace::usual);
+    eager_.assign(watches_.size(), false);
     next_sample_ = 0;
 }
 
@@ -320,8 +320,6 @@ void Knet::sample(std::size_t index, Instant now) {
     state.latency_min_us = s.latency_min == UINT32_MAX ? 0 : s.latency_min;
     state.latency_max_us = s.latency_max;
     state.latency_samples = s.latency_samples;
-    state.up_count = s.up_count;
-    state.down_count = s.down_count;
     state.kinds[0] = {s.rx_data_packets, s.rx_data_bytes, s.tx_data_packets, s.tx_data_bytes, s.tx_data_errors, s.tx_data_retries};
     state.kinds[1] = {s.rx_ping_packets, s.rx_ping_bytes, s.tx_ping_packets, s.tx_ping_bytes, s.tx_ping_errors, s.tx_ping_retries};
     state.kinds[2] = {s.rx_pong_packets, s.rx_pong_bytes, s.tx_pong_packets, s.tx_pong_bytes, s.tx_pong_errors, s.tx_pong_retries};
@@ -330,8 +328,12 @@ void Knet::sample(std::size_t index, Instant now) {
     const std::uint64_t errors = std::uint64_t{s.tx_data_errors} + s.tx_ping_errors + s.tx_pong_errors;
     const auto seen = seen_.peers.find(state.address);
     const NoteReader::OfAddress notes = seen == seen_.peers.end() ? NoteReader::OfAddress{} : seen->second;
+    // libknet keeps the only link to a node for longer (Handle::set_timers). It is reported as down in the configured time.
+    const Duration unanswered = now - Instant{status.pong_last.tv_sec * seconds(1).ns + status.pong_last.tv_nsec};
+    const bool overdue = unanswered >= config_.links[state.link].ping_timeout && config_.find(state.peer)->has_one_link();
+    const bool was_connected = state.connected;
     const auto line = watch.on_sample({.enabled = status.enabled != 0,
-                                       .connected = status.connected != 0,
+                                       .connected = status.connected != 0 && !overdue,
                                        .pings_sent = s.tx_ping_packets,
                                        .pings_received = s.rx_ping_packets,
                                        .pongs_received = s.rx_pong_packets,
@@ -340,15 +342,14 @@ void Knet::sample(std::size_t index, Instant now) {
                                        .unauthenticated = notes.unauthenticated},
                                       now);
     if (line) log::write(line->level, "%s", line->text.c_str());
-    state.carries = state.connected && handle_.reaches(state.peer);
-    // Not while paths are being measured: a change of timers would begin that anew. At the usual pace two lost pings take a link
-    // down, so one that loses some is asked often too.
-    using enum Handle::Pace;
-    Handle::Pace pace = paces_[index];
-    if (!state.connected) pace = state.up_count != 0 && now - state.changed < kFlap ? lossy : connecting;
-    else if (state.carries && state.loss_permille != 0) pace = lossy;
-    else if (state.carries && now - state.changed > kYoung) pace = usual;
-    if (std::exchange(paces_[index], pace) != pace) handle_.set_pace(config_, state.peer, static_cast<std::uint8_t>(state.link), pace);
+    if (state.connected != was_connected) ++(state.connected ? state.up_count : state.down_count);
+    state.up_count = std::max(state.up_count, s.up_count);
+    state.down_count = std::max(state.down_count, s.down_count);
+    state.carries = status.connected != 0 && handle_.reaches(state.peer);
+    // Not while paths are being measured: a change of timers would begin that anew.
+    const bool eager = status.connected == 0 || (eager_[index] && !(state.carries && now - state.changed > kYoung));
+    if (eager != eager_[index]) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
+    eager_[index] = eager;
     links_[index] = state;
     std::uint64_t all = 0;
     for (const LinkState& l : links_)
@@ -376,15 +377,15 @@ void Knet::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
     // Before a link is measured libknet cuts data to what every path takes. One that is set up anew is down for a moment.
-    // It measures one link after the other, so that many of them wait for a while although nothing is wrong.
-    const auto measured = std::ranges::count_if(links_, [](const LinkState& link) { return link.connected && link.mtu > PathSearch::kSmallest; });
-    const bool advances = measured > std::exchange(measured_, measured);
-    const bool cut_off = now - renewed_ < kUnusedMax * 2 || (!advances && measured < std::ranges::count(links_, true, &LinkState::connected));
-    const PathSearch::Step step = paths_.on_time(cut_off, stalled, now);
-    if (step.changed) handle_.limit_packets(paths_.limit());
-    // A limit counts only when the running measurement has ended, which on such a path takes hours.
-    if (step.restart || step.changed) handle_.restart_path_measurement(config_);
-    if (step.changed && paths_.limit() != 0)
+    const auto unmeasured = [](const LinkState& link) { return link.connected && link.mtu <= PathSearch::kSmallest; };
+    const bool cut_off = now - renewed_ < kUnusedMax * 2 || std::ranges::any_of(links_, unmeasured);
+    const PathSearch::Step step = paths_.on_time(cut_off, stalled, now, links_.size());
+    if (!step.restart && !step.changed) return;
+    // Also without a limit: that has all links measured again, and libknet takes a late answer for a sign of a narrow path.
+    handle_.limit_packets(paths_.limit());
+    // It counts only when the running measurement has ended, which on such a path takes hours.
+    handle_.restart_path_measurement(config_);
+    if (paths_.limit() != 0)
         MOTET_LOG(warning, "a path drops large packets without a word, or many of all sizes; packets of %u bytes are used for a while. "
                   "Set the MTU of the interface, or totem.knet_mtu, to what the path takes", paths_.limit());
 }
@@ -394,12 +395,14 @@ void Knet::search_paths(Instant now) {
 void Knet::renew_unused_links(Instant now) {
     const auto unused = [](const LinkState& link) { return link.connected && !link.carries; };
     unused_since_ = std::ranges::any_of(links_, unused) ? std::min(unused_since_, now) : kNever;
-    if (unused_since_ == kNever || now - unused_since_ < kUnusedMax) return;
+    if (unused_since_ == kNever || now - unused_since_ < kUnusedMax / 2) return;
+    // Or a measurement waits for an answer, and holds the lock that libknet needs to take the link into use.
+    if (now - unused_since_ < kUnusedMax * 2) return handle_.restart_path_measurement(config_);
     unused_since_ = kNever;
     for (std::size_t i = 0; i < links_.size(); ++i) {
         if (!unused(links_[i])) continue;
         MOTET_LOG(notice, "link %u to node %u is set up anew: libknet has failed to measure its path", links_[i].link, links_[i].peer);
-        paces_[i] = Handle::Pace::usual;
+        eager_[i] = false;
         if (const Status renewed = handle_.renew_link(config_, links_[i].peer, static_cast<std::uint8_t>(links_[i].link)); !renewed)
             MOTET_LOG(error, "%s", renewed.error().text.c_str());
     }

@@ -8,6 +8,7 @@
 //
 // Links always have both addresses: a link that learns its peer's address from packets ("dynamic") is never configured.
 #pragma once
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <memory>
@@ -25,7 +26,7 @@ inline constexpr std::size_t kKnetLinksMax = 8;
 
 struct KnetLink {
     std::uint16_t port = 5405;          // of both ends
-    std::uint8_t priority = 1, pong_count = 2;
+    std::uint8_t priority = 1;
     Duration ping_interval = milliseconds(750), ping_timeout = milliseconds(1500);
     std::uint32_t ping_precision = 2048;
 };
@@ -33,6 +34,8 @@ struct KnetLink {
 struct KnetNode {
     NodeId id = 0;
     std::array<std::string, kKnetLinksMax> addresses;   // numeric, by link; empty: not on this link
+
+    bool has_one_link() const { return std::ranges::count_if(addresses, [](const std::string& address) { return !address.empty(); }) == 1; }
 };
 
 struct KnetConfig {

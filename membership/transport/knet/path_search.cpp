@@ -6,12 +6,13 @@ namespace motet::transport {
 namespace {
 
 constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path is then measured at once
+constexpr Duration kPerLink = milliseconds(100);  // it measures one link after the other
 // The path may have been mended, or was only losing packets. Each further limit lasts twice as long.
 constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 
 }  // namespace
 
-PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now) {
+PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now, std::size_t links) {
     if (stalled && now - lowered_ > kMeasurement * 2) return lower(now);
     if (limit_ != 0) {
         if (now - lowered_ < lasts_) return {};
@@ -24,7 +25,7 @@ PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now) {
         return {};
     }
     waiting_since_ = std::min(waiting_since_, now);
-    if (now - waiting_since_ < kMeasurement) return {};
+    if (now - waiting_since_ < std::max(kMeasurement, kPerLink * static_cast<std::int64_t>(links))) return {};
     waiting_since_ = now;
     return ++restarts_ > kRestarts ? lower(now) : Step{.restart = true};
 }

@@ -2,6 +2,7 @@
 // packets without a word, for hours. Meanwhile it sends packets of the last size it knew. Here it is decided when it
 // has to start anew, and when it is told a small size instead.
 #pragma once
+#include <cstddef>
 #include <cstdint>
 
 #include "libs/base/time.h"
@@ -20,7 +21,7 @@ public:
         bool changed = false;  // limit() has
     };
     // `cut_off`: a peer answers pings, and its path is not measured. `stalled`: frames are sent again and again in vain.
-    Step on_time(bool cut_off, bool stalled, Instant now);
+    Step on_time(bool cut_off, bool stalled, Instant now, std::size_t links);
 
     // 0: libknet measures.
     std::uint32_t limit() const { return limit_; }

@@ -10,7 +10,7 @@ protected:
     void run(Duration span, bool cut_off, bool stalled) {
         for (const Instant end = now + span; now < end; now = now + milliseconds(250)) {
             const std::uint32_t before = search.limit();
-            const PathSearch::Step step = search.on_time(cut_off, stalled, now);
+            const PathSearch::Step step = search.on_time(cut_off, stalled, now, links);
             EXPECT_EQ(step.changed, search.limit() != before);
             restarts += step.restart ? 1 : 0;
         }
@@ -19,6 +19,7 @@ protected:
     PathSearch search;
     Instant now = Instant{} + seconds(1000);
     unsigned restarts = 0;
+    std::size_t links = 2;
 };
 
 TEST_F(PathSearchTest, AGoodPathIsLeftAlone) {
@@ -37,6 +38,14 @@ TEST_F(PathSearchTest, ALostAnswerCostsASecondAndNotMany) {
 
 TEST_F(PathSearchTest, APathThatIsNeverMeasuredGetsSmallPackets) {
     run(seconds(4), true, false);
+    EXPECT_EQ(search.limit(), PathSearch::kSmall);
+}
+
+TEST_F(PathSearchTest, ManyLinksGetMoreTime) {
+    links = 31;
+    run(seconds(3), true, false);
+    EXPECT_EQ(restarts, 0U);
+    run(seconds(8), true, false);
     EXPECT_EQ(search.limit(), PathSearch::kSmall);
 }
 
