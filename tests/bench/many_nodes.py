@@ -121,6 +121,8 @@ def main() -> int:
     runs: dict[tuple[int, str], list[dict[str, float]]] = {(size, engine): [] for size in options.nodes for engine in options.engines}
     for size in options.nodes:
         for engine in options.engines * options.turns:
+            if {} in runs[size, engine]:
+                continue  # it has formed no ring, and while it tries nothing else runs on the machine
             runs[size, engine].append(figures := {})
             try:
                 one_run(engine, size, figures)
