@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Links that lose packets: a bad first link costs no member while the second is sound, and long frames get through.
 
-lossy_links.py [udps knet passive rr only]: long frames over these transports, a bad first link in these modes of knet, its only link."""
+lossy_links.py [udps knet passive rr only restart]: long frames over these transports, a bad first link in these modes of knet,
+its only link, and a restart behind that."""
 from __future__ import annotations
 
 import os
@@ -10,7 +11,7 @@ import sys
 import time
 from typing import Any
 
-from harness import Checks, Cluster, Member, check_traffic, has_knet, need_namespaces, skip, wait_for
+from harness import Checks, Cluster, Member, check_traffic, has_knet, load, need_namespaces, skip, wait_for
 from harness.losses import Loss, lose, single_packets
 from harness.witness import Witness, upsets, wait_together
 
@@ -38,12 +39,28 @@ def only_link(checks: Checks) -> None:
             return cluster.node(1).links()[2, 0]
 
         time.sleep(11)  # libknet is patient with a young link
+        lose(cluster, [Loss(2, 1, 30)])
+        wait_for("the loss to be shown", lambda: link()["loss_permille"] > 0, 60)
         before = link()
         lose(cluster, [Loss(2, 1)])
         wait_for("the report", lambda: not link()["connected"], 20)
         down = link()
         wait_for("frames over a link that is reported as down", lambda: link()["tx_data_packets"] > down["tx_data_packets"] + 10, 3)
         checks.that("the outage is counted", down["down_count"] == before["down_count"] + 1, (before, down))
+
+
+def restart(checks: Checks) -> None:
+    """Node 1 keeps its link to node 3 up, and misses the pings by which libknet would notice the new process."""
+    with Cluster("mmm", transport="knet", token_coefficient=0) as cluster:
+        for member in load(cluster, "numbers", seconds=3):
+            member.finish()
+        cluster.node(3).kill()
+        lose(cluster, [Loss(3, 1)])
+        cluster.node(3).start()
+        wait_for("the link to node 2", lambda: cluster.node(3).links().get((2, 0), {}).get("tx_data_packets"), 20)
+        lose(cluster, [])
+        checks.that("the link is set up anew", cluster.node(1).wait_log("link 0 to node 3 is set up anew", 30), cluster.log_tails())
+        cluster.wait_members(3, seconds=30)
 
 
 def long_frames(checks: Checks, transport: str) -> None:
@@ -74,7 +91,7 @@ def main() -> None:
     parts = {"udps": lambda: long_frames(checks, "udps")}
     if has_knet():
         parts |= {"knet": lambda: long_frames(checks, "knet"), "passive": lambda: first_link(checks)}
-        parts |= {"rr": lambda: first_link(checks, "rr", 90), "only": lambda: only_link(checks)}
+        parts |= {"rr": lambda: first_link(checks, "rr", 90), "only": lambda: only_link(checks), "restart": lambda: restart(checks)}
     for name in sys.argv[1:] or [name for name in parts if name != "rr"]:
         parts[name]()
     checks.end()

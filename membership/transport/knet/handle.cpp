@@ -348,7 +348,7 @@ void Handle::set_eager(const KnetConfig& config, NodeId node, std::uint8_t n, bo
 // libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
 bool Handle::set_timers(const KnetConfig& config, NodeId node, std::uint8_t n, Duration interval) {
     const KnetLink& link = config.links[n];
-    const Duration timeout = std::max(link.ping_timeout, config.find(node)->has_one_link() ? (link.ping_interval + kTick) * kSolePings : Duration{});
+    const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
     return knet_link_set_ping_timers(handle_, static_cast<knet_node_id_t>(node), n, interval.ms(), timeout.ms(), link.ping_precision) == 0;
 }
 

@@ -24,6 +24,7 @@ extern "C" {
 #include "membership/transport/knet/handle.h"
 #include "membership/transport/knet/note_reader.h"
 #include "membership/transport/knet/path_search.h"
+#include "membership/transport/knet/stale_numbers.h"
 #include "membership/transport/common/watch.h"
 
 namespace motet::transport {
@@ -73,7 +74,7 @@ public:
         if (!deserted_) enqueue(frame, 0);
     }
     void unicast(NodeId to, ByteView frame) override {
-        if (std::ranges::any_of(links_, [to](const LinkState& link) { return link.peer == to && link.carries; })) enqueue(frame, to);
+        if (const auto found = reached_.find(to); found != reached_.end() && found->second) enqueue(frame, to);
     }
     void flush() override;
     std::span<const int> descriptors() const override { return descriptors_; }
@@ -95,6 +96,7 @@ public:
         end_detours(now);
         search_paths(now);
         renew_unused_links(now);
+        renew_stale_links(now);
         for (const std::string& line : send_errors_.due(now)) MOTET_LOG(warning, "%s", line.c_str());
         tell_intruders(now);
     }
@@ -144,6 +146,8 @@ private:
     void end_detours(Instant now);
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
+    void renew_stale_links(Instant now);
+    void renew_link(std::size_t index, const char* why, Instant now);
 
     struct Waiting {
         std::size_t offset, length;
@@ -158,7 +162,13 @@ private:
     Guard guard_;
     std::vector<LinkWatch> watches_;
     std::vector<LinkState> links_;
-    std::vector<bool> eager_;           // of each link
+    struct Sampled {
+        bool eager = false;
+        std::uint64_t packets = 0;      // received
+        Instant heard;                  // when that last grew
+    };
+    std::vector<Sampled> sampled_;      // of each link
+    std::map<NodeId, bool> reached_;
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
     bool stalled_ = false, reopened_ = false;
@@ -171,6 +181,8 @@ private:
         bool all_links = false;         // as libknet has it
     };
     std::map<NodeId, Way> ways_;
+    std::map<NodeId, StaleNumbers> stale_;
+    std::uint64_t duplicates_ = 0;      // at the last look
     std::size_t next_sample_ = 0;
     NoteReader::Seen seen_;
     SendErrors send_errors_;
@@ -200,7 +212,7 @@ void Knet::watch_links() {
     handle_.notes().watch(addresses);
     links_.clear();
     for (const LinkWatch& watch : watches_) links_.push_back(watch.state());
-    eager_.assign(watches_.size(), false);
+    sampled_.assign(watches_.size(), {});
     next_sample_ = 0;
 }
 
@@ -328,12 +340,15 @@ void Knet::sample(std::size_t index, Instant now) {
     const std::uint64_t errors = std::uint64_t{s.tx_data_errors} + s.tx_ping_errors + s.tx_pong_errors;
     const auto seen = seen_.peers.find(state.address);
     const NoteReader::OfAddress notes = seen == seen_.peers.end() ? NoteReader::OfAddress{} : seen->second;
-    // libknet keeps the only link to a node for longer (Handle::set_timers). It is reported as down in the configured time.
-    const Duration unanswered = now - Instant{status.pong_last.tv_sec * seconds(1).ns + status.pong_last.tv_nsec};
-    const bool overdue = unanswered >= config_.links[state.link].ping_timeout && config_.find(state.peer)->has_one_link();
+    // libknet keeps the only link to a node for longer (Handle::set_timers). Silence is reported in the configured time.
+    Sampled& sampled = sampled_[index];
+    const std::uint64_t packets = s.rx_data_packets + s.rx_ping_packets + s.rx_pong_packets;
+    if (std::exchange(sampled.packets, packets) != packets) sampled.heard = now;
+    const bool silent = config_.keeps_link(state.peer) && now - sampled.heard >= config_.links[state.link].ping_timeout;
+    if (silent && status.connected != 0) stale_[state.peer].trouble(now);
     const bool was_connected = state.connected;
     const auto line = watch.on_sample({.enabled = status.enabled != 0,
-                                       .connected = status.connected != 0 && !overdue,
+                                       .connected = status.connected != 0 && !silent,
                                        .pings_sent = s.tx_ping_packets,
                                        .pings_received = s.rx_ping_packets,
                                        .pongs_received = s.rx_pong_packets,
@@ -345,11 +360,11 @@ void Knet::sample(std::size_t index, Instant now) {
     if (state.connected != was_connected) ++(state.connected ? state.up_count : state.down_count);
     state.up_count = std::max(state.up_count, s.up_count);
     state.down_count = std::max(state.down_count, s.down_count);
-    state.carries = status.connected != 0 && handle_.reaches(state.peer);
+    reached_[state.peer] = handle_.reaches(state.peer);
+    state.carries = status.connected != 0 && reached_[state.peer];
     // Not while paths are being measured: a change of timers would begin that anew.
-    const bool eager = status.connected == 0 || (eager_[index] && !(state.carries && now - state.changed > kYoung));
-    if (eager != eager_[index]) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
-    eager_[index] = eager;
+    const bool eager = status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
+    if (std::exchange(sampled.eager, eager) != eager) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
     links_[index] = state;
     std::uint64_t all = 0;
     for (const LinkState& l : links_)
@@ -358,6 +373,7 @@ void Knet::sample(std::size_t index, Instant now) {
 }
 
 void Knet::doubt(NodeId peer, Instant now) {
+    stale_[peer].trouble(now);
     if (config_.mode == KnetConfig::Mode::active || std::ranges::count(links_, peer, &LinkState::peer) < 2) return;
     Way& way = ways_[peer];
     if (way.detour.doubt(now))
@@ -399,13 +415,23 @@ void Knet::renew_unused_links(Instant now) {
     // Or a measurement waits for an answer, and holds the lock that libknet needs to take the link into use.
     if (now - unused_since_ < kUnusedMax * 2) return handle_.restart_path_measurement(config_);
     unused_since_ = kNever;
-    for (std::size_t i = 0; i < links_.size(); ++i) {
-        if (!unused(links_[i])) continue;
-        MOTET_LOG(notice, "link %u to node %u is set up anew: libknet has failed to measure its path", links_[i].link, links_[i].peer);
-        eager_[i] = false;
-        if (const Status renewed = handle_.renew_link(config_, links_[i].peer, static_cast<std::uint8_t>(links_[i].link)); !renewed)
-            MOTET_LOG(error, "%s", renewed.error().text.c_str());
-    }
+    for (std::size_t i = 0; i < links_.size(); ++i)
+        if (unused(links_[i])) renew_link(i, "libknet has failed to measure its path", now);
+}
+
+void Knet::renew_stale_links(Instant now) {
+    if (seen_.rejected.duplicate == std::exchange(duplicates_, seen_.rejected.duplicate)) return;
+    for (std::size_t i = 0; i < links_.size(); ++i)
+        if (links_[i].carries && config_.keeps_link(links_[i].peer) && stale_[links_[i].peer].on_duplicates(now))
+            renew_link(i, "libknet takes packets for duplicates, as it can after a restart of that node", now);
+}
+
+void Knet::renew_link(std::size_t index, const char* why, Instant now) {
+    const LinkState& link = links_[index];
+    MOTET_LOG(notice, "link %u to node %u is set up anew: %s", link.link, link.peer, why);
+    sampled_[index] = {};
+    if (const Status renewed = handle_.renew_link(config_, link.peer, static_cast<std::uint8_t>(link.link)); !renewed)
+        MOTET_LOG(error, "%s", renewed.error().text.c_str());
     (void)put_guard();      // the socket of a link to the only peer is a new one
     reopened_ = true;
     renewed_ = now;

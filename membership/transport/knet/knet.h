@@ -34,8 +34,6 @@ struct KnetLink {
 struct KnetNode {
     NodeId id = 0;
     std::array<std::string, kKnetLinksMax> addresses;   // numeric, by link; empty: not on this link
-
-    bool has_one_link() const { return std::ranges::count_if(addresses, [](const std::string& address) { return !address.empty(); }) == 1; }
 };
 
 struct KnetConfig {
@@ -59,6 +57,11 @@ struct KnetConfig {
         for (const KnetNode& node : nodes)
             if (node.id == id) return &node;
         return nullptr;
+    }
+    // Whether it is the only link to this listed node, and stays in use while it is reported as down. In the mode `active` libknet does
+    // not tell of duplicates, which that depends on (StaleNumbers).
+    bool keeps_link(NodeId id) const {
+        return mode != Mode::active && std::ranges::count_if(find(id)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
     }
 };
 
