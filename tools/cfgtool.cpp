@@ -201,11 +201,14 @@ cs_error_t when_settled(Request request) {
 }
 
 int reload() {
-    const Limit limit(kTool, Limit::kPatience_ms, kDecision_ms);
     std::printf("Reloading corosync.conf...\n");
     std::fflush(stdout);
     Cfg cfg;
-    if (const int failed = cfg.need(true); failed != kOk) return failed;
+    {
+        const Limit limit(kTool);
+        if (const int failed = cfg.need(true); failed != kOk) return failed;
+    }
+    const Limit limit(kTool, Limit::kStall_ms, kDecision_ms);
     if (const std::string ignored = motet::tools::ignored_config(); !ignored.empty()) std::fprintf(stderr, "Warning: %s\n", ignored.c_str());
     const cs_error_t result = when_settled([&] { return corosync_cfg_reload_config(*cfg); });
     if (result != CS_OK) {
@@ -274,7 +277,7 @@ int shut_down(bool force) {
     std::fflush(stdout);
     const auto flags = force ? COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS : COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST;
     const cs_error_t result = when_settled([&] {
-        const Limit limit(kTool, Limit::kPatience_ms, kDecision_ms);
+        const Limit limit(kTool, Limit::kStall_ms, kDecision_ms);
         return corosync_cfg_try_shutdown(*cfg, flags);
     });
     // A veto is an answer, not a failure of the tool.

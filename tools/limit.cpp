@@ -3,6 +3,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -16,7 +17,19 @@ namespace {
 
 // A process publishes its page at least every second.
 constexpr std::int64_t kSilent_ms = 1300;
-constexpr int kAsk_ms = 400;   // of the supervisor
+
+// "motet-cpg has been silent for 2000 ms", of all processes that have been for `silent_ms`; "" if none has.
+std::string who_is_silent(int ask_ms, std::int64_t silent_ms) {
+    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "status", ask_ms);
+    if (!answer) return answer.error().text;
+    std::string out;
+    for (const auto& [name, section] : *answer) {
+        if (name == "supervisor" || (section.age_ms >= 0 && section.age_ms < silent_ms)) continue;
+        out += (out.empty() ? "" : ", ") + std::string("motet-") + name +
+               (section.age_ms < 0 ? " does not run" : " has been silent for " + std::to_string(section.age_ms) + " ms");
+    }
+    return out;
+}
 
 }  // namespace
 
@@ -26,7 +39,7 @@ std::string runtime_dir() {
 }
 
 std::string ignored_config() {
-    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "ignored-config", kAsk_ms);
+    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "ignored-config", Limit::kAsk_ms);
     return answer && answer->contains("warning") ? answer->at("warning").body : std::string();
 }
 
@@ -50,19 +63,7 @@ ReloadReport report_of_reload() {
     return out;
 }
 
-std::string who_is_silent(const std::string& runtime_dir, int limit_ms) {
-    const Result<ctl::Answer> answer = ctl::ask(runtime_dir, "status", limit_ms);
-    if (!answer) return answer.error().text;
-    std::string out;
-    for (const auto& [name, section] : *answer) {
-        if (name == "supervisor" || (section.age_ms >= 0 && section.age_ms < kSilent_ms)) continue;
-        out += (out.empty() ? "" : ", ") + std::string("motet-") + name +
-               (section.age_ms < 0 ? " does not run" : " has been silent for " + std::to_string(section.age_ms) + " ms");
-    }
-    return out;
-}
-
-Limit::Limit(std::string tool, int patience_ms, int most_ms) : tool_(std::move(tool)), thread_([this, patience_ms, most_ms] { watch(patience_ms, most_ms); }) {}
+Limit::Limit(std::string tool, int ask_ms, int most_ms) : tool_(std::move(tool)), thread_([this, ask_ms, most_ms] { watch(ask_ms, most_ms); }) {}
 
 Limit::~Limit() {
     {
@@ -73,15 +74,15 @@ Limit::~Limit() {
     thread_.join();
 }
 
-void Limit::watch(int patience_ms, int most_ms) {
+void Limit::watch(int ask_ms, int most_ms) {
     const auto begin = std::chrono::steady_clock::now();
     const auto passed = [&] { return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin).count(); };
-    for (int next_ms = patience_ms;; next_ms += 500) {
+    for (int next_ms = kPatience_ms;; next_ms += 500) {
         {
             std::unique_lock lock(mutex_);
             if (ended_.wait_until(lock, begin + std::chrono::milliseconds(next_ms), [this] { return over_; })) return;
         }
-        const std::string silent = who_is_silent(runtime_dir(), kAsk_ms);
+        const std::string silent = who_is_silent(ask_ms, next_ms >= most_ms ? kSilent_ms : std::min(next_ms, kStall_ms));
         const bool late = passed() >= most_ms;
         if (silent.empty() && !late) continue;
         const std::lock_guard lock(mutex_);

@@ -8,19 +8,19 @@
 
 namespace motet::tools {
 
-// From construction to destruction. `patience_ms`: after that, if some process is silent; after `most_ms` in any case. `tool`
-// stands before the line.
+// From construction to destruction. The time is up after `most_ms`. From kPatience_ms on it is also up if a process has been silent all
+// along or for kStall_ms, or the supervisor takes more than `ask_ms` to tell. `tool` stands before the line.
 class Limit {
 public:
-    static constexpr int kPatience_ms = 1800, kMost_ms = 2500;
+    static constexpr int kPatience_ms = 1800, kMost_ms = 2500, kAsk_ms = 400, kStall_ms = 10'000;
 
-    explicit Limit(std::string tool, int patience_ms = kPatience_ms, int most_ms = kMost_ms);
+    explicit Limit(std::string tool, int ask_ms = kAsk_ms, int most_ms = kMost_ms);
     ~Limit();
     Limit(const Limit&) = delete;
     Limit& operator=(const Limit&) = delete;
 
 private:
-    void watch(int patience_ms, int most_ms);
+    void watch(int ask_ms, int most_ms);
 
     const std::string tool_;
     std::mutex mutex_;
@@ -40,8 +40,5 @@ struct ReloadReport {
     std::string changes, warnings;
 };
 ReloadReport report_of_reload();
-
-// "motet-cpg has been silent for 2 s", of all processes that are; "" if none is.
-std::string who_is_silent(const std::string& runtime_dir, int limit_ms);
 
 }  // namespace motet::tools

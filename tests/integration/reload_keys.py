@@ -170,10 +170,14 @@ def while_a_ring_forms(checks):
         tool = one.client("corosync-cfgtool", "-R")
         tool.stdout.readline()  # it is about to ask
         time.sleep(0.5)
+        supervisor = one.pids()["motet"]
+        os.kill(supervisor, signal.SIGSTOP)  # as on an overloaded machine
+        time.sleep(2.5)
+        os.kill(supervisor, signal.SIGCONT)
         with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
             os.kill(worker, signal.SIGCONT)
         said = tool.communicate(timeout=60)
-        checks.that("corosync-cfgtool -R waits for a ring that is being formed", tool.returncode == 0, said)
+        checks.that("corosync-cfgtool -R waits for a ring that is being formed, and through a short stall of the supervisor", tool.returncode == 0, said)
 
 
 checks = Checks()
