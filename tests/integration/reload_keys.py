@@ -177,7 +177,8 @@ def while_a_ring_forms(checks):
         with contextlib.suppress(ProcessLookupError):  # the supervisor may have replaced it
             os.kill(worker, signal.SIGCONT)
         said = tool.communicate(timeout=60)
-        checks.that("corosync-cfgtool -R waits for a ring that is being formed, and through a short stall of the supervisor", tool.returncode == 0, said)
+        checks.that("corosync-cfgtool -R waits for a ring that is being formed, and through a short stall of the supervisor",
+                    tool.returncode == 0, said)
 
 
 checks = Checks()
