@@ -111,6 +111,20 @@ TEST(MotetctlWhy, QuorumDatesFromItsChangeAndEndsWithTheRun) {
     EXPECT_TRUE(has(explain({w}), "has NOT been quorate") && has(explain({w}), "It recorded no stop")) << explain({w});
 }
 
+TEST(MotetctlWhy, AWarningOfAStartIsNoSignOfACrash) {
+    History w = here();
+    w.events.clear();
+    const auto start = [&](std::int64_t time_ms) {
+        w.events.push_back(event(time_ms, "motet", "log", "not enforced here: namespaces"));
+        w.events.push_back(event(time_ms, "motet", "start", "motet 0.4.0 starts as node 1, configuration f"));
+    };
+    start(100'000);
+    EXPECT_FALSE(has(explain({w}), "was down")) << explain({w});
+    w.events.push_back(event(200'000, "motet", "stop", "stopped, exit code 0"));
+    start(230'000);
+    EXPECT_TRUE(has(explain({w}), "Motet was down here for 30 s")) << explain({w});
+}
+
 TEST(MotetctlWhy, TellsOfADisconnectedClient) {
     History w = here();
     w.events.push_back(

@@ -214,17 +214,18 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
     const auto end = [&](std::int64_t node, std::int64_t time_ms) {
         if (const auto found = open.extract(node)) out[found.mapped()].until_ms = time_ms;
     };
+    const Json* last = nullptr;  // no line of the log, since a start logs its warnings before its event
     for (std::size_t i = 0; i < here.events.size(); ++i) {
         const Json& event = here.events[i];
         const std::int64_t at = number_of(event, "time_ms");
         const std::string kind = text_of(event, "kind");
-        if (is_start(event) && i > 0) {
-            const Json& last = here.events[i - 1];
-            const bool orderly = text_of(last, "kind") == "stop";
-            out.push_back({number_of(last, "time_ms"), at, orderly ? "Motet was down here" : "Motet was down here at most",
-                           orderly ? causes(here, number_of(last, "time_ms") - kCauseAfterMs, 0)
+        if (is_start(event) && last != nullptr) {
+            const bool orderly = text_of(*last, "kind") == "stop";
+            out.push_back({number_of(*last, "time_ms"), at, orderly ? "Motet was down here" : "Motet was down here at most",
+                           orderly ? causes(here, number_of(*last, "time_ms") - kCauseAfterMs, 0)
                                    : "    It recorded no stop: it was killed, or the machine went down.\n"});
         }
+        if (kind != "log") last = &event;
         if (kind == "quorum" && flag_of(event, "quorate", false)) end(kQuorum, at);
         if (kind == "quorum" && !flag_of(event, "quorate", false))
             begin(kQuorum, {at, -1, "no quorum here", "    " + capital(text_of(event, "reason")) + ".\n"});
