@@ -120,7 +120,7 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     state_.unauthenticated = cause == Cause::unauthenticated;
     const std::string where = "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")";
     if (changed) state_.changed = now;
-    if (changed || cause != cause_) state_.cause = describe(cause, now);
+    if (changed || cause != cause_ || cause == Cause::silent) state_.cause = describe(cause, now);
     cause_ = cause;
     if (changed && sample.connected) {
         told_ = cause;

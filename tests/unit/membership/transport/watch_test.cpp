@@ -54,6 +54,7 @@ TEST(LinkWatch, ASilentPeerIsNamedAsSuch) {
     w.run(20, false, false, false);
     ASSERT_EQ(w.lines.size(), 2u);
     EXPECT_EQ(w.lines[1], "link 0 to node 3 (192.0.2.3) is down: nothing heard of node 3 for 1250 ms");
+    EXPECT_EQ(w.state().cause, "nothing heard of node 3 for 6000 ms");
     EXPECT_FALSE(w.state().one_way);
     EXPECT_GT(w.state().loss_permille, 400u);
 }
