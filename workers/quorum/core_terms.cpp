@@ -36,7 +36,7 @@ std::string first_difference(std::string_view own, NodeId node, std::string_view
     const auto here = settings_in(own), there = settings_in(theirs);
     const auto value = [](const auto& settings, std::string_view key) {
         const auto found = settings.find(key);
-        return std::string(found == settings.end() ? "not set" : found->second.substr(0, kShownMax));
+        return std::string(found == settings.end() ? "unset or the default" : found->second.substr(0, kShownMax));
     };
     const auto [a, b] = std::ranges::mismatch(here, there);
     if (a == here.end() && b == there.end()) return {};
@@ -247,7 +247,7 @@ std::vector<std::string> Comparison::troubles() const {
     for (const auto& [node, peer] : peers_) {
         if (out.size() == kTroublesMax) break;
         const std::string found = difference(terms_, node, peer.said.terms);
-        if (!found.empty()) out.push_back("the files differ: " + found + "; " + remedy(terms_, node, peer.said.terms));
+        if (!found.empty()) out.push_back("the settings differ: " + found + "; " + remedy(terms_, node, peer.said.terms));
     }
     return out;
 }

@@ -238,7 +238,8 @@ TEST(MissedChange, AnotherTimerIsATroubleAndCostsNoVote) {
     site.ring({1, 3});
     EXPECT_TRUE(site.quorate(1) && site.quorate(3));
     EXPECT_EQ(site.troubles(3),
-              "the files differ: totem.token is not set here and 5000 on node 1; node 1 has the newer file: run motetctl "
+              "the settings differ: totem.token is unset or the default here and 5000 on node 1; node 1 has the newer "
+              "file: run motetctl "
               "apply there\n");
 }
 
