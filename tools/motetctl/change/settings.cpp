@@ -84,10 +84,13 @@ std::string node_key(NodeId id, std::string_view name) {
 
 // An id that follows from the address stands as an empty text.
 Settings Settings::of(const config::Snapshot& snapshot) {
-    const std::vector<config::NodeSettings> listed = config::derive(snapshot).nodes;
+    const config::TotemSettings totem = config::derive(snapshot);
+    const std::vector<config::NodeSettings>& listed = totem.nodes;
     Settings out;
     for (const auto& [key, value] : snapshot.entries()) {
         if (key.starts_with("motet.") || key == config::kLocalPosition || key == "totem.key") continue;
+        // Every corosync.conf implies it, and it must not spread from there to the files of an encrypted cluster.
+        if (key == "allow_unencrypted" && totem.encrypted) continue;
         const auto part = of_a_node(key);
         if (!part) out.keys[key] = value;
         if (!part || part->first >= listed.size()) continue;

@@ -123,9 +123,10 @@ void Course::move_to_udps(Settings target) {
     }
     if (knet == nullptr) return;
     const config::TotemSettings totem = config::derive(knet->snapshot());
-    for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth", "allow_unencrypted"})
-        target.set(key, knet->get(key));
+    for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth"}) target.set(key, knet->get(key));
     Settings both = target;
+    both.set("allow_unencrypted", knet->get("allow_unencrypted"));
+    target.set("allow_unencrypted", "");
     both.set("totem.transport", "knet");
     both.set("totem.transport_next", "udps");
     target.set("totem.transport", "udps");

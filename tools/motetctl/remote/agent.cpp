@@ -137,6 +137,9 @@ Status Agent::look(Seen& seen) {
         seen.disk = seen.running ? read_configuration(*text, path_, seen.id, seen.loaded.nodes().size() == 2)
                                  : read_at_rest(*text, path_, true);
     if (good && !text && access(path_.c_str(), F_OK) == 0) good = text.error();
+    // A node that needs a key only after its restart has not read one yet, and will take that on its disk.
+    if (seen.running && seen.loaded.needs_key() && !seen.in_force.needs_key())
+        seen.key_in_force = seen.disk.key_fingerprint;
     // Users from uidgid.d are in force without being in the file.
     const auto whole = seen.file_changed ? compile(text_, path_, seen.id, Scrutiny::folder) : Error{""};
     for (const std::string& key :
