@@ -46,6 +46,7 @@ def grows(site: Site) -> None:
     three = ("a=10.9.0.1", "b=10.9.0.2", "c=10.9.0.3")
     refuses(site, 1, "cannot be reached", "create", "--start", "--dry-run", *three, "z=10.9.0.9")
     does(site, 1, "create", "--start", *three)
+    checks.that("a second create calls nothing new", "(new)" not in does(site, 1, "create", "--start", *three))
     health(site, 3, 0)
     site.edit(2, "nodelist:\n", "# the racks\nnodelist:\n")
     does(site, 2, "apply")
@@ -125,13 +126,34 @@ def restarts(site: Site) -> None:
         checks.that(f"all are {state}", [row["health"] for row in rows] == [state] * 3, rows)
 
 
+def two_syntaxes(site: Site) -> None:
+    """Corosync's syntax implies allow_unencrypted, which must not stay in any file after the move to udps."""
+    for cipher, digest in (("aes256", "sha256"), ("none", "none")):
+        site.wipe()
+        for n in (1, 2):
+            nodes = "".join(f"node {{\nnodeid: {i}\nring0_addr: 10.9.0.{i}\n}}\n" for i in (1, 2))
+            crypto = f"crypto_cipher: {cipher}\ncrypto_hash: {digest}\nkey: {'s' * 256}\n"
+            site.file(n).write_text(f"totem {{\nversion: 2\ncluster_name: old\ntransport: knet\n{crypto}}}\nnodelist {{\n{nodes}}}\n")
+        site.file(1).write_text(does(site, 1, "config", "convert", str(site.file(1))))
+        for n in (1, 2):
+            site.on(n)
+        site.wait_ring(1, 2)
+        site.edit(1, "transport: knet", "transport: udps")
+        said = does(site, 1, "apply", "--restart")
+        files = site.file(1).read_text() + site.file(2).read_text()
+        good = files.count("transport: udps") == 2 and "allow_unencrypted" not in files and "keeps its own" not in said
+        checks.that(f"from cipher {cipher} to udps, no file allows clear text", good and site.ring(2) == [1, 2], said + files)
+
+
 def shrinks(site: Site) -> None:
     (site.dir / "5" / "off").touch()
     steps = refuses(site, 1, "cannot be reached", "key", "rotate").stdout
     checks.that("without ssh the steps are printed", "scp -p" in steps and "systemctl reload motet" in steps, steps)
+    checks.that("with the key among the changes", "the key: a new one" in steps, steps)
     site.on(5, start=False)
     does(site, 5, "node", "remove", "e")
     checks.that("a pair has two_node", site.alike(1, 2) and "two_node: 1" in site.file(1).read_text() and not site.file(5).exists())
+    checks.that("a second removal says so", "e was removed before" in does(site, 1, "node", "remove", "--dry-run", "e"))
     checks.steady("quorum was never lost", site.losses(1) + site.losses(2) == [], site.losses(1) + site.losses(2))
 
     site.off(2)
@@ -189,6 +211,6 @@ def lists(site: Site) -> None:
 
 
 with Site(5) as machines:
-    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts):
+    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes):
         part(machines)
 checks.end()

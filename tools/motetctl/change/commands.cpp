@@ -99,8 +99,10 @@ int Terminal::end(const Verdict& verdict) const {
                  {"undone", verdict.kind == Verdict::Kind::undone}};
         out.update(lists_);
         std::puts(dumped(out).c_str());
+    } else if (verdict.kind == Verdict::Kind::done && verdict.error.empty() && lists_["done"].empty()) {
+        std::puts(lists_["missed"].empty() ? "Nothing to do." : "Nothing to do on the nodes that were reached.");
     } else if (verdict.error.empty()) {
-        std::puts(verdict.kind == Verdict::Kind::done && lists_["done"].empty() ? "Nothing to do." : kLast.at(kind));
+        std::puts(kLast.at(kind));
     } else {
         const std::string next = advice.empty() ? "" : " To go on:\n  " + change::joined(advice, "\nor\n  ");
         std::fprintf(stderr, "motetctl %s: %s\n%s%s\n", command_.c_str(), printable_lines(verdict.error).c_str(),

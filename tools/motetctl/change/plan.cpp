@@ -448,8 +448,12 @@ void Changes::plan() {
     plan_.nodes = survey_.machines_of(course_.back().settings);
     if (refuse()) {
         plan_.stages.push_back({.changes = differences(before_, course_[0].settings)});
+        if (course_[0].rotated && !creates_) plan_.stages.back().changes.emplace_back("the key: a new one");
         return;
     }
+    for (const std::string& word : request_.leaving)
+        if (!before_.node_called(word))
+            plan_.notes.push_back(word + " was removed before. The key is replaced again, in case that was interrupted.");
     if (!creates_) {
         present_ = survey_.ring();
         key_ = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;

@@ -87,6 +87,8 @@ Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice
 
 void Run::show() const {
     const auto reloads = std::ranges::count_if(plan_.stages, [](const Stage& stage) { return !stage.changes.empty(); });
+    // A new cluster has no settings to compare with, so all would be called new.
+    if (request_.action == Action::create && plan_.refusal.empty() && !has_work()) return;
     bool first = true;
     for (const Stage& stage : plan_.stages) {
         if (stage.changes.empty()) continue;
@@ -102,7 +104,8 @@ Verdict Run::refuse_outright() {
                                  ? std::vector<Reply>()
                                  : ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
         if (!written) return end(Kind::refused, plan_.refusal + "\n" + written.error().text);
-        console_.say(List::heading, "Without ssh, these are the steps (the files can travel in any way):");
+        console_.say(List::heading,
+                     "If the addresses are right, these steps need no ssh (the files can travel in any way):");
         for (const std::string& line : plan_.manual_steps) console_.say(List::steps, line);
     }
     return end(Kind::refused, plan_.refusal, plan_.advice);
@@ -332,7 +335,7 @@ void Run::tell_rest() {
         const bool device = !seen.loaded.get("quorum.device.model").empty() && !seen.device_votes && !seen.qdevice.active;
         if (!seen.reached())
             console_.say(List::missed, "Not reached: " + one.called() + ": " + seen.problem +
-                                           (services ? "" : "\nWhen it is back, run motetctl apply."));
+                                           (services ? "" : "\nWhen it can be reached, run motetctl apply."));
         else if (survey_[machine].stranger())
             console_.say(
                 List::missed,

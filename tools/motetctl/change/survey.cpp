@@ -230,8 +230,11 @@ void Survey::reach(Agents& agents) {
                                               ? "ssh " + calls[i].host + " leads to the machine " + reply.seen.host_name +
                                                     ", which does not have the address " + one.node.first_address()
                                               : reply.error;
-                if (std::ranges::count(causes[open[i]], cause) == 0) causes[open[i]].push_back(cause);
-                one.seen.problem = joined(causes[open[i]], "; ");
+                Words& known = causes[open[i]];
+                if (std::ranges::count(known, cause) == 0)
+                    one.seen.problem =
+                        known.empty() ? cause : one.seen.problem + " (and as " + calls[i].host + ": " + cause + ")";
+                known.push_back(cause);
             }
             if (!right && attempt + 1 < hosts_of(one.node).size()) next.push_back(open[i]);
         }

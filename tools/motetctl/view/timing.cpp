@@ -97,7 +97,7 @@ std::string advice_text(const Measured& m, const Advice& a) {
             break;
     }
     if (a.verdict != Advice::Verdict::fits)
-        out += "  To change it: totem.token in the configuration of all nodes, then systemctl reload motet on one.\n";
+        out += "  To change it: totem.token in the configuration, then motetctl apply.\n";
     if (m.for_ms < kDay_ms) out += "  Measured for less than a day: backups and updates may bring longer waits.\n";
     return out;
 }
