@@ -453,7 +453,7 @@ void Changes::plan() {
     }
     for (const std::string& word : request_.leaving)
         if (!before_.node_called(word))
-            plan_.notes.push_back(word + " was removed before. The key is replaced again, in case that was interrupted.");
+            plan_.notes.push_back(word + " was removed before. The last steps are repeated, in case that was interrupted.");
     if (!creates_) {
         present_ = survey_.ring();
         key_ = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
