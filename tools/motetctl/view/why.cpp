@@ -214,7 +214,7 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
     const auto end = [&](std::int64_t node, std::int64_t time_ms) {
         if (const auto found = open.extract(node)) out[found.mapped()].until_ms = time_ms;
     };
-    const Json* last = nullptr;  // no line of the log, since a start logs its warnings before its event
+    const Json* last = nullptr;  // lines of the log are skipped: a start logs warnings before its own event
     for (std::size_t i = 0; i < here.events.size(); ++i) {
         const Json& event = here.events[i];
         const std::int64_t at = number_of(event, "time_ms");
