@@ -19,8 +19,8 @@ import shutil
 import subprocess
 import sys
 
-FIRST_RELEASE = "397fc09137c08d174dd256c38664e561c5158cdd"
-LAST_RELEASE = "596c320ddb6152ae1909355c44c8aa695ff9875a"
+RELEASES = ("397fc09137c08d174dd256c38664e561c5158cdd", "596c320ddb6152ae1909355c44c8aa695ff9875a", "3b21c64ce1f61d065eee69ff3068d16b8b116686")
+LAST_RELEASE = RELEASES[-1]
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
@@ -36,11 +36,13 @@ def changes(*between: str) -> list[list[str]] | None:
 
 def new_files() -> list[str] | None:
     """Files added since then, followed through renames release by release; None where the history does not reach back so far."""
-    released, since = changes(FIRST_RELEASE, LAST_RELEASE), changes(LAST_RELEASE)
-    if released is None or since is None:
-        return None
-    names = {change[1] for change in released if change[0] == "A"}
-    return sorted(names | {change[-1] for change in since if change[0] == "A" or change[1] in names})
+    names: set[str] = set()
+    for first in range(len(RELEASES)):
+        since = changes(*RELEASES[first:][:2])
+        if since is None:
+            return None
+        names |= {change[-1] for change in since if change[0] == "A" or change[1] in names}
+    return sorted(names)
 
 
 def reads(name: str, found: set[str]) -> set[str]:
