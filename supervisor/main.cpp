@@ -3,6 +3,7 @@
 #include <sys/auxv.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -191,6 +192,7 @@ int start(int argc, char** argv) {
     if (!file) return exit_code(fail(kExitConfig, file.error()));
     if (options->check) return exit_code(check(*libexec, *file, *options));
 
+    syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);   // the caller's files would keep their file systems busy
     Daemon daemon;
     if (!options->foreground) {
         Result<Daemon> background = Daemon::begin();

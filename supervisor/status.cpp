@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -16,7 +17,7 @@ namespace {
 
 constexpr Duration kLookEvery = seconds(10);
 constexpr Duration kLookWait = milliseconds(250);  // a slower disk's answer is for the next one who asks
-constexpr std::size_t kFileMax = std::size_t{1} << 20, kUnfinishedMax = 400;
+constexpr std::size_t kFileMax = std::size_t{1} << 20, kUnfinishedMax = 400, kHeldMax = 4000;
 
 // Empty if it cannot be read.
 std::string beginning_of(const std::string& path, std::size_t most, int flags = 0) {
@@ -33,6 +34,22 @@ bool differs(std::string_view path, std::string_view digest) {
            config::key_fingerprint(as_bytes(beginning_of(std::string(path), kFileMax + 1))) != digest;
 }
 
+// What motet-mounts could not detach, with the remedy.
+std::string held_mounts(const Node& node) {
+    SpawnRequest request{node.libexec + "/motet-mounts",
+                         {std::to_string(getppid()), node.program, node.libexec, node.config_file, node.options.state_dir,
+                          node.options.runtime_dir}};
+    for (const auto& [key, value] : node.snapshot().entries())
+        if (value.starts_with('/')) request.arguments.push_back(value);
+    const Result<Process> process = spawn(request);
+    int status = 0;
+    if (!process || waitpid(process->pid, &status, 0) < 0 || WIFSIGNALED(status))
+        return "motet-mounts has not finished, so an umount may not be real. Move nothing; look for a mount that hangs";
+    if (WEXITSTATUS(status) != 1) return {};
+    const std::string said = beginning_of("/proc/self/fd/" + std::to_string(process->errors.get()), kHeldMax);
+    return said.substr(0, said.find('\n'));
+}
+
 }  // namespace
 
 const char* OwnStatus::state_of(std::size_t index) const {
@@ -43,6 +60,7 @@ const char* OwnStatus::state_of(std::size_t index) const {
 // In a copy of this process, which has none of its descriptors.
 config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     config::Snapshot found;
+    if (const std::string held = mounts_released_ ? "" : held_mounts(node_); !held.empty()) found.set("held_mounts", held);
     const std::string mark = node_.options.state_dir + Disk::kAuditIncomplete;
     const std::string change = beginning_of(node_.options.state_dir + "/change.unfinished", kUnfinishedMax, O_NOFOLLOW);
     if (const std::string line(change.c_str(), std::strcspn(change.c_str(), "\n")); !line.empty())
@@ -60,6 +78,7 @@ void OwnStatus::look_at_disk() {
     const std::string key = fingerprint(node_.key);
     const auto take = [this, reloads = reloads_.count()](config::Snapshot found) {
         found_ = std::move(found);
+        mounts_released_ = !found_.get("held_mounts");
         reloads_seen_ = reloads;
     };
     disk_.look([&] { return on_disk(key); }, take, kLookWait);

@@ -36,6 +36,7 @@ private:
     std::optional<metrics::ValueWriter> values_;
     config::Snapshot found_;  // on the disk, by the names of the status
     Instant looked_at_{};
+    bool mounts_released_ = false;
     std::uint64_t reloads_seen_ = 0;
 };
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "libs/base/version.h"
+#include "libs/config/key_file.h"
 #include "supervisor/log/logging.h"
 
 namespace motet::supervisor {
@@ -68,6 +69,8 @@ Status Supervisor::open() {
 }
 
 int Supervisor::run() {
+    // The caller's directory would keep its file system busy. It is needed only to find a key there.
+    if (node_.snapshot().get_or(config::kKeyfile, "/").starts_with('/')) (void)!chdir("/");
     node_.now = tick_due_ = loop::monotonic_now();
     if (notify_.watchdog_period().ns > 0) manager_due_ = node_.now;
     disk_.save_flight_data_at_crash();

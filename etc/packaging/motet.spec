@@ -83,6 +83,8 @@ if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconf
     [ ! -e /usr/sbin/pcs ] && [ ! -e /usr/sbin/crm ]; then
     cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
 fi
+# Earlier releases keep a copy of the host's mounts.
+[ "$1" -lt 2 ] || %{_libexecdir}/motet/motet-mounts "$(systemctl show --property=MainPID --value motet.service 2>/dev/null)" || :
 # An engine that runs is replaced under its process id: ring, services and clients stay.
 [ "$1" -lt 2 ] || systemctl kill --kill-who=main --signal=USR2 motet.service >/dev/null 2>&1 || :
 

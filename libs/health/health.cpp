@@ -90,6 +90,7 @@ Diagnosis diagnose(const Answer& answer) {
         if (const std::string state = text_of(child, "state", "?"); state != "ready")
             all.push_back(text_of(child, "name", "?") + " is not ready: " + state);
     const bool quorate = flag_of(quorum, "quorate", true), critical = !all.empty() || !quorate;
+    if (const std::string held = text_of(supervisor, "held_mounts"); !held.empty()) all.insert(all.begin(), held);
     // It may be the cause of all that follows, and no other advice about the files holds until it is finished.
     const std::string unfinished = text_of(supervisor, "unfinished_change");
     if (!unfinished.empty()) all.push_back(unfinished);

@@ -18,6 +18,8 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/base/unique_fd.h"
+
 namespace motet::sandbox {
 namespace {
 
@@ -51,7 +53,8 @@ std::string map_self(uid_t uid, gid_t gid) {
 
 std::string make_empty_root() {
     const char* place = access("/run", F_OK) == 0 ? "/run" : "/tmp";
-    if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return why("making mounts private");
+    // Not private: an umount on the host must reach these copies even in the moment for which they exist.
+    if (mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) return why("separating the mounts");
     constexpr unsigned long kFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
     if (mount("motet-room", place, "tmpfs", kFlags, "size=4k,nr_inodes=2,mode=0555") != 0) return why("an empty file system");
     if (chdir(place) != 0 || syscall(SYS_pivot_root, ".", ".") != 0) return why("pivot_root");
@@ -180,8 +183,7 @@ Room::~Room() {
 Inside inside(pid_t pid, const Room& room) {
     for (const int fd : room.descriptors()) {
         const int type = kind_of(fd);
-        // A process that keeps files open for a while has a copy of the mounts and the room's root, see Entering::rest.
-        if (type == 0 || type == CLONE_NEWNS) continue;
+        if (type == 0) continue;
         char path[64];
         std::snprintf(path, sizeof path, "/proc/%d/ns/%s", static_cast<int>(pid), name_of(type));
         struct stat theirs {}, kept {};
@@ -206,11 +208,11 @@ Result<std::string> enter_room(Entering how) {
             continue;
         }
         any = true;
-        if (type == CLONE_NEWNS && how == Entering::rest) {
-            if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return error("own mounts: %s", std::strerror(errno));
-        } else if (setns(fd, type) != 0) {
-            return error("entering the %s namespace: %s", name_of(type), std::strerror(errno));
-        }
+        // The supervisor's own root, and no copy of its mounts: a copy would keep a file system mounted after the host's umount.
+        const bool borrows = type == CLONE_NEWNS && how == Entering::rest;
+        const UniqueFd files(borrows ? open("/", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
+        if (setns(fd, type) != 0) return error("entering the %s namespace: %s", name_of(type), std::strerror(errno));
+        if (borrows && (fchdir(files.get()) != 0 || chroot(".") != 0)) return error("keeping the root: %s", std::strerror(errno));
         close(fd);
     }
     if (!any) return std::string("own namespaces");

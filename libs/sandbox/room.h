@@ -45,7 +45,7 @@ Inside inside(pid_t pid, const Room& room);
 // The process's side. What it finds at kRoomFd and above it enters, single-threaded and before it gives up any right; the
 // descriptors are closed.
 //   whole: with the empty root. Nothing can be opened by name from here on.
-//   rest:  all but the root, which is left for leave_files(): for a process that still has files to open. Its mounts are a copy.
+//   rest:  all but the root, which is left for leave_files(): for a process that still has files to open.
 enum class Entering { whole, rest };
 // Empty: it is in its room. Otherwise the reason why not, for the report; an error is a room that was given and cannot be entered.
 Result<std::string> enter_room(Entering how);

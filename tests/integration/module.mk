@@ -45,6 +45,7 @@ integration_tests = \
 	tests/integration/monitoring.py \
 	tests/integration/on_disk.py \
 	tests/integration/pacemaker.py \
+	tests/integration/mounts.py \
 	tests/integration/poison.py \
 	tests/integration/promises.py \
 	tests/integration/quorum_conformance.py \

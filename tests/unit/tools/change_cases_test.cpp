@@ -94,6 +94,18 @@ TEST_F(ChangeCases, ANodeOfAPairIsNotLeftAloneWithAnSbdThatWouldResetIt) {
     EXPECT_EQ(run(a, {"node", "remove", b.name}).kind, Kind::done);
 }
 
+TEST_F(ChangeCases, NothingIsMovedWhileAnEngineKeepsAFileSystemMounted) {
+    start({&a, &b, &c});
+    c.held_mounts = "process 7 of Motet keeps /srv/data mounted";
+    for (const char* command : {"restart", "stop"}) {
+        const Verdict verdict = run(a, {"cluster", command});
+        EXPECT_EQ(verdict.kind, Kind::refused);
+        EXPECT_NE(verdict.error.find("/srv/data"), std::string::npos) << verdict.error;
+    }
+    c.held_mounts.clear();
+    EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
+}
+
 TEST_F(ChangeCases, ARestartEndsWhenAnotherNodeFailsMeanwhile) {
     start({&a, &b, &c});
     served = [&](const Host& host, const Order& order) {

@@ -22,6 +22,7 @@ struct Host {
     Disk disk = {};
     bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false,
          diskless_sbd = false;
+    std::string held_mounts;
     Settings in_force = {}, loaded = {};
     std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
@@ -120,6 +121,7 @@ struct World {
         seen.unfinished = host.mark;
         seen.pacemaker = {true, true, host.pacemaker};
         seen.pacemaker_tools = true;
+        seen.held_mounts = host.held_mounts;
         seen.diskless_sbd = host.diskless_sbd && host.running;
         seen.resources = host.disk.resources;
         seen.ignored_config = host.ignored_config;

@@ -43,6 +43,7 @@ struct Seen {
     NodeIds ring;
     Settings in_force, loaded;  // the second has what waits for a restart, too
     std::string key_in_force, not_in_force, ignored_config;
+    std::string held_mounts;  // what Health says of file systems that its engine keeps mounted
     bool file_changed = false;
     Words waiting;  // for a restart: keys and programs
     int health = -1;

@@ -491,6 +491,7 @@ Plan plan_for(const Survey& survey, const Request& request) {
         if (!course) plan.refusal = course.error().text;
     }
     guard_pair_under_sbd(survey, plan);
+    guard_held_mounts(survey, plan);
     return plan;
 }
 

@@ -311,6 +311,22 @@ void guard_pair_under_sbd(const Survey& survey, Plan& plan) {
                                 "cluster stop first, or give the pair an arbiter"});
 }
 
+// Whichever node stops, Pacemaker may move a file system to or from the one that holds it.
+void guard_held_mounts(const Survey& survey, Plan& plan) {
+    const auto stops = [](const Step& step) {
+        return std::ranges::any_of(step.orders, [](const auto& each) {
+            const Order& order = each.second;
+            return order.verb == Verb::restart ||
+                   (order.verb == Verb::stop && (order.units.engine || order.units.pacemaker));
+        });
+    };
+    if (std::ranges::none_of(plan.stages, [&](const Stage& stage) { return std::ranges::any_of(stage.steps, stops); }))
+        return;
+    for (const Machine& one : survey.machines)
+        if (one.ours && !one.seen.held_mounts.empty() && plan.refusal.empty())
+            plan.refusal = "on " + one.called() + ", " + one.seen.held_mounts;
+}
+
 bool has_loose_ends(const Survey& survey, const Indexes& nodes) {
     const bool managed = !survey.those(nodes, [](const Machine& one) { return one.seen.pacemaker.active; }).empty();
     return std::ranges::any_of(nodes, [&](Index index) {

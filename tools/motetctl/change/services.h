@@ -23,6 +23,8 @@ void plan_services(const Survey& survey, const Request& request, Plan& plan);
 
 // Names the danger if the plan stops one member of a pair whose sbd would then reset the other.
 void guard_pair_under_sbd(const Survey& survey, Plan& plan);
+// Refuses a plan that stops anything while an engine keeps a file system mounted.
+void guard_held_mounts(const Survey& survey, Plan& plan);
 
 // Refuses the plan if one of them has not answered, or a member of the ring is not among the machines that have.
 bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ring, Plan& plan);

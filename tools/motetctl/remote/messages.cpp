@@ -97,6 +97,7 @@ struct Fields {
                                          {"unfinished", &seen.unfinished},
                                          {"key_in_force", &seen.key_in_force},
                                          {"not_in_force", &seen.not_in_force},
+                                         {"held_mounts", &seen.held_mounts},
                                          {"ignored_config", &seen.ignored_config}})
             plain(name, *text);
         for (const auto& [name, flag] : {std::pair("proxmox", &seen.proxmox),

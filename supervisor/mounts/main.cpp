@@ -1,0 +1,149 @@
+// motet-mounts PID [PATH...]: detaches the copies of the host's mounts that the node with this supervisor holds, so that
+// an umount on the host is a real one. If some must stay, it says in one line what to do, and exits with 1.
+//
+// motet-membership up to release 0.4 has a copy of all mounts. The unit's own namespace has a copy of those that the host
+// does not propagate; it is looked at only if PATHs name the files that the node needs.
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <set>
+
+#include "libs/base/unique_fd.h"
+#include "supervisor/mounts/table.h"
+
+namespace motet::mounts {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr unsigned kSecondsMax = 20;  // a mount point below a dead file server may never answer
+constexpr std::size_t kNamedMax = 16;
+constexpr std::array kSystem{"/bin",     "/sbin",           "/lib", "/lib64", "/usr/libexec", "/usr/local/lib",
+                             "/var/log", "/var/lib/sss/mc", "/etc", "/run"};
+
+// The caller's /proc, whichever namespace this process is in.
+class Proc {
+public:
+    UniqueFd open(const std::string& path) const { return UniqueFd(openat(root_.get(), path.c_str(), O_RDONLY)); }
+    std::string read(const std::string& path) const {
+        const UniqueFd file = open(path);
+        std::string text;
+        std::array<char, 4096> part{};
+        for (ssize_t size = 0; (size = ::read(file.get(), part.data(), part.size())) > 0;)
+            text.append(part.data(), static_cast<std::size_t>(size));
+        return text;
+    }
+    Table mounts(const std::string& pid) const { return parse(read(pid + "/mountinfo")); }
+
+private:
+    UniqueFd root_{::open("/proc", O_PATH | O_DIRECTORY)};
+};
+
+// False also where that cannot be seen.
+bool namespaces_differ(const std::string& one, const std::string& other) {
+    std::error_code failed;
+    const fs::path first = fs::read_symlink("/proc/" + one + "/ns/mnt", failed);
+    const fs::path second = fs::read_symlink("/proc/" + other + "/ns/mnt", failed);
+    return !first.empty() && !second.empty() && first != second;
+}
+
+// Empty: there is none.
+std::string membership_of(const Proc& proc, const std::string& supervisor) {
+    std::error_code failed;
+    for (const fs::directory_entry& entry : fs::directory_iterator("/proc", failed)) {
+        const std::string status = proc.read(entry.path().filename() / "status");
+        if (status.starts_with("Name:\tmotet-membershi\n") &&
+            status.find("\nPPid:\t" + supervisor + "\n") != std::string::npos)
+            return entry.path().filename();
+    }
+    return {};
+}
+
+// systemd has made the namespace for this very process, so nobody else depends on it.
+bool has_units_namespace(const Proc& proc, const std::string& supervisor) {
+    const std::string mark = "SYSTEMD_EXEC_PID=" + supervisor + '\0';
+    return proc.read(supervisor + "/environ").find(mark) != std::string::npos && namespaces_differ(supervisor, "1");
+}
+
+Paths with_targets(Paths paths) {
+    paths.insert(paths.end(), kSystem.begin(), kSystem.end());
+    std::error_code failed;
+    for (const std::string& path : Paths(paths)) paths.push_back(fs::weakly_canonical(path, failed));
+    return paths;
+}
+
+std::string names(const Table& table) {
+    std::set<std::string> points;
+    for (const Mount& mount : table)
+        if (writes_to_disk(mount) && mount.point != "/") points.insert(mount.point);
+    std::string all;
+    std::size_t count = 0;
+    for (const std::string& point : points)
+        if (++count <= kNamedMax) all += (all.empty() ? "" : ", ") + point;
+    std::ranges::replace(all, '\n', '?');
+    return count > kNamedMax ? all + " and more" : all;
+}
+
+std::string about_stale(const std::string& pid, const std::string& points) {
+    return "process " + pid + " of Motet keeps " + points +
+           " mounted although this host has unmounted it, and would write to it when Motet stops. If it is GFS2 or OCFS2, "
+           "or no other host has mounted it since, run nsenter -t " +
+           pid +
+           " -m umount MOUNTPOINT. Otherwise put this node in standby, power it off without a shutdown, and check the file "
+           "system";
+}
+
+std::string about_held(const std::string& pid, const std::string& points) {
+    if (points.empty()) return {};
+    return "motet-membership from before the upgrade may keep " + points +
+           " mounted after an umount, and a failover would then lose data. Move nothing yet: as root, run nsenter -t " +
+           pid + " -m umount -l MOUNTPOINT, or restart Motet in Pacemaker's maintenance mode";
+}
+
+// The host's table is read again for each mount: the host may unmount one at any time.
+std::string release(const Proc& proc, const std::string& pid, const std::string& host, const Paths& needed, bool in_use) {
+    const UniqueFd place = proc.open(pid + "/ns/mnt");
+    if (!place || geteuid() != 0) return {};  // the process has ended, or the node is an ordinary user's
+    if (setns(place.get(), CLONE_NEWNS) != 0) return in_use ? "" : about_held(pid, names(proc.mounts(host)));
+    const auto look = [&] { return Copies(proc.mounts("self"), proc.mounts(host), needed, in_use); };
+    Paths failed;
+    for (std::size_t left = proc.mounts("self").size(); left > 0; --left) {
+        const std::optional<std::string> point = look().next(failed);
+        if (!point) break;
+        if (umount2(point->c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.push_back(*point);
+    }
+    const Copies rest = look();
+    if (const Table stale = rest.stale(); !stale.empty()) return about_stale(pid, names(stale));
+    return in_use ? "" : about_held(pid, names(rest.held()));
+}
+
+int run(const std::string& supervisor, const Paths& given) {
+    alarm(kSecondsMax);
+    const Proc proc;
+    const bool unit = has_units_namespace(proc, supervisor);
+    const std::string membership = membership_of(proc, supervisor), host = unit ? "1" : supervisor;
+    const Paths system = with_targets({}), needed = with_targets(given);
+    std::string trouble;
+    if (!membership.empty() && namespaces_differ(membership, supervisor))
+        trouble = release(proc, membership, host, system, false);
+    const std::string own = unit && !given.empty() ? release(proc, supervisor, host, needed, true) : "";
+    if (trouble.empty()) trouble = own;
+    if (!trouble.empty()) std::fprintf(stderr, "%s\n", trouble.c_str());
+    return trouble.empty() ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace motet::mounts
+
+int main(int argc, char** argv) {
+    if (argc >= 2 && std::string_view(argv[1]).find_first_not_of("0123456789") == std::string_view::npos)
+        return motet::mounts::run(argv[1], {argv + 2, argv + argc});
+    std::fputs("usage: motet-mounts PID [PATH...]; motet and its packages run it\n", stderr);
+    return 2;
+}

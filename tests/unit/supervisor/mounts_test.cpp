@@ -1,0 +1,56 @@
+// Which copies of the host's mounts are detached, and which must not be.
+#include <gtest/gtest.h>
+
+#include "supervisor/mounts/table.h"
+
+namespace motet::mounts {
+namespace {
+
+Table below_root(const std::string& lines, const std::string& tags = "") {
+    return parse("1 0 8:1 / / rw " + tags + "- ext4 /dev/sda1 rw\n" + lines);
+}
+
+constexpr const char* kData = "2 1 8:16 / /usr/sap/a\\040b rw - ext4 /dev/sdb rw\n";
+
+TEST(Mounts, ACopyIsDetachedWhileTheHostHasIt) {
+    const Copies copies(below_root(kData), below_root(kData), {"/usr/libexec"}, false);
+    EXPECT_EQ(copies.next({}), "/usr/sap/a b");
+    EXPECT_EQ(copies.next({"/usr/sap/a b"}), std::nullopt);
+    EXPECT_TRUE(copies.stale().empty());
+}
+
+TEST(Mounts, WhatTheHostHasUnmountedStaysWithAllAboveIt) {
+    const std::string above = "2 1 0:30 / /srv rw - tmpfs tmpfs rw\n";
+    const Copies copies(below_root(above + "3 2 0:40 / /srv/x rw - btrfs /dev/sdb rw\n"), below_root(above), {}, false);
+    EXPECT_EQ(copies.next({}), std::nullopt);
+    ASSERT_EQ(copies.stale().size(), 1U);
+    EXPECT_EQ(copies.stale()[0].point, "/srv/x");
+}
+
+TEST(Mounts, WhatWritesToNoDiskIsNeverStale) {
+    for (const char* line : {"2 1 0:30 / /x rw - tmpfs tmpfs rw\n", "2 1 7:0 / /x ro - squashfs /dev/loop0 ro\n"})
+        EXPECT_EQ(Copies(below_root(line), below_root(""), {}, false).next({}), "/x") << line;
+}
+
+TEST(Mounts, ThePathOfACoveredMountIsNotUsed) {
+    const std::string covered = "2 1 8:16 / /srv/x rw - ext4 /dev/sdb rw\n";
+    const std::string covering = "3 1 0:30 / /srv rw - tmpfs tmpfs rw\n4 3 8:32 / /srv/x rw - ext4 /dev/sdc rw\n";
+    EXPECT_EQ(Copies(below_root(covered + covering), below_root(covered), {}, false).next({}), std::nullopt);
+}
+
+TEST(Mounts, WhatFollowsTheHostOrIsNeededIsLeftAlone) {
+    const Table host = below_root(kData, "shared:1 ");
+    EXPECT_TRUE(Copies(below_root(kData, "shared:9 master:1 "), host, {}, true).held().empty());
+    EXPECT_TRUE(Copies(host, host, {}, true).held().empty());
+    EXPECT_TRUE(Copies(below_root(kData), host, {"/usr/sap/a b/state"}, true).held().empty());
+    EXPECT_EQ(Copies(below_root(kData, "shared:9 "), host, {"/usr/sap/a bc"}, true).held().size(), 1U);
+}
+
+TEST(Mounts, TheMountsThatConfineAUnitStay) {
+    const Table inside =
+        below_root("2 1 0:30 /inaccessible /home ro - tmpfs tmpfs rw\n3 1 8:1 /opt /opt ro - ext4 /dev/sda1 rw\n");
+    EXPECT_TRUE(Copies(inside, below_root(""), {}, true).held().empty());
+}
+
+}  // namespace
+}  // namespace motet::mounts
