@@ -233,6 +233,7 @@ bool Votes::carried_by(std::span<const NodeId> nodes, std::span<const NodeId> gr
 }
 
 void Votes::lose_ring() {
+    if (!in_sync_ && quorate_ && members_.size() == 1) return;   // no other node has seen it go, or can have gained by that
     if (in_sync_) back_to(counted_);
     quorate_ = published_ = tie_allowed_ = false;
     us().flags &= ~wire_vq::kQuorate;
