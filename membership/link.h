@@ -13,6 +13,7 @@
 #include "libs/feed/feed.h"
 #include "libs/ring/ring.h"
 #include "libs/ring/segment.h"
+#include "libs/wire/fencers.h"
 #include "membership/node/node.h"
 
 namespace motet {
@@ -46,6 +47,8 @@ public:
     // Of the quorum worker: what it says now, if that is news.
     std::optional<wire::QuorumState> take_quorum_state();
     wire::VotesNeeded votes_needed() { return wire::VotesNeeded::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }
+    wire::Fencers fencers() { return wire::Fencers::of(submit_.page()->fencers.load(std::memory_order_relaxed)); }
+    void tell_stored(std::uint64_t ring_seq) { delivery_.page()->unstored_from.store(ring_seq + 1, std::memory_order_relaxed); }
 
     // Another process has served this worker before, and take_over() is still to come.
     bool inherited() const { return inherited_; }

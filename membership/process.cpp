@@ -21,7 +21,9 @@
 #include "libs/config/host.h"
 #include "libs/config/services.h"
 #include "libs/sandbox/sandbox.h"
+#include "libs/wire/service.h"
 #include "membership/memory.h"
+#include "membership/slow_start.h"
 
 namespace motet {
 namespace {
@@ -77,13 +79,17 @@ void Process::unicast(NodeId to, ByteView frame) {
 
 bool Process::store_ring_sequence(std::uint64_t seq) {
     const bool stored = ring_file_->store(seq);
-    if (stored == store_failed_) {      // say it once each way
-        store_failed_ = !stored;
-        if (!stored)
-            MOTET_LOG(error, "%s: cannot be written: %s; this node joins no ring until it can", ring_file_->path().c_str(),
-                      std::strerror(errno));
-    }
+    disk_behind_since_ = stored ? kNever : std::min(disk_behind_since_, now_);
     return stored;
+}
+
+bool Process::store_is_pending() { return ring_file_->failure() == 0 && now_ - disk_behind_since_ < settings_.token / 2; }
+
+void Process::follow_disk() {
+    if (const int failure = ring_file_->failure(); !std::exchange(store_failed_, failure != 0) && failure != 0)
+        MOTET_LOG(error, "%s: cannot be written: %s; mend that, or this node will join no more rings", ring_file_->path().c_str(), std::strerror(failure));
+    if (node_->on_stored(ring_file_->stored())) ring_stored_ = node_->totem().ring().seq;
+    if (Link* const link = serving(sync::kQuorum)) link->tell_stored(ring_stored_);
 }
 
 void Process::store_grant(NodeId to, Instant until) {
@@ -134,6 +140,7 @@ Process::Ended Process::start(control::Message& message) {
     if (!settings) return {1, settings.error().text};
     settings_ = std::move(*settings);
 
+    std::optional<SlowStart> slow(std::in_place, *status_);
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
@@ -145,6 +152,7 @@ Process::Ended Process::start(control::Message& message) {
     // The kernel denies RDMA devices to a process whose rights changed since it opened them: that transport comes last.
     const bool devices = settings_.transport == config::Transport::rdma;
     if (const Status ready = devices ? prepare_devices() : open_transport(); !ready) return {3, ready.error().text};
+    slow.reset();
     Result<loop::Poller> poller = loop::Poller::create();
     if (!poller) return {3, poller.error().text};
     poller_ = std::make_unique<loop::Poller>(std::move(*poller));
@@ -156,7 +164,7 @@ Process::Ended Process::start(control::Message& message) {
     if (const std::string why = lock_memory(); !why.empty()) unenforced_.push_back("membership: memory is not locked (" + why + ")");
     const Result<sandbox::Report> confined =
         sandbox::enter({.profile = devices ? sandbox::Profile::membership_devices : sandbox::Profile::membership, .become = options_.become,
-                        .death_signal = SIGTERM, .protect = options_.protect});
+                        .death_signal = SIGTERM, .protect = options_.protect, .start_threads = [this] { ring_file_->start_writer(); }});
     if (!confined) return {sandbox::kExitCode, confined.error().text};
     for (const std::string& one : confined->missing) unenforced_.push_back("membership: " + one);
     if (devices)
@@ -210,6 +218,9 @@ Process::Ended Process::run() {
     }
     // The death of the engine must look like one. Pacemaker does not fence a node that goes during its own shutdown, so only the
     // others' wait for this node gives sbd the time to reset it.
+    if (misled_ != nullptr)
+        return {4, std::string("the membership process has died or hung under ") + misled_ + ", which could take that for a failure of the other nodes and "
+                   "fence them. This node stops instead, and should be fenced; reboot it if it is not"};
     if (started_ && !orphaned_) {
         send_the_rest();
         withdraw_quorum(kWithdrawalMax);
@@ -224,6 +235,7 @@ Process::Ended Process::run() {
 // Nobody hears of this process, and no client gets a message from it, before the clients of quorum can read that the node has
 // none. If the worker does not answer, the leases that it knows of run out meanwhile.
 void Process::go() {
+    if (ends_for_fencer()) return;
     now_ = loop::monotonic_now();
     Link* const quorum = serving(sync::kQuorum);
     const bool inherited = quorum != nullptr && quorum->inherited();
@@ -264,7 +276,22 @@ void Process::withdraw_quorum(Duration most) {
 void Process::read_quorum_state() {
     Link* const link = serving(sync::kQuorum);
     node_->on_votes_needed(link != nullptr ? link->votes_needed() : wire::VotesNeeded{});
-    if (const auto state = link != nullptr ? link->take_quorum_state() : std::nullopt) node_->on_quorum_state(*state, now_);
+    auto state = link != nullptr ? link->take_quorum_state() : std::nullopt;
+    if (!state || (state->stalled && ends_for_fencer())) return;
+    state->stalled = state->stalled && fencers().sbd;     // only its watchdog needs the node to stay alone
+    node_->on_quorum_state(*state, now_);
+}
+
+wire::Fencers Process::fencers() {
+    Link* const link = serving(static_cast<std::uint32_t>(wire::Service::cpg));
+    return link != nullptr ? link->fencers() : wire::Fencers{};
+}
+
+// After a death or a hang, before any client or node hears of another ring.
+bool Process::ends_for_fencer() {
+    if (misled_ == nullptr) misled_ = fencers().misled_by_partition(settings_.nodes.size());
+    stop_ |= misled_ != nullptr;
+    return misled_ != nullptr;
 }
 
 // What services said last - that clients leave their groups, that this node leaves in order - goes out while there is a ring.
@@ -294,6 +321,7 @@ bool Process::round() {
     for (auto at = links_.begin(); at != first; ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
     change_keys();
     read_quorum_state();
+    if (misled_ != nullptr) return true;
     if (!throttle) {
         for (std::size_t i = 0; i < kLoopedBatch && !looped_.empty(); ++i) {
             const Bytes frame = std::move(looped_.front());
@@ -672,6 +700,7 @@ void Process::limit_frames() {
 
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
+    follow_disk();
     if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls)) transport_->stalled();
     for (const auto& [id, peer] : node_->heartbeats().peers())
         if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);

@@ -52,6 +52,8 @@ private:
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
     bool store_ring_sequence(std::uint64_t seq) override;
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return ring_file_->choose(least); }
+    bool store_is_pending() override;
     void store_grant(NodeId to, Instant until) override;
 
     Ended start(control::Message& message);
@@ -70,6 +72,9 @@ private:
     void handle(std::span<const loop::Ready> ready);
     void withdraw_quorum(Duration most);
     void read_quorum_state();
+    wire::Fencers fencers();
+    bool ends_for_fencer();
+    void follow_disk();
     void take_over(Link& link);
     bool throttled();
     void sleep();
@@ -134,6 +139,9 @@ private:
     std::uint64_t watched_cursor_ = 0;
     bool throttling_ = false, listening_ = true, socket_ready_ = true, started_ = false, ready_sent_ = false, go_ = false, stop_ = false,
          store_failed_ = false, orphaned_ = false;     // orphaned: the supervisor has ended
+    const char* misled_ = nullptr;          // the program for whose sake the node ends
+    Instant disk_behind_since_ = kNever;    // too far for the ring that is being formed
+    std::uint64_t ring_stored_ = 0;
     unsigned rounds_ = 0;
     std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};

@@ -1,12 +1,14 @@
-// A ring sequence that this node has not gone beyond, on disk: <state_dir>/ringid_<nodeid>, 8 bytes in native order, mode
-// 0600, as Corosync keeps it. Uniqueness of ring ids over restarts depends on it. The file runs ahead of the rings: a busy disk
-// can take seconds to store 8 bytes, and a node that waits for it while a ring forms is lost to the others.
+// A ring sequence on disk: <state_dir>/ringid_<nodeid>, 8 bytes in native order, mode 0600, as Corosync keeps it. Uniqueness of
+// ring ids over restarts depends on it; node/ring_reserve.h has the rule. A busy disk can take seconds to store 8 bytes, so
+// after open() only a thread of its own touches the file.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
+#include "membership/node/ring_reserve.h"
 
 namespace motet {
 
@@ -14,27 +16,30 @@ class RingFile {
 public:
     // No cluster reaches it: what claims more is not what store() wrote.
     static constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 62;
-    // How far the file runs ahead. A new ring adds 4 as a rule.
-    static constexpr std::uint64_t kAhead = 1024;
-    // Opens or creates the file; `loaded()` is 0 for a new or short one.
+    static constexpr std::uint64_t kAhead = node::RingReserve::kAhead;
+    // Opens or creates the file and waits for the disk; `loaded()` is 0 for a new or short one.
     static Result<RingFile> open(const std::string& state_dir, NodeId self);
-    RingFile(RingFile&& other) noexcept;
+    RingFile(RingFile&& other) noexcept = default;
     RingFile& operator=(RingFile&&) = delete;
     ~RingFile();
 
-    std::uint64_t loaded() const { return loaded_; }
-    // Waits for the disk only when `seq` is beyond what the file says. False: errno says why; the old content stands.
+    void start_writer();
+    std::uint64_t loaded() const { return reserve_.first(); }
+    std::uint64_t choose(std::uint64_t least) { return reserve().choose(least); }
+    // Never waits. False: the disk is too far behind for such a ring.
     bool store(std::uint64_t seq);
+    std::uint64_t stored() { return reserve().stored(); }
+    // The errno of the last write; 0: it has succeeded.
+    int failure() const;
     const std::string& path() const { return path_; }
 
 private:
-    RingFile(std::string path, int fd, std::uint64_t loaded) : path_(std::move(path)), fd_(fd), loaded_(loaded), reached_(loaded), stored_(loaded) {}
-    bool run_ahead(std::uint64_t seq);
+    struct Writer;
+    RingFile(std::string path, std::shared_ptr<Writer> writer, std::uint64_t loaded) : path_(std::move(path)), writer_(std::move(writer)), reserve_(loaded) {}
+    node::RingReserve& reserve();
     std::string path_;
-    int fd_;
-    std::uint64_t loaded_;
-    std::uint64_t reached_;     // the highest that store() was given
-    std::uint64_t stored_;      // what the file says
+    std::shared_ptr<Writer> writer_;
+    node::RingReserve reserve_;
 };
 
 }  // namespace motet

@@ -74,7 +74,11 @@ struct alignas(64) SegmentPage {
     Word admitted;
     // 0x248 the quorum worker, for membership: wire::VotesNeeded; 0: it does not say
     Word votes_needed;
-    unsigned char rest[kPage - 0x250];
+    // 0x250 the cpg worker, for membership: wire::Fencers
+    Word fencers;
+    // 0x258 membership, for the quorum worker: rings from this sequence on may not outlast a power cut yet; 0: it does not say
+    Word unstored_from;
+    unsigned char rest[kPage - 0x260];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);

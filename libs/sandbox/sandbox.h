@@ -37,7 +37,7 @@ struct Options {
     int death_signal = SIGKILL;            // sent to us when the supervisor dies
     bool protect = true;                   // false: nothing is done at all, for measuring what it costs
     bool list = true;                      // false: all but the system-call list, to show what the other layers hold
-    std::function<void()> start_threads = {};   // of admin and lookup: called when only the system-call list is still to come
+    std::function<void()> start_threads = {};   // of admin, lookup and membership: called when only the system-call list is still to come
 };
 
 struct Report {

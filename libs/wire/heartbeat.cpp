@@ -69,6 +69,7 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
         if (!read_quorate_ring(in, beat.quorate_ring)) return {{}, Malformed::value};
         beat.has_reachable = in.u32();
         if (!in.ok()) return {{}, Malformed::truncated};
+        if (in.remaining() >= sizeof(std::uint64_t)) beat.stored = in.u64();
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     const bool ascending = std::ranges::adjacent_find(reachable, std::greater_equal{}) == reachable.end();
@@ -95,6 +96,7 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     w.u8(static_cast<std::uint8_t>(beat.departure));
     write_quorate_ring(w, beat.quorate_ring);
     w.u32(beat.has_reachable);
+    if (beat.stored) w.u64(*beat.stored);
 }
 
 }  // namespace motet::wire

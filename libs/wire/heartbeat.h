@@ -42,6 +42,8 @@ struct Heartbeat {
     // Of a quorate sender its own ring, while that stands and unless the receiver is quorate in it.
     // Of another sender, a ring that it hears.
     std::optional<QuorateRing> quorate_ring;
+    // The ring sequence on the sender's disk. Up to release 0.4 a node says nothing, and stores each before it uses it.
+    std::optional<std::uint64_t> stored;
 };
 
 // Never 0, and the same on every machine.

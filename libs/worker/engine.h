@@ -17,6 +17,7 @@
 #include "libs/control/messages.h"
 #include "libs/feed/feed.h"
 #include "libs/metrics/values.h"
+#include "libs/wire/fencers.h"
 #include "libs/wire/leases.h"
 #include "libs/worker/requests.h"
 
@@ -55,6 +56,8 @@ public:
     // Something has changed on which earlier replies may have depended; called before anything that it causes. A service whose
     // clients keep replies (ipc::ClientLink::epoch()) calls it with every change, others need not.
     virtual void changed() {}
+    // Whether every later quorate ring will have a higher sequence, also after a power cut. For pure requests of the quorum worker.
+    virtual bool is_stored(RingId) { return true; }
     // To the supervisor, which does what this worker may ask for (libs/control/control.h) and ignores the rest. Lost when its
     // socket is full.
     virtual void tell(const control::Header& header, ByteView body) = 0;
@@ -97,6 +100,8 @@ public:
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
     virtual wire::VotesNeeded votes_needed() const { return {}; }
+    // Of the worker that serves cpg.
+    virtual wire::Fencers fencers() const { return {}; }
 
     virtual bool synchronised() const = 0;  // false: clients are told to wait before sending
     virtual std::string status_json() = 0;  // bounded; asked at most five times a second

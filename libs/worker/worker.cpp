@@ -195,6 +195,8 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
 // Events first, then the delivery cursor: what is not with the clients is delivered again to a successor.
 void Worker::publish() {
     publish_submits();
+    ring::Word& fencers = started_.submit.page()->fencers;
+    if (const std::uint64_t word = engine_->fencers().word(); word != fencers.load(std::memory_order_relaxed)) fencers.store(word);
     clients_.publish();
     publish_quorum_state();
     if (delivery_.release()) {

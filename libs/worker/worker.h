@@ -42,6 +42,7 @@ private:
     void operate(std::uint32_t what, std::uint64_t number, std::string_view text) override { uplink_.operation(what, number, text); }
     void close(ConnId conn, Close why) override;
     void changed() override;
+    bool is_stored(RingId ring) override;
     void tell(const control::Header& header, ByteView body) override;
 
     // ipc::Service: what the server asks.

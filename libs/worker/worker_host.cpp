@@ -73,6 +73,11 @@ void Worker::tell(const control::Header& header, ByteView body) {
     if (!repeating_) control::send(control::kChildFd, header, body);
 }
 
+bool Worker::is_stored(RingId ring) {
+    const std::uint64_t from = started_.delivery.page()->unstored_from.load(std::memory_order_relaxed);
+    return from == 0 || ring.seq < from;
+}
+
 void Worker::changed() { clients_.raise_epochs(); }
 
 void Worker::close(ConnId conn, Close why) {

@@ -72,6 +72,7 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
         report.admits = beat.admits;
         report.departure = beat.departure;
         report.quorate = beat.quorate;
+        report.stored = beat.stored.value_or(UINT64_MAX);
         const bool had_ring = std::exchange(report.quorate_ring, beat.quorate_ring).has_value();
         // This node may be the only one through which two quorate rings hear of each other.
         if (beat.quorate_ring && !had_ring && !quorum_.quorate) tell_non_members();
@@ -257,6 +258,7 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat) {
     beat.admits = merge_policy().admits(to);
     beat.departure = peer.left;
     beat.quorate = quorum_.quorate;
+    beat.stored = stored_;
     beat.quorate_ring = ring_for(peer);
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
@@ -405,6 +407,15 @@ bool Heartbeats::needs_new_ring(Instant now) const {
         return each.second.member && each.second.heartbeats && !each.second.held.unbroken(now);
     };
     return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
+}
+
+bool Heartbeats::is_stored(std::uint64_t ring_seq) const {
+    std::vector<NodeId> nodes = members();
+    const auto behind = [&](NodeId node) {
+        if (node == config_.self) return stored_.value_or(UINT64_MAX) < ring_seq;
+        return peers_.at(node).heartbeats && peers_.at(node).report.stored < ring_seq;
+    };
+    return std::erase_if(nodes, behind) == 0 || config_.file.rule.votes_of(nodes) * 2 > config_.file.rule.node_votes();
 }
 
 bool Heartbeats::is_majority() const {

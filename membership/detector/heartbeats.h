@@ -80,6 +80,9 @@ public:
     Instant granted_to_others_until(bool inherited = false) const;
     // Whether the members have more than half of the nodes' votes.
     bool is_majority() const;
+    // The ring sequence on this node's disk; and whether all members, or a majority of the nodes, have one on theirs.
+    void on_stored(std::uint64_t ring_seq) { stored_ = ring_seq; }
+    bool is_stored(std::uint64_t ring_seq) const;
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
@@ -134,6 +137,7 @@ private:
     NodeId turn_;                    // the next round begins behind this peer
     std::vector<NodeId> reachable_;  // the peers with a good link, ascending
     std::uint32_t digest_ = wire::digest({});
+    std::optional<std::uint64_t> stored_;
     Bytes frame_;
 };
 

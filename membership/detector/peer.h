@@ -22,6 +22,7 @@ struct Report {
     std::optional<wire::QuorateRing> quorate_ring;
     std::uint32_t digest = 0;    // of `reachable`; 0: it has sent no list yet
     std::uint32_t has_ours = 0;  // the digest of the list of this node that it has
+    std::uint64_t stored = 0;
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };

@@ -241,7 +241,7 @@ void Node::loop_back(ByteView frame) { transport_.loop_back(frame); }
 bool Node::store_ring_sequence(std::uint64_t seq) {
     if (transport_.store_ring_sequence(seq)) return true;
     // Clients must not go on as if the last ring still stood.
-    if (ringless_) return false;
+    if (ringless_ || store_is_pending()) return false;
     depart(wire::Departure::disk);
     withdraw(now_);
     return false;

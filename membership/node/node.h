@@ -53,6 +53,9 @@ public:
     virtual void unicast(NodeId to, ByteView frame) = 0;
     virtual void loop_back(ByteView frame) = 0;
     virtual bool store_ring_sequence(std::uint64_t seq) = 0;
+    // As in totem::Output.
+    virtual bool store_is_pending() { return false; }
+    virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
     // Keeps what the next process of this node needs for Config::granted. It must not wait for a disk.
     virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
 };
@@ -66,7 +69,7 @@ struct Config {
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
-    // After membership has stalled. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
+    // After membership has stalled under sbd. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
     // So long is enough for sbd to reset a node without quorum, with a watchdog of up to 25 s.
     Duration stay_alone = seconds(30);
     sync::Round rounds_from = 0;        // rounds are numbered from here: they must not be those of an earlier process
@@ -109,6 +112,11 @@ public:
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
     void on_votes_needed(wire::VotesNeeded needed) { heartbeats_.on_votes_needed(needed); }
+    // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
+    bool on_stored(std::uint64_t seq) {
+        heartbeats_.on_stored(seq);
+        return totem_.state() == totem::State::operational && heartbeats_.is_stored(totem_.ring().seq);
+    }
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
     void on_time(Instant now);
@@ -155,6 +163,8 @@ private:
     void transitional(RingId ring, std::span<const NodeId> members, std::span<const NodeId> left) override;
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
+    bool store_is_pending() override { return transport_.store_is_pending(); }
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(least); }
     bool may_merge(NodeId node) override;
     bool waits_for_non_members() override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }

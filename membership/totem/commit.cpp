@@ -11,7 +11,7 @@ void Core::create_commit_token() {
     // Those who are left out have to know it, or they wait for this node.
     if (timers_.running(Timer::join_delay)) send_join();
     wire::CommitToken token;
-    token.ring = {config_.self, ring_seq_seen_ + 4};
+    token.ring = {config_.self, out_->choose_ring_sequence(ring_seq_seen_ + 4)};
     for (const NodeId node : considered()) {
         wire::CommitMember member;
         member.nodeid = node;
@@ -36,6 +36,7 @@ bool Core::can_store() {
 // A ring needs its sequence stored first: without it a restarted node might use the same ring id again.
 void Core::enter_commit(wire::CommitToken& token) {
     if (!out_->store_ring_sequence(token.ring.seq)) {
+        if (out_->store_is_pending()) return;
         store_retry_at_ = now_ + config_.join;
         // With the sequence of the ring that will not be: those who are in COMMIT already heed no older one.
         return send_leave(token.ring.seq);

@@ -52,6 +52,10 @@ public:
     // Stores the ring sequence durably before the call returns. False: it could not be stored, which is fatal
     // for this node (uniqueness of ring ids depends on it); the core goes to no new ring and asks again later.
     virtual bool store_ring_sequence(std::uint64_t seq) = 0;
+    // After such a refusal: the disk will have it in a moment, so the node stays and takes the next copy of the commit token.
+    virtual bool store_is_pending() { return false; }
+    // The sequence of a ring that this node makes.
+    virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
 
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.

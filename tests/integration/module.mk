@@ -12,6 +12,7 @@ integration_tests = \
 	tests/integration/config_files.py \
 	tests/integration/confinement.py \
 	tests/integration/corosync_program.py \
+	tests/integration/containment.py \
 	tests/integration/crash.py \
 	tests/integration/create.py \
 	tests/integration/day_two.py \

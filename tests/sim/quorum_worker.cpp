@@ -68,7 +68,9 @@ void QuorumWorker::subscribe() {
 void QuorumWorker::submit_to(node::Node& node, Instant now) {
     for (; !outputs_.empty(); outputs_.pop_front()) outputs_.front()(node, now);
     node.on_votes_needed(core_.votes_needed());
-    if (std::exchange(told_, state_) != state_) node.on_quorum_state(state_, now);
+    wire::QuorumState heard = state_;
+    heard.stalled = heard.stalled && self_ % 2 == 1;  // these nodes run sbd
+    if (std::exchange(told_, state_) != state_) node.on_quorum_state(heard, now);
 }
 
 // --- from membership

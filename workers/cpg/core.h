@@ -11,6 +11,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/wire/client_cpg.h"
+#include "libs/wire/fencers.h"
 
 namespace motet::cpg {
 
@@ -66,6 +67,7 @@ public:
     bool synchronised() const;      // clients may send
     std::string status_json() const; // groups and members, bounded; for the status page
     Holdings holdings(ConnId conn) const;
+    wire::Fencers fencers() const;
     std::size_t processes() const;  // in all groups
     std::uint64_t dropped() const;  // messages from peers that made no sense
 

@@ -31,6 +31,17 @@ Group* State::find_group(std::string_view name) {
     return found == groups_.end() ? nullptr : &found->second;
 }
 
+// These programs count the closing NUL as part of a group's name.
+wire::Fencers State::fencers() const {
+    using namespace std::string_view_literals;
+    const auto joined = [this](std::string_view name, bool elsewhere_too) {
+        const auto found = groups_.find(name);
+        if (found == groups_.end() || found->second.listeners.empty()) return false;
+        return !elsewhere_too || std::ranges::any_of(found->second.members, [this](const Member& m) { return m.node != self_; });
+    };
+    return {.dlm = joined("dlm:controld\0"sv, true), .pacemaker = joined("stonith-ng\0"sv, true), .sbd = joined("sbd:cluster\0"sv, false)};
+}
+
 Member* State::find_member(Group& group, NodeId node, std::uint32_t pid) {
     const auto found = position(group.members, node, pid);
     return found != group.members.end() && found->node == node && found->pid == pid ? &*found : nullptr;

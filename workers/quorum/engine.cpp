@@ -43,7 +43,9 @@ void QuorumEngine::on_message(const feed::Message& message) {
 void QuorumEngine::on_request(worker::ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) {
     if (type == static_cast<std::uint16_t>(wire::quorum_client::Request::lease)) {
         const Instant now = loop::monotonic_now();
-        return core_.on_lease_request(conn, request, synchronised_ ? quorate_since_ : now, device_current_, now, *this);
+        // A lock's token is made of the ring's sequence, and must not fall after a power cut.
+        const bool stands = synchronised_ && host_.is_stored(core_.settled_ring());
+        return core_.on_lease_request(conn, request, stands ? quorate_since_ : now, device_current_, now, *this);
     }
     core_.on_request(conn, static_cast<wire::quorum_client::Request>(type), request, payload, *this);
 }

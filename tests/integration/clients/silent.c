@@ -1,7 +1,7 @@
 /*
  * silent - a member that is delivered messages and does not take them, for tests of what becomes of it and of the others.
  *
- *   silent --group NAME [--seconds S] [--take N]
+ *   silent --group NAME [--seconds S] [--take N] [--nul 1]
  *
  * Joins, prints "joined NODE PID" and takes N events a second (0: none after its own join). Prints "cut off after S s" and
  * exits with 0 when the daemon ends the connection, with 4 if that does not happen in time.
@@ -40,15 +40,17 @@ int main(int argc, char **argv)
 {
 	double seconds = 30, take = 0;
 	const char *name = "silent";
+	unsigned nul = 0;   /* the closing NUL is part of the name */
 	for (int i = 1; i + 1 < argc; i += 2) {
 		if (!strcmp(argv[i], "--group")) name = argv[i + 1];
 		else if (!strcmp(argv[i], "--seconds")) seconds = atof(argv[i + 1]);
+		else if (!strcmp(argv[i], "--nul")) nul = 1;
 		else if (!strcmp(argv[i], "--take")) take = atof(argv[i + 1]);
 	}
 	cpg_callbacks_t callbacks = { on_deliver, on_view };
 	cpg_handle_t h;
 	struct cpg_name group = { 0 };
-	group.length = (uint32_t)snprintf(group.value, sizeof group.value, "%s", name);
+	group.length = (uint32_t)snprintf(group.value, sizeof group.value, "%s", name) + nul;
 	cs_error_t e = CS_ERR_TRY_AGAIN;
 	for (double end = now_s() + 30; now_s() < end && (e = cpg_initialize(&h, &callbacks)) != CS_OK;) usleep(10000);
 	if (e != CS_OK) return fprintf(stderr, "initialize: %d\n", e), 1;

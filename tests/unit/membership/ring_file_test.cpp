@@ -9,6 +9,7 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 
 namespace motet {
 namespace {
@@ -25,13 +26,19 @@ struct TemporaryDirectory {
     }
 };
 
+bool soon(const std::function<bool()>& condition) {
+    for (int i = 0; i < 30000 && !condition(); ++i) usleep(1000);
+    return condition();
+}
+
 TEST(RingFile, StartsAtZeroAndKeepsWhatWasStored) {
     TemporaryDirectory dir;
     {
         auto file = RingFile::open(dir.path, 7);
         ASSERT_TRUE(file) << file.error().text;
         EXPECT_EQ(file->loaded(), 0u);
-        EXPECT_TRUE(file->store(0x1122334455ull));
+        file->start_writer();
+        EXPECT_TRUE(soon([&] { return file->store(0x1122334455ull); }));
     }
     auto again = RingFile::open(dir.path, 7);
     ASSERT_TRUE(again);
@@ -47,15 +54,17 @@ TEST(RingFile, WhoDiesComesBackBeyondEveryRingItWasIn) {
     TemporaryDirectory dir;
     auto file = RingFile::open(dir.path, 7);
     ASSERT_TRUE(file);
+    file->start_writer();
     for (const std::uint64_t seq : {std::uint64_t{4}, RingFile::kAhead, RingFile::kAhead + 4, 100 * RingFile::kAhead}) {
         ASSERT_TRUE(file->store(seq));
+        ASSERT_TRUE(soon([&] { return file->stored() >= seq + RingFile::kAhead / 2; }));
         auto again = RingFile::open(dir.path, 7);
         ASSERT_TRUE(again);
         EXPECT_GE(again->loaded(), seq);
     }
 }
 
-TEST(RingFile, NeedsTheDiskOnlyForASequenceBeyondTheStored) {
+TEST(RingFile, NeedsTheDiskOnlyForASequenceFarBeyondTheStored) {
     TemporaryDirectory dir;
     auto file = RingFile::open(dir.path, 7);
     ASSERT_TRUE(file);
@@ -64,13 +73,17 @@ TEST(RingFile, NeedsTheDiskOnlyForASequenceBeyondTheStored) {
     ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &allowed), 0);
     const rlimit nothing{0, allowed.rlim_max};
     ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &nothing), 0);
-    const bool within = file->store(RingFile::kAhead);
-    const bool beyond = file->store(RingFile::kAhead + 4);
+    file->start_writer();
+    constexpr std::uint64_t kFar = 2 * node::RingReserve::kReach;
+    const bool within = file->store(RingFile::kAhead + 4);
+    const bool beyond = file->store(kFar);
+    const bool noticed = soon([&] { return file->failure() == EFBIG; });
     setrlimit(RLIMIT_FSIZE, &allowed);
     std::signal(SIGXFSZ, before);
     EXPECT_TRUE(within);
     EXPECT_FALSE(beyond);
-    EXPECT_TRUE(file->store(RingFile::kAhead + 4));
+    EXPECT_TRUE(noticed);
+    EXPECT_TRUE(soon([&] { return file->store(kFar); }));
 }
 
 TEST(RingFile, AShortFileCountsAsNone) {

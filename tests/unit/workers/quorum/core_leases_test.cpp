@@ -76,6 +76,20 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
 }
 
+TEST(Leases, AHangIsForgottenWithTheNextRing) {
+    Cluster c(3);
+    c.ring({1, 2, 3});
+    Node& node = c.node(3);
+    lease(node, {1, 2, 3});
+    node.core.on_file({{}, {}, kLease});
+    node.core.on_time(node.core.deadline(), node.notes);
+    node.core.on_time(kUntil, node.notes);
+    ASSERT_TRUE(node.core.state().stalled);
+    lease(node, {1, 2, 3});
+    c.ring({1, 2, 3});
+    EXPECT_EQ(node.core.state(), (wire::QuorumState{.epoch = 1, .quorate = true}));
+}
+
 TEST(Leases, ASuccessorOfTheWorkerKnowsWhenTheyEnd) {
     Cluster c(3);
     c.ring({1, 2, 3});

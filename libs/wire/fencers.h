@@ -1,0 +1,23 @@
+// The programs on a node that fence by what they see of the ring. The cpg worker knows them by their groups and tells
+// membership in one word of shared memory, which outlasts both processes. See docs/internals/decisions/010.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+
+namespace motet::wire {
+
+struct Fencers {
+    bool dlm = false, pacemaker = false;  // here, and on another node of the ring
+    bool sbd = false;                     // here
+
+    // The one that would fence a healthy node if this node's own failure looked to it like a partition; or null.
+    const char* misled_by_partition(std::size_t nodes_listed) const {
+        if (dlm) return "DLM";
+        return pacemaker && nodes_listed == 2 ? "Pacemaker" : nullptr;
+    }
+
+    std::uint64_t word() const { return (dlm ? 1U : 0U) | (pacemaker ? 2U : 0U) | (sbd ? 4U : 0U); }
+    static Fencers of(std::uint64_t word) { return {(word & 1U) != 0, (word & 2U) != 0, (word & 4U) != 0}; }
+};
+
+}  // namespace motet::wire
