@@ -70,3 +70,4 @@ rpm: dist
 	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_rpm '$(distdir).tar.xz' "$$($(build_version))" packages
 
 include tests/machines/module.mk
+include tests/kernels/module.mk

@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""Storage clusters on emulated machines with Debian's kernel, systemd and the packages. Needs root and a Debian host.
+
+A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on the last release and is
+upgraded in place. Then it is saved, and each fault strikes a fresh copy. Right is: no acknowledged write is lost, no file system is
+mounted twice or damaged, and only the faulty node is fenced. ENGINE=corosync plays the faults on Debian's Corosync.
+"""
+
+import argparse
+import concurrent.futures
+import itertools
+import os
+import platform
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from clusters import CLUSTERS
+from faults import FAULTS, MOTET_ONLY, migration, upgrade
+from rack import HERE, SWITCH_SECONDS, Rack, Wrong
+
+HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
+LAST_RELEASE = "3b21c64"
+PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")]
+PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
+PACKAGES += " psmisc e2fsprogs"
+POST_JOIN_SECONDS = 30  # DLM fences nobody so soon after a node has joined
+
+
+def engine_of(folder):
+    found = [*folder.glob("motet_*.deb"), *folder.glob("libmotet-clients_*.deb")]
+    if len(found) != 2:
+        sys.exit(f"check-kernels: {folder} has not one set of Motet's packages; make deb builds them")
+    return found
+
+
+def last_release():
+    """Its packages, built once."""
+    tree = HOME / LAST_RELEASE
+    if not list(tree.glob("packages/motet_*.deb")):
+        shutil.rmtree(tree, ignore_errors=True)
+        script = 'unset MAKEFLAGS MAKELEVEL; git clone -q -n "$0" "$1" && cd "$1" && git checkout -q "$2" && make deb'
+        if subprocess.run(["sh", "-c", script, HERE.parents[1], tree, LAST_RELEASE], stdout=subprocess.DEVNULL, timeout=3600).returncode:
+            sys.exit(f"check-kernels: release {LAST_RELEASE} cannot be built from this tree; name its packages with --previous")
+    return tree / "packages"
+
+
+def make_systems(options):
+    rack = Rack("motet-systems", HOME, ())
+    depends = subprocess.check_output(["dpkg-deb", "-f", engine_of(options.packages)[0], "Depends"], text=True).split(",")
+    libraries = [name for name in (entry.split()[0] for entry in depends) if name.startswith("lib") and "motet" not in name]
+    rack.vms("make", platform.freedesktop_os_release()["VERSION_CODENAME"], HOME / "knet", *PACKAGES.split(), *libraries)
+    if any(part.endswith("udps") for part in options.only):
+        rack.vms("make", HOME / "knet", HOME / "udps", *engine_of(options.previous or last_release()))
+    subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
+
+
+class Part:
+    def __init__(self, name, options):
+        kind, self.transport = name.split("/")
+        self.name, self.options, self.kind = name, options, CLUSTERS[kind]
+        label = f"{options.engine}-{kind}-{self.transport}"
+        self.rack, self.saved, self.logs = Rack(label, HOME, self.kind.nodes), HOME / "saved" / label, HOME / "logs" / label
+        self.results = []
+
+    def set_up(self, cluster):
+        self.rack.boot(HOME / self.transport)
+        cluster.set_up(self.transport, HOME / "writer")
+        if self.options.engine == "motet":
+            (migration if self.transport == "knet" else upgrade)(cluster, engine_of(self.options.packages))
+        cluster.goes_on()
+        self.rack.stay(POST_JOIN_SECONDS if cluster.file_system == "gfs2" else 0)
+        self.rack.save(self.saved)
+        return f"{cluster.check_data()} writes found"
+
+    def strike(self, cluster, fault):
+        rack = self.rack
+        rack.load(self.saved)
+        cluster.goes_on()
+        began = time.monotonic()
+        fault(cluster)
+        cluster.goes_on()
+        rack.stay(SWITCH_SECONDS)
+        # Locks of flock() are the kernel's; those of fcntl() need the ring too.
+        times = [began, *(at for at, _, kind, _ in rack.acknowledged if at > began and kind == "fcntl")]
+        still = max(after - before for before, after in itertools.pairwise(times))
+        off = " ".join(sorted(set(cluster.nodes) - set(rack.running()))) or "nobody"
+        return f"{cluster.check_data()} writes found, no write for {still:.0f} s, {off} is off"
+
+    def case(self, name, play, *more):
+        began = time.monotonic()
+        try:
+            good, said = True, play(self.kind(self.rack), *more)
+        except (Wrong, OSError, subprocess.TimeoutExpired) as wrong:
+            good, said = False, f"{wrong}; the consoles are in {self.logs / name}"
+        self.rack.keep_consoles(self.logs / name)
+        self.results.append(good)
+        print(f"{'ok' if good else 'not ok'} - {self.name}, {name}: {said} # {time.monotonic() - began:.0f} s", flush=True)
+        return good
+
+    def run(self):
+        began, motet = time.monotonic(), self.options.engine == "motet"
+        first = "set-up" if not motet else "migration" if self.transport == "knet" else "upgrade"
+        try:
+            if (self.options.keep and self.saved.exists()) or self.case(first, self.set_up):
+                for name in self.options.faults:
+                    if (motet or name not in MOTET_ONLY) and (self.kind.pacemaker or name != "by-hand"):
+                        self.case(name, self.strike, FAULTS[name])
+        finally:
+            self.rack.down()
+            if not self.options.keep:
+                shutil.rmtree(self.saved, ignore_errors=True)
+        print(f"# {self.name} took {(time.monotonic() - began) / 60:.0f} min", flush=True)
+        return self.results
+
+
+def parse():
+    clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
+    parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="CLUSTER/TRANSPORT")
+    parser.add_argument("--faults", nargs="*", choices=FAULTS, default=list(FAULTS), metavar="FAULT", help=" ".join(FAULTS))
+    parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
+    parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages of the last release; by default they are built")
+    parser.add_argument("--jobs", type=int, default=min(4, os.cpu_count() or 1), help="parts side by side; each needs 4 GiB")
+    parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept")
+    options = parser.parse_args()
+    options.engine = os.environ.get("ENGINE") or "motet"
+    options.only = [part for part in options.only if options.engine == "motet" or part.endswith("knet")]
+    if options.engine not in ("motet", "corosync") or not options.only:
+        parser.error("ENGINE is motet or corosync, and Corosync has no udps")
+    return options
+
+
+def main():
+    options, began = parse(), time.monotonic()
+    if os.geteuid() != 0 or platform.machine() != "x86_64" or not all(map(shutil.which, ("qemu-system-x86_64", "qemu-img", "mmdebstrap"))):
+        sys.exit("check-kernels: needs root on x86-64, and the packages qemu-system-x86, qemu-utils and mmdebstrap")
+    HOME.mkdir(parents=True, exist_ok=True)
+    make_systems(options)
+    parts = [Part(name, options) for name in options.only]
+
+    def interrupt(number, _frame):
+        Rack.interrupted = True
+        sys.exit(128 + number)
+
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, interrupt)
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+        results = sum(pool.map(Part.run, parts), [])
+    print(f"{results.count(True)} passed, {results.count(False)} failed, in {(time.monotonic() - began) / 60:.0f} min")
+    return int(not all(results))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
