@@ -35,7 +35,7 @@ StandardOutput=file:/dev/hvc0
 Restart=always
 RestartSec=3
 """
-DRBD = """global { usage-count no; }
+DRBD = """global { usage-count no; cmd-timeout-short 120; }
 resource data {
   device /dev/drbd0; disk /dev/loop0; meta-disk internal;
   disk { fencing resource-and-stonith; }
@@ -210,7 +210,8 @@ class Drbd(Cluster):
         monitors = "".join(f'<op id="drbd-{role}" name="monitor" role="{role}" interval="{every}s"/>' for role, every in roles)
         options = pairs("meta_attributes", "mirror", {"promotable": "true", "notify": "true"})
         self.add(
-            f'<clone id="mirror">{options}{primitive("drbd", "linbit:drbd", monitors, drbd_resource="data")}</clone>' + self.mount_resource(),
+            f'<clone id="mirror">{options}{primitive("drbd", "linbit:drbd", monitors, drbd_resource="data")}</clone>'
+            + self.mount_resource(),
             '<rsc_colocation id="with" rsc="data" with-rsc="mirror" with-rsc-role="Promoted" score="INFINITY"/>'
             '<rsc_order id="after" first="mirror" first-action="promote" then="data" then-action="start"/>'
             '<rsc_location id="place" rsc="mirror" role="Promoted" node="alpha" score="1000"/>',

@@ -19,7 +19,11 @@ import shutil
 import subprocess
 import sys
 
-RELEASES = ("397fc09137c08d174dd256c38664e561c5158cdd", "596c320ddb6152ae1909355c44c8aa695ff9875a", "3b21c64ce1f61d065eee69ff3068d16b8b116686")
+RELEASES = (
+    "397fc09137c08d174dd256c38664e561c5158cdd",
+    "596c320ddb6152ae1909355c44c8aa695ff9875a",
+    "3b21c64ce1f61d065eee69ff3068d16b8b116686",
+)
 LAST_RELEASE = RELEASES[-1]
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
