@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The cfg service on real processes: status, a reload that all nodes take or none, timers, nodes and addresses of a running ring,
 shutdown with a veto, kill; and that every tool answers while any one process is stopped."""
+import contextlib
 import os
 import pathlib
 import re
@@ -198,7 +199,8 @@ def stopped(checks, ring):
                 asked.append((name, args, round(time.monotonic() - began, 2), p.returncode, p.stderr.strip()))
         finally:
             verdict.resuming()
-            os.kill(pids[victim], signal.SIGCONT)
+            with contextlib.suppress(ProcessLookupError):   # a worker that had work for 3 s has been replaced
+                os.kill(pids[victim], signal.SIGCONT)
         late = [a for a in asked if a[2] >= 3]
         unnamed = [a for a in asked if a[3] != 0 and victim not in a[4] and "motet" not in a[4]]
         checks.in_time(f"with {victim} stopped every tool answers in 3 s", not late, late)
