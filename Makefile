@@ -25,6 +25,6 @@ help:
 	@echo "make fuzz       feed every parser and service with rubbish"
 	@echo "make deb        Debian packages; make rpm: RPM packages"
 	@echo "make check-machines  the packages on real systemd machines, about 20 minutes"
-	@echo "make check-kernels   storage clusters on emulated machines, over an hour"
+	@echo "make check-kernels   storage clusters on emulated machines, some hours"
 	@echo "make check-architectures  a ring on arm64 and ppc64el, cross-built and emulated"
 	@echo "make install    as configured (./configure --help); DESTDIR is honoured"

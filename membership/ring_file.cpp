@@ -65,6 +65,7 @@ Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self) {
     RingFile file(path, writer, seq);
     writer->wanted = file.reserve_.wanted();
     writer->write(writer->wanted);
+    file.reserve_.on_stored(writer->stored);
     // An old file that cannot be written now may be writable later.
     if (file.failure() != 0 && seq == 0)
         return error("%s: cannot be written: %s; ring ids would not be unique without it", path.c_str(), std::strerror(file.failure()));

@@ -1,6 +1,6 @@
 // A ring sequence on disk: <state_dir>/ringid_<nodeid>, 8 bytes in native order, mode 0600, as Corosync keeps it. Uniqueness of
 // ring ids over restarts depends on it; node/ring_reserve.h has the rule. A busy disk can take seconds to store 8 bytes, so
-// after open() only a thread of its own touches the file.
+// while the ring runs only a thread of its own touches the file.
 #pragma once
 #include <cstdint>
 #include <memory>

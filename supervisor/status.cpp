@@ -43,9 +43,9 @@ std::string held_mounts(const Node& node) {
         if (value.starts_with('/')) request.arguments.push_back(value);
     const Result<Process> process = spawn(request);
     int status = 0;
-    if (!process || waitpid(process->pid, &status, 0) < 0 || WIFSIGNALED(status))
-        return "motet-mounts has not finished, so an umount may not be real. Move nothing; look for a mount that hangs";
-    if (WEXITSTATUS(status) != 1) return {};
+    if (!process || waitpid(process->pid, &status, 0) < 0 || WIFSIGNALED(status) || WEXITSTATUS(status) > 1)
+        return "motet-mounts has failed, so an umount may not be real; install all of Motet, or mend a mount that hangs";
+    if (WEXITSTATUS(status) == 0) return {};
     const std::string said = beginning_of("/proc/self/fd/" + std::to_string(process->errors.get()), kHeldMax);
     return said.substr(0, said.find('\n'));
 }

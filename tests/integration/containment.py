@@ -15,6 +15,7 @@ from harness.witness import Witness, story, upsets, wait_not_quorate, wait_toget
 
 DLM, PACEMAKER, SBD = "dlm:controld", "stonith-ng", "sbd:cluster"
 MEMBERSHIP = "motet-membership"
+TOKEN_SECONDS = 1
 
 
 def cluster_of(count, **options):
@@ -39,6 +40,12 @@ def kill(node, _witnesses):
     os.kill(node.pids()[MEMBERSHIP], signal.SIGKILL)
 
 
+def kill_with_cpg(node, _witnesses):
+    pids = node.pids()
+    for name in ("motet-cpg", MEMBERSHIP):
+        os.kill(pids[name], signal.SIGKILL)
+
+
 def hang(node, witnesses):
     pid = node.pids()[MEMBERSHIP]
     os.kill(pid, signal.SIGSTOP)
@@ -59,7 +66,8 @@ def under(checks, group, count, fault, ends):
         fault(node, witnesses)
         if ends:
             checks.that(f"{name}: the node ends with a failure", node.process.wait(timeout=30) == 4, node.log()[-800:])
-            wait_together(witnesses[:-1])
+            waited = wait_together(witnesses[:-1]) - struck
+            checks.steady(f"{name}: the others wait as for a dead node, which sbd needs", waited > TOKEN_SECONDS, waited)
             rings = [word for word in story(witnesses[-1:], struck) if word.ring != ring]
             checks.that(f"{name}: its clients have seen no other ring", not rings, rings)
         elif group == SBD and fault is hang:
@@ -123,6 +131,7 @@ def main():
     for group, count, ends in ((DLM, 2, True), (DLM, 3, True), (PACEMAKER, 2, True), (PACEMAKER, 3, False), ("pve_dcdb_v1", 2, False)):
         for fault in (kill, hang):
             under(checks, group, count, fault, ends)
+    under(checks, DLM, 2, kill_with_cpg, True)
     under(checks, SBD, 3, hang, False)
     last_of_a_pair(checks)
     if shutil.which("strace") and os.geteuid() == 0:

@@ -124,8 +124,8 @@ def parse():
     parser.add_argument("--faults", nargs="*", choices=FAULTS, default=list(FAULTS), metavar="FAULT", help=" ".join(FAULTS))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages of the last release; by default they are built")
-    parser.add_argument("--jobs", type=int, default=min(4, os.cpu_count() or 1), help="parts side by side; each needs 4 GiB")
-    parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept")
+    parser.add_argument("--jobs", type=int, default=max(1, (os.cpu_count() or 1) // 2), help="parts side by side; each needs 2 processors")
+    parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept with their packages")
     options = parser.parse_args()
     options.engine = os.environ.get("ENGINE") or "motet"
     options.only = [part for part in options.only if options.engine == "motet" or part.endswith("knet")]

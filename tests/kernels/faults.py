@@ -5,7 +5,7 @@ import os
 import signal
 import time
 
-from clusters import TOKEN_SECONDS, T
+from clusters import POINT, TOKEN_SECONDS, T
 from rack import Wrong
 
 WORKERS = ("cpg", "quorum", "confdb", "sam", "admin")
@@ -118,6 +118,8 @@ def upgrade(cluster, packages):
     """The file system leaves alpha while the old membership process, which has seen it mounted, still runs."""
     cluster.restart_under_mount()
     before = cluster.rack.on_all("pidof motet-membership")
+    if cluster.file_system == "ext4" or not cluster.pacemaker:
+        cluster.rack.run("alpha", f"nsenter -t {before[0]} -m grep -w {POINT} /proc/mounts")
     install(cluster, cluster.nodes, packages)
     cluster.unmount_and_return()
     if cluster.rack.on_all("pidof motet-membership") != before:

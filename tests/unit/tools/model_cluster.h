@@ -22,7 +22,7 @@ struct Host {
     Disk disk = {};
     bool up = true, running = false, enabled = false, pacemaker = false, blocked = false, foreign = false,
          diskless_sbd = false;
-    std::string held_mounts;
+    std::string held_mounts = {};
     Settings in_force = {}, loaded = {};
     std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
