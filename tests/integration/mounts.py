@@ -13,6 +13,7 @@ import sys
 
 from harness import BUILD, Checks, Cluster, binary, has_knet, need_namespaces, skip, wait_for
 from harness.confinement import children
+from harness.processes import tree
 
 DEVICES = {"/dev/null", "/dev/kmsg", "/dev/urandom", "/dev/random"}
 # Like motet-membership up to release 0.4, it has a private copy of all mounts.
@@ -112,7 +113,7 @@ def upgrade(checks):
             os.symlink(binary(f"motet-{name}"), f"{programs}/motet-{name}")
         node.before = ["env", f"MOTET_LIBEXECDIR={programs}"]
         node.start()
-        wait_for("all processes", lambda: all_ready(node) and "motet-disk" not in node.pids(), 30)
+        wait_for("all processes", lambda: all_ready(node) and len(tree(node.daemon())) == len(node.pids()), 30)
         os.unlink(f"{programs}/motet-membership")
         os.chmod(cluster.write("programs/motet-membership", OLD_MEMBERSHIP.format(binary("motet-membership"))), 0o755)
         mounted, outer, gone = (Disk(cluster, name) for name in ("still mounted", "outer", "outer/gone"))

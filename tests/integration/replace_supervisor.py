@@ -44,8 +44,7 @@ def under_load(checks, area, path):
         time.sleep(0.3)
         replace(checks, one)
         first = first or fds(one.daemon())
-    # A new supervisor runs the reader once, which may not have ended yet.
-    after = {name: pid for name, pid in one.pids().items() if name != "motet-config"}
+    after = one.pids()
     checks.that("the supervisor keeps its pid and every child lives on", after == before, (before, after))
     checks.that("no descriptor is left over", fds(one.daemon()) <= first + 2, (first, fds(one.daemon())))
     for m in members:

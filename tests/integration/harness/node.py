@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from .cluster import Cluster
 
 LONG_NAMES = {"motet-membershi": "motet-membership"}  # the kernel keeps 15 letters
+SHORT_LIVED = ("motet-config", "motet-disk", "motet-mounts")
 
 
 class Node(abc.ABC):
@@ -69,8 +70,13 @@ class Node(abc.ABC):
         signal_all(self._paused, signal.SIGCONT)
 
     def pids(self) -> dict[str, int]:
-        """{program: pid} of the supervisor and its running children."""
-        return {LONG_NAMES.get(name, name): pid for pid in tree(self.daemon()) if (name := name_of(pid))}
+        """{program: pid} of the supervisor and its lasting children. One that has just been forked still has its parent's name."""
+        names = ((name_of(pid), pid) for pid in tree(self.daemon()))
+        found: dict[str, int] = {}
+        for name, pid in names:
+            if name and name not in SHORT_LIVED:
+                found.setdefault(LONG_NAMES.get(name, name), pid)
+        return found
 
     def client(self, program: str, *args: object, **options: Any) -> subprocess.Popen[str]:
         """Starts a built program, or any with an absolute path, as a client; it ends with the cluster. `options` are those of Popen."""
