@@ -74,7 +74,7 @@ def operator(checks, cluster, parts):
     if parts[0].run(*become, binary("corosync-cfgtool"), "-h").returncode > 1:
         print("skip - an operator: the build tree is not readable for everybody")
         return
-    seen = parts[0].run(*become, "crm_mon", "-1")
+    seen = parts[0].run(*become, "crm_mon", "-1", "--inactive")  # it may be on its way to the node that came back
     checks.that("an operator in haclient runs crm_mon", seen.returncode == 0 and "dummy" in seen.stdout, seen)
     parts[0].run(*become, binary("corosync-cfgtool"), "-k", "2")
     checks.that("and cannot kill a node, although Pacemaker has granted his group access",
