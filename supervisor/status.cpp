@@ -114,6 +114,7 @@ std::string OwnStatus::as_json() const {
     for (std::size_t i = 0; i < plan.size(); ++i)
         for (const std::string& one : children_[i].unenforced) unenforced.push_back(plan[i].name + (": " + one));
     if (is_outdated(children_[kMembership].process.pid)) waiting.emplace_back("the program motet-membership");
+    if (!mounts_released_ && is_outdated(children_[kMembership].process.pid)) json.field("may_hold_mounts", true);
     json.list("unenforced", unenforced).list("restart_needed_for", waiting);
     json.field("reloads", reloads_.count()).field("last_reload", reloads_.last_outcome()).open("children", '[');
     for (std::size_t i = 0; i < plan.size(); ++i) {

@@ -106,6 +106,8 @@ Status Agent::look_at_engine(Seen& seen) {
     seen.loaded = Settings::of(config::as_written(in_force_));
     seen.ignored_config = text_of(supervisor, "ignored_config");
     seen.held_mounts = text_of(supervisor, "held_mounts");
+    if (seen.held_mounts.empty() && flag_of(supervisor, "may_hold_mounts", false))
+        seen.held_mounts = "Motet is still looking for mounts that it holds from before the upgrade; try again in a moment";
     seen.key_in_force = seen.loaded.needs_key() ? text_of(supervisor, "key_fingerprint") : "";
     seen.file_changed = flag_of(supervisor, "file_changed", false);
     seen.not_in_force = text_of(membership, "not_in_force");
