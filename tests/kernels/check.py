@@ -19,14 +19,14 @@ import time
 from pathlib import Path
 
 from clusters import CLUSTERS
-from faults import FAULTS, MOTET_ONLY, migration, upgrade
+from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
 LAST_RELEASE = "3b21c64"
 PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
-PACKAGES += " psmisc e2fsprogs"
+PACKAGES += " psmisc e2fsprogs openssh-server"
 POST_JOIN_SECONDS = 30  # DLM fences nobody so soon after a node has joined
 
 
@@ -64,21 +64,31 @@ class Part:
         self.name, self.options, self.kind = name, options, CLUSTERS[kind]
         label = f"{options.engine}-{kind}-{self.transport}"
         self.rack, self.saved, self.logs = Rack(label, HOME, self.kind.nodes), HOME / "saved" / label, HOME / "logs" / label
+        self.has_late_upgrade = self.transport == "udps" and self.kind.can_restart_under_mount
         self.results = []
 
     def set_up(self, cluster):
         self.rack.boot(HOME / self.transport)
         cluster.set_up(self.transport, HOME / "writer")
+        if self.has_late_upgrade:
+            cluster.restart_under_mount()
+            self.rack.save(self.saved / "old")
         if self.options.engine == "motet":
             (migration if self.transport == "knet" else upgrade)(cluster, engine_of(self.options.packages))
         cluster.goes_on()
         self.rack.stay(POST_JOIN_SECONDS if cluster.file_system == "gfs2" else 0)
-        self.rack.save(self.saved)
+        self.rack.save(self.saved / "new")
+        return f"{cluster.check_data()} writes found"
+
+    def upgrade_late(self, cluster):
+        self.rack.load(self.saved / "old")
+        late_upgrade(cluster, engine_of(self.options.packages))
+        cluster.goes_on()
         return f"{cluster.check_data()} writes found"
 
     def strike(self, cluster, fault):
         rack = self.rack
-        rack.load(self.saved)
+        rack.load(self.saved / "new")
         cluster.goes_on()
         began = time.monotonic()
         fault(cluster)
@@ -105,9 +115,11 @@ class Part:
         began, motet = time.monotonic(), self.options.engine == "motet"
         first = "set-up" if not motet else "migration" if self.transport == "knet" else "upgrade"
         try:
-            if (self.options.keep and self.saved.exists()) or self.case(first, self.set_up):
+            if (self.options.keep and (self.saved / "new").exists()) or self.case(first, self.set_up):
+                if self.has_late_upgrade and "late-upgrade" in self.options.faults:
+                    self.case("late-upgrade", self.upgrade_late)
                 for name in self.options.faults:
-                    if (motet or name not in MOTET_ONLY) and (self.kind.pacemaker or name != "by-hand"):
+                    if name in FAULTS and (motet or name not in MOTET_ONLY) and (self.kind.pacemaker or name != "by-hand"):
                         self.case(name, self.strike, FAULTS[name])
         finally:
             self.rack.down()
@@ -121,7 +133,8 @@ def parse():
     clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="CLUSTER/TRANSPORT")
-    parser.add_argument("--faults", nargs="*", choices=FAULTS, default=list(FAULTS), metavar="FAULT", help=" ".join(FAULTS))
+    faults = ["late-upgrade", *FAULTS]
+    parser.add_argument("--faults", nargs="*", choices=faults, default=faults, metavar="FAULT", help=" ".join(faults))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages of the last release; by default they are built")
     parser.add_argument("--jobs", type=int, default=max(1, (os.cpu_count() or 1) // 2), help="parts side by side; each needs 2 processors")

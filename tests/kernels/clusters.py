@@ -35,6 +35,12 @@ StandardOutput=file:/dev/hvc0
 Restart=always
 RestartSec=3
 """
+SSH = """StrictHostKeyChecking accept-new
+KexAlgorithms curve25519-sha256
+ControlMaster auto
+ControlPath /run/ssh-%h
+ControlPersist 600
+"""
 DRBD = """global { usage-count no; cmd-timeout-short 120; }
 resource data {
   device /dev/drbd0; disk /dev/loop0; meta-disk internal;
@@ -77,7 +83,7 @@ class Cluster:
     """What all have. By default Pacemaker fails an ext4 over, which is on alpha whenever it can be."""
 
     nodes, device, file_system = THREE, "/dev/vdb", "ext4"
-    pacemaker, has_switch = True, False
+    pacemaker, has_switch, can_restart_under_mount = True, False, True
 
     def __init__(self, rack):
         self.rack = rack
@@ -134,6 +140,21 @@ class Cluster:
 
     def start(self, node):
         self.rack.run(node, "systemctl start pacemaker")
+        self.settle()
+
+    def mount(self, node):
+        self.rack.run(node, f"mount -t {self.file_system} -o noatime {self.device} {POINT}; systemctl start writer@fcntl writer@flock")
+
+    def open_ssh(self):
+        """From alpha to the others. A key exchange for each command would take too long under emulation."""
+        key = self.rack.run("alpha", "ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519; cat >~/.ssh/config; cat ~/.ssh/*.pub", SSH)
+        self.rack.on_all(f"mkdir -p ~/.ssh /run/sshd; echo '{key}' >~/.ssh/authorized_keys; /usr/sbin/sshd", self.nodes[1:])
+        hosts = " ".join(f"{node} 10.77.0.{number}" for number, node in enumerate(self.nodes[1:], 2))
+        self.rack.run("alpha", f"for host in {hosts}; do ssh -n $host true; done")
+
+    def restart_all(self):
+        self.open_ssh()
+        self.rack.run("alpha", "motetctl cluster restart")
         self.settle()
 
     def restart_under_mount(self):
@@ -226,6 +247,7 @@ class Gfs2(Cluster):
     """GFS2 on a volume of lvmlockd; three nodes, Pacemaker, sbd without a disk."""
 
     device, file_system, exclusive = "/dev/shared/data", "gfs2", False
+    can_restart_under_mount = False
 
     def build(self):
         self.prepare_lvm()
@@ -261,9 +283,6 @@ class Gfs2(Cluster):
             raise Wrong("GFS2 is still mounted after its umount")
         self.mount("alpha")
 
-    def mount(self, node):
-        self.rack.run(node, f"mount -t gfs2 -o noatime {self.device} {POINT}; systemctl start writer@fcntl writer@flock")
-
     def before_fault(self):
         self.rack.run("alpha", "lvchange -aey shared/single")
         self.exclusive = True
@@ -280,7 +299,7 @@ class Gfs2(Cluster):
 class Gfs2Pair(Gfs2):
     """GFS2 on a volume of lvmlockd; a pair without Pacemaker, where dlm_controld uses the power switch."""
 
-    nodes, pacemaker, has_switch = PAIR, False, True
+    nodes, pacemaker, has_switch, can_restart_under_mount = PAIR, False, True, True
 
     def build(self):
         self.prepare_lvm()
@@ -300,6 +319,11 @@ class Gfs2Pair(Gfs2):
     def start(self, node):
         self.rack.run(node, "systemctl start dlm lvmlockd; vgchange --lockstart shared; lvchange -asy shared/data")
         self.mount(node)
+
+    def restart_all(self):
+        for node in self.nodes:
+            self.stop(node)
+            self.start(node)
 
     def restart_under_mount(self):
         """DLM outlives the membership process of a node that is alone."""

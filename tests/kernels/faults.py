@@ -102,7 +102,7 @@ def by_hand(cluster):
 def install(cluster, nodes, packages):
     for node in nodes:
         cluster.rack.vms("copy", *packages, f"{node}:/root/packages")
-    cluster.rack.on_all("DEBIAN_FRONTEND=noninteractive apt-get -q -y install ./packages/*.deb", nodes)
+    return cluster.rack.on_all("DEBIAN_FRONTEND=noninteractive apt-get -q -y install ./packages/*.deb", nodes)
 
 
 def migration(cluster, packages):
@@ -116,17 +116,34 @@ def migration(cluster, packages):
 
 def upgrade(cluster, packages):
     """The file system leaves alpha while the old membership process, which has seen it mounted, still runs."""
-    cluster.restart_under_mount()
     before = cluster.rack.on_all("pidof motet-membership")
-    if cluster.file_system == "ext4" or not cluster.pacemaker:
+    if cluster.can_restart_under_mount:
         cluster.rack.run("alpha", f"nsenter -t {before[0]} -m grep -w {POINT} /proc/mounts")
     install(cluster, cluster.nodes, packages)
     cluster.unmount_and_return()
     if cluster.rack.on_all("pidof motet-membership") != before:
         raise Wrong("the upgrade has restarted a node")
-    for node in cluster.nodes:
-        cluster.stop(node)
-        cluster.start(node)
+    cluster.restart_all()
+    if any(old == new for old, new in zip(before, cluster.rack.on_all("pidof motet-membership"))):
+        raise Wrong("a node was not restarted")
+
+
+def late_upgrade(cluster, packages):
+    """The host has unmounted the file system already, so only the administrator can tell what is safe."""
+    rack = cluster.rack
+    if cluster.pacemaker:
+        rack.run("beta", "crm_attribute -n maintenance-mode -v true; crm_resource --wait")
+    pid = rack.run("alpha", f"systemctl stop writer@fcntl writer@flock; umount {POINT}; pidof motet-membership")
+    said = install(cluster, cluster.nodes, packages)[0]
+    rack.until("alpha", f"motetctl health | grep 'keeps {POINT} mounted'", 60)
+    cluster.open_ssh()
+    refusal = rack.run("alpha", "! motetctl cluster restart --force")
+    for text in (said, refusal):
+        if f"keeps {POINT} mounted" not in text or f"nsenter -t {pid} -m umount MOUNTPOINT" not in text:
+            raise Wrong(f"the mount or the remedy is not named: {text[-600:]}")
+    rack.run("alpha", f"nsenter -t {pid} -m umount {POINT}")
+    rack.until("alpha", f"! motetctl health | grep {POINT}", 60)
+    cluster.mount("alpha")
 
 
 FAULTS = {
