@@ -78,7 +78,9 @@ void Process::unicast(NodeId to, ByteView frame) {
 }
 
 bool Process::store_ring_sequence(std::uint64_t seq) {
-    const bool stored = ring_file_->store(seq);
+    // Release 0.4 gives out the tokens of locks as if every member's disk had the sequence, and does not tell of its own.
+    const auto relies_on_disks = [](const auto& peer) { return peer.second.report.stored == UINT64_MAX; };
+    const bool stored = ring_file_->store(seq) && (seq <= ring_file_->stored() || std::ranges::none_of(node_->heartbeats().peers(), relies_on_disks));
     disk_behind_since_ = stored ? kNever : std::min(disk_behind_since_, now_);
     return stored;
 }
@@ -249,6 +251,7 @@ void Process::go() {
               settings_.self().name.c_str(), transport_->describe().c_str(), settings_.encrypted ? "" : ", UNENCRYPTED",
               static_cast<unsigned long long>(ring_file_->loaded()), static_cast<long long>(settings_.token.ms()),
               static_cast<long long>(settings_.consensus.ms()));
+    follow_disk();
     node_->start(now_);
     transport_->flush();
 }
