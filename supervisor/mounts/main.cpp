@@ -24,8 +24,9 @@ namespace fs = std::filesystem;
 
 constexpr unsigned kSecondsMax = 20;  // a mount point below a dead file server may never answer
 constexpr std::size_t kNamedMax = 16;
-constexpr std::array kSystem{"/bin",     "/sbin",           "/lib", "/lib64", "/usr/libexec", "/usr/local/lib",
-                             "/var/log", "/var/lib/sss/mc", "/etc", "/run"};
+constexpr std::array kSystem{"/bin", "/sbin", "/lib", "/lib64", "/usr/libexec", "/etc", "/run"};
+// The supervisor opens logs and starts programs; membership, once it runs, does neither.
+constexpr std::array kOfSupervisor{"/usr/local/lib", "/var/log", "/var/lib/sss/mc"};
 
 // The caller's /proc, whichever namespace this process is in.
 class Proc {
@@ -128,7 +129,9 @@ int run(const std::string& supervisor, const Paths& given) {
     const Proc proc;
     const bool unit = has_units_namespace(proc, supervisor);
     const std::string membership = membership_of(proc, supervisor), host = unit ? "1" : supervisor;
-    const Paths system = with_targets({}), needed = with_targets(given);
+    Paths files = given;
+    files.insert(files.end(), kOfSupervisor.begin(), kOfSupervisor.end());
+    const Paths system = with_targets({}), needed = with_targets(files);
     std::string trouble;
     if (!membership.empty() && namespaces_differ(membership, supervisor))
         trouble = release(proc, membership, host, system, false);

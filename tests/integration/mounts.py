@@ -117,13 +117,18 @@ def upgrade(checks):
         os.unlink(f"{programs}/motet-membership")
         os.chmod(cluster.write("programs/motet-membership", OLD_MEMBERSHIP.format(binary("motet-membership"))), 0o755)
         mounted, outer, gone = (Disk(cluster, name) for name in ("still mounted", "outer", "outer/gone"))
+        must("mount", "-t", "tmpfs", "none", "/var/log")
+        covered = Disk(cluster, "/var/log/covered")
+        must("mount", "--rbind", "/var/log", "/var/log")  # as the unit's ReadWritePaths= does
         replace(node, "membership")
+        must("umount", "--lazy", "/var/log")
         pid = children(node)["membership"]
         checks.that("the old membership defeats an umount", not gone.unmounts())
 
         take_over(node)
         wait_for("a word of the mounts", lambda: held(node), 20)
         checks.that("an umount is real after an upgrade in place", mounted.unmounts())
+        checks.that("also below /var/log", covered.unmounts())
         checks.that("the upgrade does not write to what the host has unmounted", gone.in_use())
         health = node.ctl("status").stdout
         checks.that("Health names that and the remedy", gone.point in health and f"nsenter -t {pid} -m umount" in health, health)
