@@ -115,6 +115,7 @@ def like_flock():
 def at_a_terminal():
     pid, terminal = pty.fork()
     if pid == 0:
+        signal.signal(signal.SIGINT, signal.SIG_DFL)  # a shell's background job ignores it, and sh could not trap it then
         script = "trap 'exit 5' INT; read answer; echo got-$answer; sleep 60"
         os.execve(binary("motetctl"), ["motetctl", "lock", "job", "--", "sh", "-c", script], cluster.node(1).env())
     os.write(terminal, b"yes\n")
