@@ -651,8 +651,9 @@ void Process::tell_departures() {
     std::erase_if(unexplained_, [&](NodeId id) {
         const auto peer = peers.find(id);
         if (peer == peers.end() || now_ > explain_until_) return true;
-        if (peer->second.report.departure == wire::Departure::none) return false;
-        tell_departure(id, peer->second.report.departure, {});
+        const detector::Report& report = peer->second.report;
+        if (report.departure == wire::Departure::none && report.departed_at <= formed_at_) return false;
+        tell_departure(id, report.last_departure, {});
         return true;
     });
 }
@@ -679,6 +680,7 @@ void Process::log_events() {
                 }
                 break;
             case node::Event::Kind::regular: {
+                formed_at_ = now_;
                 const std::string ring = std::to_string(e.ring.rep) + "." + hexadecimal(seq);
                 MOTET_LOG(notice, "ring %u.%llx: members: %s; joined: %s", e.ring.rep, seq, list(e.members).c_str(),
                           list(e.joined).c_str());

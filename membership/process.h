@@ -142,6 +142,7 @@ private:
     const char* misled_ = nullptr;          // the program for whose sake the node ends
     Instant disk_behind_since_ = kNever;    // too far for the ring that is being formed
     std::uint64_t ring_stored_ = 0;
+    Instant formed_at_{};                   // the present ring
     unsigned rounds_ = 0;
     std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};

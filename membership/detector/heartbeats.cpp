@@ -71,6 +71,10 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
         report.at = now;
         report.admits = beat.admits;
         report.departure = beat.departure;
+        if (beat.departure != wire::Departure::none) {
+            report.last_departure = beat.departure;
+            report.departed_at = now;
+        }
         report.quorate = beat.quorate;
         report.stored = beat.stored.value_or(UINT64_MAX);
         const bool had_ring = std::exchange(report.quorate_ring, beat.quorate_ring).has_value();

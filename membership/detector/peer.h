@@ -23,6 +23,9 @@ struct Report {
     std::uint32_t digest = 0;    // of `reachable`; 0: it has sent no list yet
     std::uint32_t has_ours = 0;  // the digest of the list of this node that it has
     std::uint64_t stored = 0;
+    // For the log: a node that tries to return at once takes its reason back before the others have a ring without it.
+    wire::Departure last_departure = wire::Departure::none;
+    Instant departed_at{};
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };
