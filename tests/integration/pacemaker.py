@@ -5,6 +5,7 @@ our workers, moves the resource when a node dies, stops it without quorum and le
 node, which is what a cluster is while it is moved from one to the other. Skipped where it is not installed."""
 import os
 import signal
+import time
 
 from harness import LIBRARIES, Checks, Cluster, binary, has_corosync, need_namespaces, wait_for
 from harness.build import TOP
@@ -74,7 +75,11 @@ def operator(checks, cluster, parts):
     if parts[0].run(*become, binary("corosync-cfgtool"), "-h").returncode > 1:
         print("skip - an operator: the build tree is not readable for everybody")
         return
-    seen = parts[0].run(*become, "crm_mon", "-1", "--inactive")  # it may be on its way to the node that came back
+    for _ in range(60):  # the resource may be on its way to the node that came back
+        seen = parts[0].run(*become, "crm_mon", "-1")
+        if "No active resources" not in seen.stdout:
+            break
+        time.sleep(0.5)
     checks.that("an operator in haclient runs crm_mon", seen.returncode == 0 and "dummy" in seen.stdout, seen)
     parts[0].run(*become, binary("corosync-cfgtool"), "-k", "2")
     checks.that("and cannot kill a node, although Pacemaker has granted his group access",
