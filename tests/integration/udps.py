@@ -25,6 +25,12 @@ def rejected(cluster: Cluster, node: int) -> dict[str, int]:
     return cluster.node(node).report("links").get("rejected", {})
 
 
+def refused_at_start(cluster: Cluster, node: int) -> dict[str, int]:
+    """A peer's first frames can arrive before its session is known. Nothing else is excused."""
+    time.sleep(1)  # the counters are published at intervals
+    return {kind: count if kind == "unreachable_sender" else 0 for kind, count in rejected(cluster, node).items()}
+
+
 def conf_of(cluster: Cluster, node: int) -> str:
     return cluster.node(node).file("etc")
 
@@ -33,6 +39,7 @@ def conf_of(cluster: Cluster, node: int) -> str:
 def forming(checks: Checks) -> None:
     with Cluster("mmm", transport="udps") as cluster:
         checks.that("forming: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
+        at_start = refused_at_start(cluster, 1)
         done = [m.finish() for m in load(cluster, "all", 3, 1000)]
         check_order(checks, "forming", done)
         check_complete(checks, "forming", done)
@@ -41,7 +48,7 @@ def forming(checks: Checks) -> None:
                     sorted(seen) == [(2, 0), (3, 0)] and all(e["connected"] for e in seen.values()), seen)
         checks.that("forming: datagrams as large as Ethernet carries", all(e["mtu"] == 1424 for e in seen.values()), seen)
         checks.that("forming: latency is measured", all(e["latency_ave"] > 0 for e in seen.values()), seen)
-        checks.that("forming: nothing is refused", not any(rejected(cluster, 1).values()), rejected(cluster, 1))
+        checks.that("forming: nothing is refused", rejected(cluster, 1) == at_start, rejected(cluster, 1))
         told = cluster.node(1).report("status").get("membership", {})
         checks.that("forming: the status says that it is encrypted",
                     '"encrypted": true' in str(told).replace("'", '"').replace("True", "true"), told)
@@ -74,6 +81,7 @@ def keys(checks: Checks) -> None:
         checks.that("keys: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         checks.watch()
         before = [cluster.node(n).ring() for n in ALL]
+        at_start = [refused_at_start(cluster, n) for n in ALL]
         running = load(cluster, "keys", 120, 1000 if LONG else 300)
         rounds, bad = (100 if LONG else 10), ""
         for _ in range(rounds):
@@ -94,7 +102,7 @@ def keys(checks: Checks) -> None:
         check_complete(checks, "keys", done)
         checks.steady("keys: the ring is the same", [cluster.node(n).ring() for n in ALL] == before, cluster.log_tails(20))
         checks.that("keys: nothing is refused",
-                    not any(v for n in ALL for v in rejected(cluster, n).values()), [rejected(cluster, n) for n in ALL])
+                    [rejected(cluster, n) for n in ALL] == at_start, [rejected(cluster, n) for n in ALL])
 
 
 # What the sender in rubbish() runs on a node: what the node sends itself, recorded on its interface; the same with a later number and
