@@ -40,6 +40,7 @@ constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in 
 constexpr Duration kOtherLinesPer = seconds(60);
 constexpr Duration kTellIntrudersEvery = seconds(60);
 constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
+constexpr Duration kSilenceUnseen = milliseconds(500);  // a silence begins before one look at its link and ends after another
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
 
 // libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
@@ -166,6 +167,7 @@ private:
         bool eager = false;
         std::uint64_t packets = 0;      // received
         Instant heard;                  // when that last grew
+        std::uint64_t pings = 0;        // sent by then
     };
     std::vector<Sampled> sampled_;      // of each link
     std::map<NodeId, bool> reached_;
@@ -348,9 +350,12 @@ void Knet::sample(std::size_t index, Instant now) {
     // libknet keeps the only link to a node for longer (Handle::set_timers). Silence is reported in the configured time.
     Sampled& sampled = sampled_[index];
     const std::uint64_t packets = s.rx_data_packets + s.rx_ping_packets + s.rx_pong_packets;
-    if (std::exchange(sampled.packets, packets) != packets) sampled.heard = now;
+    if (std::exchange(sampled.packets, packets) != packets) sampled.heard = now, sampled.pings = s.tx_ping_packets;
     const bool silent = config_.keeps_link(state.peer) && now - sampled.heard >= config_.links[state.link].ping_timeout;
-    if (silent && status.connected != 0) stale_[state.peer].trouble(now);
+    if (status.connected == 0)
+        stale_[state.peer].link_down();
+    else if (s.tx_ping_packets != sampled.pings && now - sampled.heard + kSilenceUnseen >= config_.links[state.link].ping_timeout)
+        stale_[state.peer].silent(now);
     const bool was_connected = state.connected;
     const auto line = watch.on_sample({.enabled = status.enabled != 0,
                                        .connected = status.connected != 0 && !silent,

@@ -2,14 +2,22 @@
 // or when a new process pings before it has sent a frame. If neither happens, the new process loses up to 4096 frames.
 // libknet does not say whose packets it drops, so here it is decided whether it may be those of one peer.
 #pragma once
+#include <algorithm>
+
 #include "libs/base/time.h"
 
 namespace motet::transport {
 
 class StaleNumbers {
 public:
-    // The peer's pings or heartbeats get lost.
-    void trouble(Instant now) { suspected_until_ = now + kSuspected; }
+    // The peer's heartbeats get lost. Corosync sends none.
+    void trouble(Instant now) { suspected_until_ = std::max(suspected_until_, now + kSuspected); }
+    // For so long that Corosync would have taken the link down. A new process sends only once its own link is up.
+    void silent(Instant now) {
+        suspected_until_ = now + kAgain;
+        again_ = now;
+    }
+    void link_down() { suspected_until_ = {}; }
     // True: the link is to be set up anew.
     bool on_duplicates(Instant now) {
         if (now >= suspected_until_ || now < again_) return false;
