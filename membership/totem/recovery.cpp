@@ -41,6 +41,7 @@ void Core::enter_recovery(wire::CommitToken& token) {
     aru_count_ = unchanged_ = rf_count_ = rotation_ = sole_for_ = 0;
     rf_set_ = held_ = holding_ = nobody_holds_ = false;
     last_seq_ = last_aru_ = ring_start_;
+    aru_moved_at_ = now_;
     restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, repeat_after());
 }
@@ -181,6 +182,7 @@ void Core::enter_operational() {
     regular_.reset(high_seq_ + 1);
     recovery_.reset(ring_start_ + 1);
     stable_ = last_aru_ = ring_start_;
+    aru_moved_at_ = now_;
     state_ = State::operational;
     settled_ = false;
     saved_ = false;

@@ -198,12 +198,13 @@ void Core::set_aru(wire::Token& token) const {
 }
 
 // A node accuses only itself: it has held the ring's aru down for too long. A fast token makes its visits within a second, so they
-// alone decide nothing.
+// alone decide nothing. One that rests would need minutes for them, so they are counted as if it did not.
 bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) {
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
     if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++counters_.stalls;
     if (aru_count_ == 0) aru_moved_at_ = now_;
-    if (aru_count_ <= config_.fail_recv_const || token.aru_addr != config_.self) return false;
+    const bool rested = held_ && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
+    if ((aru_count_ <= config_.fail_recv_const && !rested) || token.aru_addr != config_.self) return false;
     if (now_ - aru_moved_at_ < config_.token + config_.consensus || !out_->leaves_for_missing_frames()) return false;
     ++counters_.fail_to_receive;
     failed_to_recv_ = true;

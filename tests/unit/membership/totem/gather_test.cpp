@@ -171,6 +171,18 @@ TEST(Gather, ANodeThatCannotReceiveAccusesItselfAndMergesBack) {
     ASSERT_TRUE(net.run_until_formed({1, 2, 3}));
 }
 
+TEST(Gather, ARestingTokenDoesNotKeepANodeThatCannotReceive) {
+    Net net({.nodes = {1, 2, 3}});
+    net.start_all();
+    ASSERT_TRUE(net.run_until_formed({1, 2, 3}));
+    net.drop = [](NodeId, NodeId to, ByteView frame) { return to == 3 && type_of(frame) == wire::FrameType::mcast; };
+    net.node(1).submit(numbered(1, 0, 1000));
+    net.run_for(4_s);
+    EXPECT_EQ(net.node(3).core.counters().fail_to_receive, 0u);
+    net.run_for(10_s);
+    EXPECT_GT(net.node(3).core.counters().fail_to_receive, 0u);
+}
+
 TEST(Gather, WithoutAStoredSequenceNoRingIsEntered) {
     Net net({.nodes = {1, 2}});
     net.node(2).store_failures_left = 1000;
