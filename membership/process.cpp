@@ -44,7 +44,8 @@ constexpr Duration kReasonMax = seconds(1);             // after a node has left
 constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
 // A service's step of a synchronisation, for which the whole cluster waits: so long with nothing taken from its deliveries,
 // and altogether; neither less than token + consensus. The count of votes may wait for a quorum device on top of that.
-constexpr Duration kStepIdleMax = seconds(10), kStepMax = seconds(60);
+// The first is long enough for the supervisor to replace a worker that hangs, which keeps its clients.
+constexpr Duration kStepIdleMax = seconds(6), kStepMax = seconds(60);
 constexpr Duration kStepCountMax = milliseconds(500);   // counted between two looks: if we were stopped, the worker may have been too
 constexpr int kStartTimeoutMs = 30'000;
 constexpr std::size_t kPopulated = 1u << 20;    // of a delivery ring: more only comes into memory when it is used
