@@ -89,6 +89,7 @@ class Part:
     def strike(self, cluster, fault):
         rack = self.rack
         rack.load(self.saved / "new")
+        rack.on_all("touch /run/writer.fast")
         cluster.goes_on()
         began = time.monotonic()
         fault(cluster)

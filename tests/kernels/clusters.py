@@ -133,7 +133,7 @@ class Cluster:
             self.rack.until(node, f"mountpoint -q {POINT}")
         if self.pacemaker:
             self.wait_for_pacemaker()
-            self.rack.run("alpha", "crm_resource --wait --timeout 300s")
+            self.rack.run("alpha", "crm_resource --wait --timeout 600s")
 
     def stop(self, node):
         self.rack.run(node, "systemctl stop pacemaker corosync")

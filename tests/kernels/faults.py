@@ -37,6 +37,8 @@ def power(cluster):
 
 
 def cut(cluster):
+    if cluster.pacemaker and cluster.has_switch:  # under emulation a fence agent can need longer than the guide's delay
+        cluster.rack.run("alpha", "crm_resource -r fence-alpha -p pcmk_delay_base -v 60; crm_resource --wait")
     endanger(cluster)
     if len(cluster.nodes) == 2:
         cluster.rack.spared = ("alpha",)
@@ -85,6 +87,7 @@ def signalled(how, process, then=expect_fencing):
 
 def restart(cluster):
     """In maintenance mode where the storage bears that; then an umount, and an orderly restart."""
+    cluster.rack.on_all("rm /run/writer.fast")
     cluster.restart_under_mount()
     cluster.unmount_and_return()
     if cluster.file_system == "gfs2":

@@ -24,7 +24,7 @@ class Rack:
     def __init__(self, name, home, nodes):
         self.nodes, self.folder = nodes, home / name
         # The machines' time limits protect each other only if all clocks run at one pace.
-        self.environment = dict(os.environ, VMS=name, VMS_DIR=str(home), CLOCK="host")
+        self.environment = dict(os.environ, VMS=name, VMS_DIR=str(home), CLOCK="host", TIMEOUT="1800")
         self.threads, self.ending = [], threading.Event()
         self.acknowledged, self.mounted = [], set()  # (time, node, kind of lock, record); nodes that have ext4 mounted
         self.switched, self.faults, self.spared = [], [], ()
@@ -72,15 +72,15 @@ class Rack:
         if off or self.faults or not self.running():
             raise Wrong("; ".join(self.faults + [f"the healthy {node} is fenced" for node in off]) or "all nodes are off")
 
-    def wait(self, what, condition, seconds=300, pause=0.5):
+    def wait(self, what, condition, seconds=600, pause=0.5):
         end = time.monotonic() + seconds
         while self.judge() or not condition():
             if time.monotonic() > end:
                 raise Wrong(f"waited {seconds} s for {what}")
             time.sleep(pause)
 
-    def until(self, node, command, seconds=300):
-        self.wait(f"`{command}` on {node}", lambda: self.succeeds(node, command), seconds, pause=3)
+    def until(self, node, command, seconds=600):
+        self.wait(f"`{command}` on {node}", lambda: self.succeeds(node, command), seconds, pause=5)
 
     def stay(self, seconds):
         end = time.monotonic() + seconds

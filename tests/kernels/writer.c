@@ -1,5 +1,6 @@
 /* writer fcntl|flock FOLDER NAME: again and again appends a record to a file in FOLDER under that kind of lock, syncs it,
-   and only then acknowledges it. While FOLDER is not there, which is on the file system under test, it waits. */
+   and only then acknowledges it. While FOLDER is not there, which is on the file system under test, it waits.
+   At full pace the writers take half of an emulated processor, so they keep it only while /run/writer.fast exists. */
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -8,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { kRecord = 32, kRounds = 20000, kHoldUs = 20000, kPauseUs = 700000 };
+enum { kRecord = 32, kRounds = 20000, kHoldUs = 20000, kFastUs = 700000, kSlowUs = 3000000 };
 
 static bool append(int fd, bool posix, const char* record) {
     struct flock all = {.l_type = F_WRLCK};
@@ -23,7 +24,7 @@ int main(int argc, char** argv) {
     if (argc != 4) return 2;
     snprintf(path, sizeof path, "%s/%s", argv[2], argv[1]);
     setlinebuf(stdout);
-    for (int round = 0; round < kRounds; ++round, usleep(kPauseUs)) {
+    for (int round = 0; round < kRounds; ++round, usleep(access("/run/writer.fast", F_OK) == 0 ? kFastUs : kSlowUs)) {
         const int fd = open(path, O_RDWR | O_CREAT, 0644);
         if (fd < 0) continue;
         snprintf(record, sizeof record, "%-8.8s %-5.5s %010ld.%05d\n", argv[3], argv[1], (long)time(NULL), round);
