@@ -79,6 +79,9 @@ void Link::process(std::uint32_t service, sync::Round round) { step(feed::Delive
 void Link::activate(std::uint32_t service, sync::Round round) { step(feed::Delivery::activate, service, round); }
 void Link::abort(std::uint32_t service, sync::Round round) { step(feed::Delivery::abort, service, round); }
 
+// A worker moves its cursor after it has published its clients' events.
+bool Link::activated() const { return backlog_.empty() && cursor() >= activation_end_; }
+
 void Link::complete(RingId ring, bool all_motet) {
     told_syncing_ = false;
     scratch_.clear();
@@ -107,6 +110,7 @@ void Link::note(feed::Delivery type, ByteView front, std::uint64_t own) {
     ++delivered_;
     unpublished_ = true;
     if (own != 0 && !defect("own position not stored")) given_.own = own;
+    if (type == feed::Delivery::activate) activation_end_ = producer_.head();
     switch (type) {
         case feed::Delivery::sync_started: given_.syncing = true; break;
         case feed::Delivery::complete:
@@ -369,7 +373,7 @@ void Link::drain_tokens() {
 
 bool Link::arm(bool for_submissions) {
     if (broken_ != nullptr) return false;
-    if (!backlog_.empty() && !producer_.want_space()) return false;
+    if (!activated() && !producer_.want_space()) return false;
     if (!for_submissions) return true;
     // Of what is held, the token's next visit makes room, not the worker.
     const bool sync_quiet = sync_held_.holding || sync_consumer_.arm();

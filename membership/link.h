@@ -36,6 +36,7 @@ public:
               std::span<const NodeId> continuing) override;
     void process(std::uint32_t service, sync::Round round) override;
     void activate(std::uint32_t service, sync::Round round) override;
+    bool activated() const override;
     void abort(std::uint32_t service, sync::Round round) override;
     void complete(RingId ring, bool all_motet) override;
     void message(NodeId from, ByteView body, bool foreign_order, bool of_predecessor) override;
@@ -150,6 +151,7 @@ private:
     std::deque<Waiting> backlog_;
     std::size_t backlog_bytes_ = 0;
     std::uint64_t delivered_ = 0, quorum_word_ = 0;
+    std::uint64_t activation_end_ = 0;      // of the last activation in the delivery ring
     std::uint64_t moved_to_ = 0;            // the worker's cursor when it last had moved on
     Instant moved_at_{}, congested_since_{};
     std::deque<Operation> operations_;

@@ -152,6 +152,8 @@ public:
     bool far_behind() const { return pace_ != Pace::usual; }
     // Then on_time() is wanted every round: a millisecond of deliveries is megabytes.
     bool anyone_lags() const { return !lagging_.empty(); }
+    // Of the events that are published. True also of a client that has gone.
+    bool has_read_all(ConnId conn);
     void batch_delivered() {
         if (pace_ != Pace::usual) pace_ = Pace::held, held_since_ = {};
     }

@@ -50,6 +50,11 @@ void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::spa
     append_backlog(*client, type, pieces, total(pieces));
 }
 
+bool Server::has_read_all(ConnId conn) {
+    Client* client = find(conn);
+    return client == nullptr || (client->backlog->empty() && client->events->consumer_caught_up());
+}
+
 bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_t length) {
     if (!(fan_out_.cause == cause)) fan_out_ = {cause, 0, {}};
     std::size_t& of_user = fan_out_.of_user[client.conn.uid];

@@ -102,6 +102,8 @@ public:
     virtual wire::VotesNeeded votes_needed() const { return {}; }
     // Of the worker that serves cpg.
     virtual wire::Fencers fencers() const { return {}; }
+    // Before on_activate(): the clients that are to read its events before membership takes the activation for done.
+    virtual std::vector<ConnId> awaited_readers() const { return {}; }
 
     virtual bool synchronised() const = 0;  // false: clients are told to wait before sending
     virtual std::string status_json() = 0;  // bounded; asked at most five times a second

@@ -20,6 +20,7 @@ constexpr Duration kDeliveringMax = milliseconds(20);      // and however long t
 constexpr Duration kStatusEvery = milliseconds(200);
 constexpr Duration kHeartbeat =
     milliseconds(800);  // after that at the latest: the supervisor takes a long silence for a hang
+constexpr Duration kReadersMax = seconds(2);   // of the wait for Engine::awaited_readers()
 constexpr Duration kRetry = milliseconds(10);  // the control socket was full, or a ring lacked memory
 // One batch beside a client that is far behind, between two pauses of ipc::Limits::hold_max: slower than any client that is at
 // work, fast enough that a full ring (with a synchronisation behind it) is through in two seconds.
@@ -136,6 +137,14 @@ void Worker::deliver_one(const ring::Record& record) {
     if (uplink_.worth_publishing()) publish_submits();
 }
 
+// Those of a ring that was superseded are still awaited.
+void Worker::await_readers() {
+    for (const ConnId conn : engine_->awaited_readers()) {
+        awaited_readers_.push_back(conn);
+        readers_due_ = loop::monotonic_now() + kReadersMax;
+    }
+}
+
 void Worker::apply(std::uint16_t type, ByteView payload) {
     const auto broken = [&] {
         fatal(name_ + ": a delivery record of type " + std::to_string(type) + " does not decode", true);
@@ -168,7 +177,10 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
             }
             break;
         case feed::Delivery::process: engine_->on_process(step()); break;
-        case feed::Delivery::activate: engine_->on_activate(step()); break;
+        case feed::Delivery::activate:
+            await_readers();
+            engine_->on_activate(step());
+            break;
         case feed::Delivery::abort: engine_->on_abort(step()); break;
         case feed::Delivery::complete:
             uplink_.syncing(false);
@@ -199,7 +211,8 @@ void Worker::publish() {
     if (const std::uint64_t word = engine_->fencers().word(); word != fencers.load(std::memory_order_relaxed)) fencers.store(word);
     clients_.publish();
     publish_quorum_state();
-    if (delivery_.release()) {
+    std::erase_if(awaited_readers_, [this](ConnId conn) { return clients_.has_read_all(conn) || loop::monotonic_now() >= readers_due_; });
+    if (awaited_readers_.empty() && delivery_.release()) {
         const char token = 's';
         ::send(started_.link, &token, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
         delivery_.space_served();
@@ -253,7 +266,7 @@ void Worker::sleep() {
     if (!clients_.prepare_sleep(blocked) || (!holding && !delivery_.arm())) return;
 
     const Instant status_at = status_dirty_ ? status_due_ : status_due_ + kHeartbeat;
-    const Instant retry_at = drops_.empty() && !uplink_.starved() ? kNever : before + kRetry;
+    const Instant retry_at = drops_.empty() && awaited_readers_.empty() && !uplink_.starved() ? kNever : before + kRetry;
     if (resumable()) started_.journal->beat(false);
     const auto ready = poller_.wait(std::min({clients_.deadline(), engine_->deadline(), engine_->outside_due(), status_at, retry_at}));
     spin_.slept(awaited, loop::monotonic_now() - before);

@@ -74,6 +74,7 @@ private:
     bool round();
     std::size_t deliver();
     void deliver_one(const ring::Record& record);
+    void await_readers();
     void apply(std::uint16_t type, ByteView payload);
     void publish();
     void publish_submits();
@@ -127,6 +128,8 @@ private:
     std::vector<metrics::ConnectionValues> connections_;
     std::uint64_t closed_ = 0;                  // clients that have gone
     Traffic traffic_;
+    std::vector<ConnId> awaited_readers_;       // the delivery cursor stays until they have read, or until this time
+    Instant readers_due_;
     std::vector<ConnId> drops_;                 // still to be told to the supervisor
 };
 

@@ -144,6 +144,7 @@ void Node::repeat_token(Instant now) {
 }
 
 Instant Node::deadline() const {
+    if (held_.service == sync::kQuorum && held_by() == kNobody && totem_.state() == totem::State::operational) return now_;
     const Instant held = held_.service == kNobody ? kNever : held_until();
     return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), held > now_ ? held : kNever}) : kNever;
 }
@@ -308,7 +309,7 @@ void Node::service_init(std::uint32_t service, sync::Round round, RingId ring, s
 }
 
 void Node::service_process(std::uint32_t service, sync::Round round) {
-    if (service == sync::kCmap || service == sync::kMotet) return hold_step(service, round);
+    if (service == sync::kCmap || service == sync::kQuorum || service == sync::kMotet) return hold_step(service, round);
     begin_step(service, round);
 }
 

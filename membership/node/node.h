@@ -30,6 +30,8 @@ public:
                       std::span<const NodeId> continuing) = 0;
     virtual void process(std::uint32_t service, sync::Round round) = 0;
     virtual void activate(std::uint32_t service, sync::Round round) = 0;
+    // Its clients can read all that activate() has caused. Node::deadline() changes when this becomes true.
+    virtual bool activated() const { return true; }
     virtual void abort(std::uint32_t service, sync::Round round) = 0;
     virtual void complete(RingId ring, bool all_motet) = 0;
     // A service message from its 16-byte header on.
@@ -190,6 +192,7 @@ private:
     void follow_totem();
     void hold_step(std::uint32_t service, sync::Round round);
     Instant held_until() const;
+    std::uint32_t held_by() const;
     void release_step();
 
     void begin_step(std::uint32_t service, sync::Round round);

@@ -90,6 +90,22 @@ def last_of_a_pair(checks):
         checks.that("the last node of a pair keeps its quorum and its DLM", client.poll() is None)
 
 
+def groups_before_quorum(checks):
+    """The lockspace's member never reads, so quorum comes when the wait for it has run out."""
+    with cluster_of(3) as cluster:
+        witness = Witness(cluster, 1, ask=False, send_ms=100)
+        others = [Witness(cluster, number, ask=False, send_ms=100) for number in (2, 3)]
+        wait_for("a group of all", lambda: witness.read() and witness.group_size == 3, 30)
+        join(cluster, "dlm:ls:data")
+        checks.watch()
+        cluster.node(3).kill()
+        wait_for("the smaller group", lambda: witness.read() and witness.group_size == 2, 30)
+        seen = time.monotonic()
+        waited = wait_together([witness, others[0]]) - seen
+        checks.steady("quorum tells of a lost node only after DLM has had time to stop its lockspaces", waited > 1, waited)
+        checks.steady("the others keep quorum meanwhile", not upsets([witness, others[0]], seen), story([witness], seen))
+
+
 def crash_and_return(cluster, witnesses, ahead):
     node = cluster.node(3)
     node.kill()
@@ -134,6 +150,7 @@ def main():
     under(checks, DLM, 2, kill_with_cpg, True)
     under(checks, SBD, 3, hang, False)
     last_of_a_pair(checks)
+    groups_before_quorum(checks)
     if shutil.which("strace") and os.geteuid() == 0:
         slow_disks(checks)
         slow_start(checks)

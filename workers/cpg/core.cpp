@@ -53,6 +53,7 @@ void Core::on_disconnect(ConnId conn, Output& out) { state_->on_disconnect(conn,
 bool Core::synchronised() const { return state_->synchronised(); }
 std::string Core::status_json() const { return state_->status_json(); }
 Holdings Core::holdings(ConnId conn) const { return state_->holdings(conn); }
+std::vector<ConnId> Core::lockspaces_losing_a_node() const { return state_->lockspaces_losing_a_node(); }
 wire::Fencers Core::fencers() const { return state_->fencers(); }
 std::size_t Core::processes() const { return state_->processes(); }
 std::uint64_t Core::dropped() const { return state_->dropped(); }

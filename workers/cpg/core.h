@@ -68,6 +68,9 @@ public:
     std::string status_json() const; // groups and members, bounded; for the status page
     Holdings holdings(ConnId conn) const;
     wire::Fencers fencers() const;
+    // Before on_activate(): the connections of dlm_controld that will be told of a lost node. If it finds the news of quorum
+    // waiting too, it takes that first, and closes DLM's connection under a running lockspace.
+    std::vector<ConnId> lockspaces_losing_a_node() const;
     std::size_t processes() const;  // in all groups
     std::uint64_t dropped() const;  // messages from peers that made no sense
 

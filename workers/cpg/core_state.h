@@ -152,6 +152,7 @@ public:
 
     Holdings holdings(ConnId conn) const;
     wire::Fencers fencers() const;
+    std::vector<ConnId> lockspaces_losing_a_node() const;
     std::size_t processes() const { return processes_; }
     bool synchronised() const { return synchronised_; }
     std::uint64_t dropped() const { return dropped_; }

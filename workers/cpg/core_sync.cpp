@@ -73,6 +73,14 @@ void State::on_process(Round round, Output& out) {
 
 bool State::departs(NodeId node) const { return node != self_ && (contains(departed_, node) || !contains(members_, node)); }
 
+std::vector<ConnId> State::lockspaces_losing_a_node() const {
+    std::vector<ConnId> found;
+    for (const auto& [name, group] : groups_)
+        if (name.starts_with("dlm:ls:") && std::ranges::any_of(group.members, [this](const Member& m) { return departs(m.node); }))
+            found.insert(found.end(), group.listeners.begin(), group.listeners.end());
+    return found;
+}
+
 void State::on_activate(Round round, Output& out) {
     if (round != round_ || step_ == Step::none) return;
     announce_departures(out);

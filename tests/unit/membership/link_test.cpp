@@ -49,6 +49,17 @@ struct Rig {
     }
 };
 
+TEST(Link, AnActivationIsDoneWhenTheWorkerHasTakenIt) {
+    Rig rig;
+    rig.deliver(1);
+    rig.link->activate(2, 1);
+    rig.deliver(1);
+    rig.take(1);
+    EXPECT_FALSE(rig.link->activated());
+    rig.take(1);
+    EXPECT_TRUE(rig.link->activated());
+}
+
 // A transport that carries nothing, for a node that is never started.
 struct Nowhere final : node::Transport {
     void multicast(ByteView) override {}

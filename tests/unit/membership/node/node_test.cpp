@@ -36,6 +36,8 @@ struct Silent final : Service {
         processed.push_back(service);
     }
     void activate(std::uint32_t, sync::Round) override {}
+    bool slow = false;
+    bool activated() const override { return !slow; }
     void abort(std::uint32_t, sync::Round) override {}
     void complete(RingId, bool) override {
         completed = true;
@@ -95,6 +97,18 @@ TEST(Node, AwaitsAServiceUntilItIsDone) {
     EXPECT_EQ(a.node.awaited().service, kService);
     a.node.sync_done(kService, a.service.told, a.now);
     EXPECT_EQ(a.node.awaited().service, Node::kNobody);
+    EXPECT_TRUE(a.run_until([&] { return a.service.completed; }));
+}
+
+TEST(Node, TheStepOfQuorumWaitsUntilTheGroupsAreTold) {
+    Alone a;
+    a.service.slow = true;
+    ASSERT_TRUE(a.run_until([&] { return a.service.told != 0; }));
+    a.node.sync_done(kService, a.service.told, a.now);
+    EXPECT_FALSE(a.run_until([&] { return a.service.completed; }));
+    EXPECT_EQ(a.node.awaited().service, kService);
+    a.service.slow = false;
+    EXPECT_LE(a.node.deadline(), a.now);
     EXPECT_TRUE(a.run_until([&] { return a.service.completed; }));
 }
 
