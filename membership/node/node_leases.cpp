@@ -127,8 +127,8 @@ void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
 // node's vote, and until this node's clients can read whether it has lost quorum with them. Motet's own step, the one
 // behind the count of votes, waits until they can read that count: no message of the ring is delivered before.
 //
-// The step of quorum waits until the clients of cpg can read their new groups, which is Corosync's order. dlm_controld stops
-// a lockspace when its group changes, and closes the connection to a node when quorum reports it gone. A lock request
+// The step of quorum waits until the clients of cpg can read their new groups, which is Corosync's order. dlm_controld
+// stops a lockspace when its group changes, and closes the connection to a node when quorum reports it gone. A lock request
 // between the two in the other order crashes GFS2.
 
 void Node::hold_step(std::uint32_t service, sync::Round round) {
@@ -154,7 +154,8 @@ Instant Node::held_until() const {
 
 // The service whose worker the held step waits for.
 std::uint32_t Node::held_by() const {
-    if (held_.service != sync::kQuorum) return held_.service == kNobody || heartbeats_.confirmed() ? kNobody : sync::kQuorum;
+    if (held_.service != sync::kQuorum)
+        return held_.service == kNobody || heartbeats_.confirmed() ? kNobody : sync::kQuorum;
     return attached(sync::kCpg, held_.round) && !services_[sync::kCpg]->activated() ? sync::kCpg : kNobody;
 }
 
