@@ -373,7 +373,8 @@ void Link::drain_tokens() {
 
 bool Link::arm(bool for_submissions) {
     if (broken_ != nullptr) return false;
-    if (!activated() && !producer_.want_space()) return false;
+    if (!backlog_.empty() && !producer_.want_space()) return false;
+    if (!activated()) (void)producer_.want_space();     // only to be woken: Node::deadline() looks again
     if (!for_submissions) return true;
     // Of what is held, the token's next visit makes room, not the worker.
     const bool sync_quiet = sync_held_.holding || sync_consumer_.arm();

@@ -60,6 +60,16 @@ TEST(Link, AnActivationIsDoneWhenTheWorkerHasTakenIt) {
     EXPECT_TRUE(rig.link->activated());
 }
 
+TEST(Link, ACursorThatGoesBackBeforeAnActivationKeepsNobodyAwake) {
+    Rig rig;
+    rig.link->activate(2, 1);
+    rig.link->publish();
+    rig.take(1);
+    (void)rig.link->congested({});
+    rig.worker_own.page()->tail.store(0);
+    EXPECT_TRUE(rig.link->arm(false));
+}
+
 // A transport that carries nothing, for a node that is never started.
 struct Nowhere final : node::Transport {
     void multicast(ByteView) override {}
