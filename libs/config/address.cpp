@@ -7,15 +7,6 @@
 #include <string>
 
 namespace motet::config {
-namespace {
-
-constexpr std::string_view kDigits = "0123456789";
-
-bool all_of(std::string_view text, std::string_view letters) { return !text.empty() && text.find_first_not_of(letters) == text.npos; }
-
-std::string without(const char* what, std::string_view address) { return std::string("has ") + what + "; write " + std::string(address); }
-
-}  // namespace
 
 bool Address::multicast() const { return ipv6 ? bytes[0] == 0xff : (bytes[0] & 0xf0) == 0xe0; }
 bool Address::unspecified() const { return bytes == std::array<std::uint8_t, 16>{}; }
@@ -36,30 +27,6 @@ std::optional<Address> parse_address(std::string_view text) {
     result.ipv6 = true;
     if (inet_pton(AF_INET6, terminated.c_str(), result.bytes.data()) == 1) return result;
     return std::nullopt;
-}
-
-// In the order in which one mistake hides another.
-std::string address_fault(std::string_view text) {
-    if (const std::size_t hash = text.find('#'); hash != text.npos)
-        return "has a comment behind it, which needs a line of its own; write " + std::string(text.substr(0, text.find_last_not_of(" \t", hash == 0 ? 0 : hash - 1) + 1));
-    if (std::any_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; })) return "has a letter that no address has, perhaps an invisible one; type it anew";
-    const auto quote = [](char c) { return c == '"' || c == '\''; };
-    if (text.size() > 2 && quote(text.front()) && quote(text.back())) return without("quotes", text.substr(1, text.size() - 2));
-    if (text.starts_with('[')) {
-        const std::size_t close = text.find(']');
-        const std::string_view inside = text.substr(1, close == text.npos ? close : close - 1);
-        return without(close != text.npos && close + 1 < text.size() ? "brackets and a port, which is mcastport in totem.interface" : "brackets", inside);
-    }
-    if (const std::size_t percent = text.find('%'); percent != text.npos)
-        return "is a link-local address with its interface, which is not the same on every node; give the interfaces fixed addresses, such as fd00::1, and write those";
-    if (const std::size_t slash = text.find('/'); slash != text.npos && all_of(text.substr(slash + 1), kDigits)) return without("a prefix length", text.substr(0, slash));
-    const std::size_t colon = text.find(':');
-    if (colon != text.npos && text.find(':', colon + 1) == text.npos && all_of(text.substr(colon + 1), kDigits))
-        return without("a port, which is mcastport in totem.interface", text.substr(0, colon));
-    if (text.find_first_of(" ,;") != text.npos) return "is more than one word; write one address, further ones of the node are ring1_addr and so on";
-    if (all_of(text, "0123456789.")) return "is no IPv4 address, which has four numbers up to 255; correct it";
-    if (text.find(':') != text.npos) return "is no IPv6 address; correct it";
-    return "";
 }
 
 }  // namespace motet::config

@@ -22,7 +22,4 @@ struct Address {
 
 std::optional<Address> parse_address(std::string_view text);
 
-// Of a text that is no address: what is wrong with it and what to write; "" if it may be the name of a host.
-std::string address_fault(std::string_view text);
-
 }  // namespace motet::config

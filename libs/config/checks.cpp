@@ -8,6 +8,7 @@
 #include <set>
 
 #include "libs/config/address.h"
+#include "libs/config/address_fault.h"
 #include "libs/config/listen.h"
 #include "libs/config/schema.h"
 #include "libs/config/services.h"

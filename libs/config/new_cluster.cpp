@@ -5,6 +5,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/config/address.h"
+#include "libs/config/address_fault.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::config {
