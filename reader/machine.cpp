@@ -28,7 +28,7 @@ void key(const config::Snapshot& snapshot, std::vector<Finding>& out) {
         return;
     }
     std::string fault = fd < 0 ? config::key_file_missing(path, failure) : "";
-    if (fd >= 0 && fstat(fd, &file) == 0) fault = config::key_file_fault(path, file);
+    if (fd >= 0 && fstat(fd, &file) == 0) fault = config::key_file_fault(path, file, true);
     if (fd >= 0) close(fd);
     if (!fault.empty()) out.push_back({.key = "totem.keyfile", .text = fault});
 }

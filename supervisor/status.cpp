@@ -29,9 +29,9 @@ std::string beginning_of(const std::string& path, std::size_t most, int flags = 
     return text.substr(0, most);
 }
 
-bool differs(std::string_view path, std::string_view digest) {
+bool differs(std::string_view path, std::string_view digest, std::size_t most = kFileMax + 1) {
     return !path.empty() && !digest.empty() &&
-           config::key_fingerprint(as_bytes(beginning_of(std::string(path), kFileMax + 1))) != digest;
+           config::key_fingerprint(as_bytes(beginning_of(std::string(path), most))) != digest;
 }
 
 // What motet-mounts could not detach, with the remedy.
@@ -69,7 +69,7 @@ config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.set("key_exposed", exposed);
     if (access(mark.c_str(), F_OK) == 0) found.set("audit_incomplete", mark);
     if (differs(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""))) found.set("file_changed", "");
-    if (differs(node_.snapshot().get_or(config::kKeyfile, ""), key)) found.set("key_changed", "");
+    if (differs(node_.snapshot().get_or(config::kKeyfile, ""), key, config::kKeyBytesMax)) found.set("key_changed", "");
     return found;
 }
 

@@ -11,17 +11,16 @@
 
 namespace motet::config {
 
-std::string key_file_fault(const std::string& path, const struct stat& file) {
-    const std::string bounds = std::to_string(kKeyBytesMin) + " to " + std::to_string(kKeyBytesMax);
+std::string key_file_fault(const std::string& path, const struct stat& file, bool strict) {
     if (!S_ISREG(file.st_mode)) return path + ": the cluster's key must be a regular file; make one with corosync-keygen";
-    if (file.st_size < static_cast<off_t>(kKeyBytesMin) || file.st_size > static_cast<off_t>(kKeyBytesMax))
-        return path + ": " + std::to_string(file.st_size) + " bytes, but a key has " + bounds +
-               "; make one with corosync-keygen and copy it to all nodes";
-    if ((file.st_mode & 027) != 0) {
+    if (file.st_size < static_cast<off_t>(kKeyBytesMin))
+        return path + ": " + std::to_string(file.st_size) + " bytes, but a key has at least " +
+               std::to_string(kKeyBytesMin) + "; make one with corosync-keygen and copy it to all nodes";
+    if ((file.st_mode & (strict ? 027 : 022)) != 0) {
         char mode[8];
         std::snprintf(mode, sizeof mode, "%03o", static_cast<unsigned>(file.st_mode & 0777));
-        return path + ": mode " + mode + " lets others read or change the cluster's key; chmod 400 " + path +
-               ", and make a new key if somebody may have read it";
+        return path + ": mode " + mode + " lets others " + ((file.st_mode & 022) != 0 ? "change" : "read") +
+               " the cluster's key; chmod 400 " + path + ", and make a new key if somebody may have read it";
     }
     if (file.st_uid != 0 && file.st_uid != geteuid())
         return path + ": owned by user " + std::to_string(file.st_uid) +

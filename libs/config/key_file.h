@@ -11,10 +11,10 @@ namespace motet::config {
 
 inline constexpr std::string_view kKeyfile =
     "motet.keyfile";  // path of the cluster's key, when crypto is on and totem.key is not given
-inline constexpr std::size_t kKeyBytesMin = 128, kKeyBytesMax = 4096;  // as libknet has it
+inline constexpr std::size_t kKeyBytesMin = 128, kKeyBytesMax = 4096;  // of a longer file the beginning counts
 
-// "" for a good one. `path` is for the message only.
-std::string key_file_fault(const std::string& path, const struct stat& file);
+// "" for a good one. `path` is for the message only. Unless `strict`, others may read it.
+std::string key_file_fault(const std::string& path, const struct stat& file, bool strict = false);
 
 // Of a file that cannot be opened for the reason `failure` (an errno).
 std::string key_file_missing(const std::string& path, int failure);

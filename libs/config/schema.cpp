@@ -63,7 +63,7 @@ constexpr Key kKeys[] = {
     {kTotem, "crypto_hash", word, "none md5 sha1 sha256 sha384 sha512", 0, 0, "", R, kKnetOnly, "Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf."},
     {kTotem, "crypto_model", word, "nss openssl", 0, 0, "nss", R, kKnetOnly, "Library that does the cryptography."},
     {kTotem, "secauth", word, kOnOff, 0, 0, "off", R, kLenient | kKnetOnly, "on is short for crypto_cipher aes256 and crypto_hash sha256."},
-    {kTotem, "keyfile", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "File with the cluster's key, 128 to 4096 bytes, made with corosync-keygen; by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey."},
+    {kTotem, "keyfile", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count; by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey."},
     {kTotem, "key", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo, "The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so prefer keyfile."},
     {kTotem, "link_mode", word, "passive active rr", 0, 0, "passive", S, kKnetOnly | kUdpsToo, "Use of several links: best one, all at once, in turn."},
     {kTotem, "ip_version", word, "ipv4 ipv6 ipv4-6 ipv6-4", 0, 0, "", N, 0, "Family of addresses when names are looked up; by default ipv4 with udp, else ipv6-4: IPv6 before IPv4."},

@@ -46,8 +46,7 @@ Result<UniqueFd> open_key(const std::string& path, std::string_view inline_key) 
     struct stat info{};
     if (fstat(file.get(), &info) != 0) return error("%s: %s", path.c_str(), std::strerror(errno));
     if (std::string fault = config::key_file_fault(path, info); !fault.empty()) return Error{std::move(fault)};
-    off_t from = 0;
-    if (sendfile(memory.get(), file.get(), &from, static_cast<std::size_t>(info.st_size)) != info.st_size)
+    if (sendfile(memory.get(), file.get(), nullptr, config::kKeyBytesMax) != std::min<off_t>(info.st_size, config::kKeyBytesMax))
         return error("%s: the cluster's key cannot be read in full: %s", path.c_str(), std::strerror(errno));
     return sealed(std::move(memory), path.c_str());
 }

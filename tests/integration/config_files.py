@@ -34,7 +34,7 @@ def check(checks: Checks, folder: str) -> None:
     file = write(f"{folder}/motet.yaml", HERE)
     for what, size, mode, said in (
         ("without its key", 0, 0, "authkey: the cluster's key cannot be read"),
-        ("with half a key", 100, 0o400, "100 bytes, but a key has 128 to 4096"),
+        ("with half a key", 100, 0o400, "100 bytes, but a key has at least 128"),
         ("with an open key", 256, 0o644, "mode 644 lets others read"),
     ):
         if size:

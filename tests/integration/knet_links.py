@@ -102,7 +102,7 @@ def keys(checks):
         cluster.sh("stop", 3)
         cluster.wait_members(2, (1, 2))
         path = cluster.node(3).file("etc/authkey")
-        for content, mode, wanted in ((b"x" * 12, 0o400, "12 bytes, but a key has 128 to 4096"), (b"y" * 200, 0o444, "mode 444 lets others read"), (None, 0, "corosync-keygen")):
+        for content, mode, wanted in ((b"x" * 12, 0o400, "12 bytes, but a key has at least 128"), (b"y" * 200, 0o666, "mode 666 lets others change"), (None, 0, "corosync-keygen")):
             if os.path.exists(path):
                 os.unlink(path)
             if content:
