@@ -8,11 +8,13 @@
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
 #include "libs/config/checks.h"
+#include "libs/config/default_file.h"
 #include "libs/config/key_access.h"
 #include "libs/config/schema.h"
 #include "reader/defaults.h"
 #include "reader/host_names.h"
 #include "reader/text.h"
+#include "reader/tolerance.h"
 
 namespace motet::reader {
 namespace {
@@ -47,12 +49,14 @@ public:
     Compiler(const Input& input, Names& names, Problems& problems) : input_(input), names_(names), problems_(problems) {}
 
     Snapshot run() {
+        problems_.tolerant = problems_.tolerant && syntax_of(Plain(input_.main.text).text, syntax_by_name(input_.main.name)) == Syntax::corosync;
         const Document document = parse(input_.main.name, input_.main.text, syntax_by_name(input_.main.name), problems_);
         if (document.parts.empty()) return {};
         const bool whole = problems_.ok();     // what a fault of the syntax has swallowed is not missing
         yaml_ = document.yaml;
         take(document);
         for (const Source& source : input_.uidgid) take_access(source);
+        for (const Source& source : input_.unreadable) problems_.object({source.name}, "", source.text, "the file is ignored");
         roles_.write(snapshot_);
         yaml_ = document.yaml;
         ignored_keys();
@@ -61,10 +65,14 @@ public:
         old_names();
         addresses();
         node_ids();
+        for (const config::Finding& finding : problems_.tolerant && whole ? tolerate(snapshot_) : std::vector<config::Finding>())
+            problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
+        note_objections();
         keyfile();
         if (whole) relations();
         if (problems_.ok()) local_node();
         if (problems_.ok() && input_.running) while_running();
+        note_objections();
         snapshot_.set("motet.file", input_.main.name);
         snapshot_.set("motet.syntax", document.yaml ? "yaml" : "corosync");
         if (snapshot_.encode().size() > config::kSnapshotMax) problems_.fail({input_.main.name}, "", "more than this build can hold; shorten it");
@@ -72,6 +80,9 @@ public:
     }
 
 private:
+    void note_objections() {
+        if (std::string lines = problems_.objections(); !lines.empty()) snapshot_.set(config::kObjections, std::move(lines));
+    }
     void take(const Document& document) {
         prefixes_.assign(document.parts.size(), "");
         for (std::size_t i = 0; i < document.parts.size(); ++i) part(document, i);
@@ -217,7 +228,12 @@ void Compiler::setting(const Setting& s, const std::string& section, const std::
         store(full, std::string(key->fallback), s.at);
         problems_.warn(s.at, full, value.error().text + "; taken as " + std::string(key->fallback) + ", as Corosync does");
     } else {
-        problems_.fail(s.at, full, value.error().text + "; " + remedy(*key, s.value));
+        const std::string text = value.error().text + "; " + remedy(*key, s.value);
+        const Substitute instead = problems_.tolerant ? substitute(*key, s.value) : Substitute();
+        if (instead.kind == Substitute::Kind::refused) return problems_.fail(s.at, full, text);
+        if (instead.kind == Substitute::Kind::ignored) return problems_.object(s.at, full, text, "the line is ignored");
+        problems_.object(s.at, full, text, instead.value == s.value ? "the value stays as it is" : "the value is " + instead.value);
+        store(full, instead.value, s.at);
     }
 }
 
@@ -256,7 +272,7 @@ void Compiler::ignore(const Setting& s, const std::string& full) {
 void Compiler::unknown(const Setting& s, const std::string& section, const std::string& prefix) {
     const std::string full = prefix + s.name;
     if (section == "nodelist.node" && s.name.starts_with("ring") && s.name.ends_with("_addr")) {
-        problems_.fail(s.at, full, "links are numbered from 0 to 7; write ring0_addr to ring7_addr");
+        problems_.object(s.at, full, "links are numbered from 0 to 7; write ring0_addr to ring7_addr", "the line is ignored");
         return;
     }
     // A name with an invisible character looks right, and what it was meant to set would be lost.
@@ -308,7 +324,7 @@ void Compiler::interface(const Part& p, std::string& prefix) {
         if (!yaml_ && s.name == "ringnumber" && !numbered && trimmed(s.value) != "0")
             problems_.warn(s.at, "totem.interface.ringnumber", "means nothing to Corosync 3, which takes this section for link 0, and so does Motet; write linknumber: " + s.value.substr(0, 20));
         if (s.name != "linknumber") continue;
-        const auto value = config::normalise(*config::find_key("totem.interface", "linknumber"), s.value, yaml_);
+        const auto value = config::normalise(*config::find_key("totem.interface", "linknumber"), s.value.substr(s.value.starts_with('+') ? 1 : 0), yaml_);
         if (value) {
             std::from_chars(value->data(), value->data() + value->size(), link);
         } else {
@@ -349,10 +365,10 @@ void Compiler::subsystem(const Part& p) {
     } else if (p.path == "logging.logging_daemon" && daemon != "corosync") {
         return;                                    // another program's logging
     } else if (subsys.empty()) {
-        problems_.fail(p.at, "logging.logger_subsys", "No subsys key in logger_subsys directive; add subsys with the name of a subsystem");
+        problems_.object(p.at, "logging.logger_subsys", "No subsys key in logger_subsys directive; add subsys with the name of a subsystem", "the section is ignored");
         return;
     } else if (subsys.size() > kSubsysNameMax || !cmap_name(subsys) || subsys.find('.') != subsys.npos) {
-        problems_.fail(p.at, "logging.logger_subsys", "the name in subsys is not one of a subsystem; write one such as QUORUM");
+        problems_.object(p.at, "logging.logger_subsys", "the name in subsys is not one of a subsystem; write one such as QUORUM", "the section is ignored");
         return;
     }
     const std::string item = prefix.substr(0, prefix.size() - 1);
@@ -404,7 +420,7 @@ config::Rights Compiler::rights(const Part& p) {
 void Compiler::one_access(const Setting& s, const config::Rights& rights) {
     const bool user = s.name == "uid";
     std::uint32_t number = 0;
-    const auto [end, failure] = std::from_chars(s.value.data(), s.value.data() + s.value.size(), number);
+    const auto [end, failure] = std::from_chars(s.value.data() + (s.value.starts_with('+') ? 1 : 0), s.value.data() + s.value.size(), number);
     std::optional<std::uint32_t> id;
     if (failure == std::errc() && end == s.value.data() + s.value.size()) {
         id = number;
@@ -509,6 +525,7 @@ void Compiler::node_ids() {
 
 void Compiler::relations() {
     for (const config::Finding& finding : config::check(snapshot_)) {
+        if (finding.warning && finding.tolerable) continue;
         if (finding.warning) {
             // The next release of Corosync has another default, and its nodes could not talk to this one.
             const bool silent = silent_about_encryption_ && finding.key == "totem.transport";
@@ -536,6 +553,9 @@ void Compiler::local_node() {
         if (input_.anywhere) problems_.warn(place("nodelist"), "", settings.error().text);
         else if (std::ranges::none_of(host_names(snapshot_), [](const HostName& host) { return host.address.empty(); }))
             problems_.fail_for_now(place("nodelist"), "", settings.error().text);
+    } else if (const auto first = input_.node_wanted.empty() ? first_node_here(config::derive(snapshot_), input_.host) : std::nullopt) {
+        problems_.object(place("nodelist"), "", settings.error().text, "this machine is node " + std::to_string(config::derive(snapshot_).nodes[*first].id));
+        snapshot_.set(std::string(config::kLocalPosition), std::to_string(*first));
     } else {
         problems_.fail(place("nodelist"), "", settings.error().text);
     }
@@ -567,7 +587,11 @@ void Compiler::own_address() {
                                       [&](const std::string& own) { return config::parse_address(own) == address; });
         if (here || loopback) continue;
         const std::string key = "nodelist.node." + std::to_string(settings->local) + ".ring" + std::to_string(link) + "_addr";
-        problems_.fail(place(key), key, text + " is not an address of this machine yet; give it to an interface first");
+        // A link that is added is only down so long, which Health shows.
+        const std::vector<std::string>& old = before->self().addresses;
+        const bool added = std::ranges::all_of(old, [&](const std::string& own) { return own.empty() || std::ranges::count(settings->self().addresses, own) != 0; });
+        if (added && problems_.tolerant) problems_.warn(place(key), key, text + " is not an address of this machine yet; the link is down until it is");
+        else problems_.fail(place(key), key, text + " is not an address of this machine yet; give it to an interface first");
     }
 }
 

@@ -25,12 +25,13 @@ struct Input {
     config::Host host;
     std::optional<config::Snapshot> running;   // of the node that would take this configuration over while it runs
     bool anywhere = false;         // only checked: this machine may be none of the nodes
+    std::vector<Source> unreadable = {};       // files of uidgid.d, each with the reason as its text
 };
 
 // What a text that does not show it is taken for: Corosync's syntax by the name's end, otherwise YAML.
 Syntax syntax_by_name(std::string_view file);
 
-// The snapshot is complete only if `problems` is still ok().
+// The snapshot is complete only if `problems` is still ok(). It stays tolerant for Corosync's syntax only.
 config::Snapshot compile(const Input& input, Names& names, Problems& problems);
 
 }  // namespace motet::reader

@@ -86,7 +86,9 @@ private:
         if (behind.starts_with('#')) return fail(number, column + static_cast<int>(brace) + 1, "a comment needs a line of its own; put it there");
         if (!behind.empty())
             return fail(number, column + static_cast<int>(brace) + 1, "Extra characters after opening bracket '{'; put them on a line of their own");
-        const std::string name = meant(trimmed(text.substr(0, brace)), number, column);
+        std::string_view written = trimmed(text.substr(0, brace));
+        while (written.ends_with(':')) written = trimmed(written.substr(0, written.size() - 1));   // "quorum: {", as Corosync reads it
+        const std::string name = meant(written, number, column);
         if (name.empty()) return fail(number, column, "a section without a name; write it before {");
         if (open_.size() >= kDepthMax) return fail(number, column, "nested deeper than " + std::to_string(kDepthMax) + " levels; close sections before");
         if (out_.parts.size() >= kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " sections; remove what is not needed");
@@ -110,7 +112,10 @@ private:
 
     bool setting(std::string_view text, std::size_t colon, int number, int column) {
         const std::string name = meant(trimmed(text.substr(0, colon)), number, column);
-        if (name.empty()) return fail(number, column, "a value without a key; write the key before the colon");
+        if (name.empty()) {
+            problems_.object({file_, number, column}, "", "a value without a key; write the key before the colon", "the line is ignored");
+            return problems_.tolerant;
+        }
         if (++settings_ > kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " keys; remove what is not needed");
         const std::string_view value = trimmed(text.substr(colon + 1));
         const std::size_t element = add_element(Element::Kind::value, name, text, value);

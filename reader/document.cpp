@@ -19,7 +19,7 @@ bool is_utf16(std::string_view text) {
 }
 
 // Without what no configuration contains; false and one problem otherwise.
-bool plausible(const std::string& file, const std::string& text, Problems& problems) {
+bool plausible(const std::string& file, std::string& text, Problems& problems) {
     if (text.size() > kFileMax) {
         problems.fail({file}, "", "larger than " + std::to_string(kFileMax) + " bytes; this is not a configuration file, name the right one");
         return false;
@@ -30,12 +30,19 @@ bool plausible(const std::string& file, const std::string& text, Problems& probl
     }
     int line = 1;
     std::size_t begin = 0;
+    bool past_name = false;
     for (std::size_t i = 0; i < text.size(); ++i) {
         const auto c = static_cast<unsigned char>(text[i]);
         if (c == '\n') ++line, begin = i + 1;
+        past_name = c != '\n' && (past_name || c == '#' || c == ':');
         if ((c < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7f) {
-            problems.fail({file, line, static_cast<int>(i - begin) + 1}, "", "not text: a control character; remove it");
-            return false;
+            const Place at{file, line, static_cast<int>(i - begin) + 1};
+            const char* const why = "not text: a control character; remove it";
+            // Corosync bears them in comments and values, and the zeros that a power cut leaves at the end.
+            const bool zeros = c == 0 && text.find_first_not_of('\0', i) == text.npos;
+            if (!problems.tolerant || !(zeros || (c != 0 && past_name))) return problems.fail(at, "", why), false;
+            problems.object(at, "", why, "the node runs with this fault");
+            if (zeros) text.resize(i);
         }
     }
     return true;

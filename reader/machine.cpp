@@ -15,7 +15,7 @@ namespace {
 
 using config::Finding;
 
-void key(const config::Snapshot& snapshot, std::vector<Finding>& out) {
+void key(const config::Snapshot& snapshot, bool strict, std::vector<Finding>& out) {
     const std::string path(snapshot.get_or(config::kKeyfile, ""));
     if (path.empty()) return;  // none is needed, or it stands in the file itself
     struct stat file {};
@@ -30,7 +30,8 @@ void key(const config::Snapshot& snapshot, std::vector<Finding>& out) {
     std::string fault = fd < 0 ? config::key_file_missing(path, failure) : "";
     if (fd >= 0 && fstat(fd, &file) == 0) fault = config::key_file_fault(path, file, true);
     if (fd >= 0) close(fd);
-    if (!fault.empty()) out.push_back({.key = "totem.keyfile", .text = fault});
+    const bool starts = fd >= 0 && config::key_file_fault(path, file).empty();
+    if (!fault.empty()) out.push_back({.warning = starts && !strict, .key = "totem.keyfile", .text = fault});
 }
 
 // The node starts without a log file, so this is a warning.
@@ -66,7 +67,7 @@ bool is_here(const std::string& text, const config::Host& host) {
 
 }  // namespace
 
-std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host) {
+std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host, bool strict) {
     std::vector<Finding> out;
     const config::TotemSettings settings = config::derive(snapshot);
     const std::uint64_t local = snapshot.number_or(config::kLocalPosition, UINT64_MAX);
@@ -94,7 +95,7 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
                                (can_wait ? "the node is alone on this link until it is"
                                          : "give it to an interface first, the node cannot start without it")});
     }
-    key(snapshot, out);
+    key(snapshot, strict, out);
     log_files(snapshot, out);
     return out;
 }

@@ -8,7 +8,8 @@
 
 namespace motet::reader {
 
-// Errors keep the node from starting. Of a configuration whose local node is another machine, or none, only that is told.
-std::vector<config::Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host);
+// Unless `strict`, errors are only what keeps the node from starting. Of a configuration whose local node is another
+// machine, or none, only that is told.
+std::vector<config::Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host, bool strict);
 
 }  // namespace motet::reader

@@ -52,6 +52,7 @@ constexpr const char* kUsage =
     "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
     "  --node NAME-or-ID  the local node, where host name and address do not decide\n"
     "  --check            only tell what is wrong, in the file and with this machine's key, log files and addresses\n"
+    "  --as-start         judge as a start or a reload does, which only warn of what Corosync runs with\n"
     "  --snapshot-fd N    write the validated configuration to this descriptor\n"
     "  --running          the descriptor holds the configuration of a running node that is to take this one over\n"
     "  --report-fd N      write what the supervisor needs to know to this descriptor, the warnings too\n"
@@ -68,7 +69,7 @@ struct Options {
     std::string file, node;
     std::string absolute;         // path of the file
     bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
-    bool changes = false, look_up = false;
+    bool changes = false, look_up = false, as_start = false;
     Request request = nullptr;
     int snapshot_fd = -1, report_fd = -1;
 };
@@ -76,7 +77,7 @@ struct Options {
 bool parse_options(int argc, char** argv, Options& out) {
     static const option kLong[] = {{"config", required_argument, nullptr, 'c'}, {"node", required_argument, nullptr, 'n'},
                                    {"check", no_argument, nullptr, 'k'}, {"running", no_argument, nullptr, 'r'}, {"snapshot-fd", required_argument, nullptr, 's'},
-                                   {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'},
+                                   {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'}, {"as-start", no_argument, nullptr, 'a'},
                                    {"edit", no_argument, nullptr, 'e'}, {"censor", no_argument, nullptr, 'x'}, {"look-up", no_argument, nullptr, 'l'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
                                    {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
@@ -85,6 +86,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         case 'c': out.file = optarg; break;
         case 'n': out.node = optarg; break;
         case 'k': out.check = true; break;
+        case 'a': out.as_start = true; break;
         case 'r': out.running = true; break;
         case 'o': out.convert = true; break;
         case 'e': out.request = answer_edit; break;
@@ -169,7 +171,7 @@ std::string default_path() {
 }
 
 // The files of uidgid.d beside the configuration, by name; none if there is no such directory.
-Result<std::vector<Source>> read_access_files(const std::string& main) {
+Result<std::vector<Source>> read_access_files(const std::string& main, std::vector<Source>& unreadable) {
     const std::size_t slash = main.rfind('/');
     const std::string folder = (slash == main.npos ? std::string() : main.substr(0, slash + 1)) + "uidgid.d";
     std::vector<Source> files;
@@ -191,7 +193,10 @@ Result<std::vector<Source>> read_access_files(const std::string& main) {
         struct stat status{};
         if (stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) continue;
         const auto text = read_file(path, kAccessBytesMax);
-        if (!text) return Error{path + ": " + text.error().text};
+        if (!text) {
+            unreadable.push_back({path, text.error().text});
+            continue;
+        }
         total += text->size();
         if (total > kAccessBytesMax) return Error{folder + ": more than " + std::to_string(kAccessBytesMax) + " bytes; remove what is not needed"};
         files.push_back({path, *text});
@@ -286,6 +291,7 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
     if (options.convert) return convert(input, options.absolute);
     RemoteNames names(names_socket);
     Problems problems;
+    problems.tolerant = options.as_start || options.report_fd >= 0;
     config::Snapshot snapshot = compile(input, names, problems);
     snapshot.set(config::kFileDigest, config::key_fingerprint(as_bytes(input.main.text)));
     std::vector<std::string> lines = problems.lines();
@@ -366,7 +372,7 @@ int run(Options options) {
         return kBadConfiguration;
     }
     input.main.text = *text;
-    auto access_files = read_access_files(input.main.name);
+    auto access_files = read_access_files(input.main.name, input.unreadable);
     if (!access_files) {
         std::fprintf(stderr, "%s\n", access_files.error().text.c_str());
         return kBadConfiguration;
@@ -447,7 +453,7 @@ int check(Options options) {
         return kCannot;
     }
     bool good = true;
-    for (const config::Finding& finding : look_at_machine(*snapshot, config::this_host())) {
+    for (const config::Finding& finding : look_at_machine(*snapshot, config::this_host(), !options.as_start)) {
         std::fprintf(stderr, "%s: %s%s%s%s\n", file.c_str(), finding.warning ? "warning: " : "", finding.key.c_str(), finding.key.empty() ? "" : ": ", finding.text.c_str());
         good = good && finding.warning;
     }

@@ -32,6 +32,23 @@ void Problems::warn(const Place& at, const std::string& key, std::string text) {
     warnings_.push_back({at, key, std::move(text)});
 }
 
+void Problems::object(const Place& at, const std::string& key, std::string text, const std::string& consequence) {
+    if (!tolerant) return fail(at, key, std::move(text));
+    text += ". Until then " + consequence;
+    if (objections_.size() < kObjectionsMax) objections_.push_back({at, key, text});
+    else ++more_objections_;
+    warn(at, key, std::move(text));
+}
+
+std::string Problems::objections() const {
+    std::vector<std::string> all;
+    append(all, objections_, "");
+    if (more_objections_ > 0) all.push_back("the configuration has " + std::to_string(more_objections_) + " more faults; see motetctl config check");
+    std::string text;
+    for (const std::string& line : all) text += line + "\n";
+    return text;
+}
+
 void Problems::append(std::vector<std::string>& out, std::vector<Problem> problems, const char* mark) {
     std::stable_sort(problems.begin(), problems.end(), [](const Problem& a, const Problem& b) {
         return std::tie(a.at.file, a.at.line, a.at.column) < std::tie(b.at.file, b.at.line, b.at.column);

@@ -13,13 +13,18 @@ struct Place {
 
 class Problems {
 public:
-    static constexpr std::size_t kErrorsMax = 50, kWarningsMax = 50;   // further ones are counted
+    static constexpr std::size_t kErrorsMax = 50, kWarningsMax = 50, kObjectionsMax = 8;   // further ones are counted
 
     // One error per key: what follows from a broken value is not told again.
     void fail(const Place& at, const std::string& key, std::string text);
     // An error that may go away while the file stays as it is: a name that does not resolve yet.
     void fail_for_now(const Place& at, const std::string& key, std::string text);
     void warn(const Place& at, const std::string& key, std::string text);
+    // An error where a person asks. Where `tolerant` it is a warning that ends with the `consequence`, and is kept for Health.
+    void object(const Place& at, const std::string& key, std::string text, const std::string& consequence);
+    std::string objections() const;   // a line for each
+
+    bool tolerant = false;
 
     bool ok() const { return errors_.empty(); }
     // Not ok(), but by nothing that is wrong in the file.
@@ -38,9 +43,9 @@ private:
     };
     static void append(std::vector<std::string>& out, std::vector<Problem> problems, const char* mark);
 
-    std::vector<Problem> errors_, warnings_;
+    std::vector<Problem> errors_, warnings_, objections_;
     std::set<std::string> broken_;
-    std::size_t more_errors_ = 0, more_warnings_ = 0, for_now_ = 0;
+    std::size_t more_errors_ = 0, more_warnings_ = 0, more_objections_ = 0, for_now_ = 0;
 };
 
 }  // namespace motet::reader

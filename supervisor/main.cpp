@@ -61,6 +61,7 @@ int check(const std::string& libexec, const std::string& file, const Options& op
     const std::string program = libexec + "/motet-config";
     std::vector<const char*> words = {program.c_str(), "--check", "--config", file.c_str()};
     if (!options.node.empty()) words.insert(words.end(), {"--node", options.node.c_str()});
+    if (options.corosync) words.push_back("--as-start");
     words.push_back(nullptr);
     const pid_t reader = fork();
     if (reader == 0) {

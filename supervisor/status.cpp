@@ -107,6 +107,7 @@ std::string OwnStatus::as_json() const {
     json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
     json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))
         .list("last_changes", reloads_.last_changes());
+    json.list("objections", lines_of(std::string(node_.snapshot().get_or(config::kObjections, ""))));
     json.field("stopping", state.stopping()).field("refused_clients", clients_.refused());
     json.list("granted_users", clients_.access().granted(Access::Of::user));
     json.list("granted_groups", clients_.access().granted(Access::Of::group));
@@ -139,8 +140,8 @@ void OwnStatus::publish() {
     values_->u32("stats.supervisor.pid", static_cast<std::uint32_t>(getpid()));
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((node_.now - started_at).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", clients_.refused());
-    values_->u32("stats.supervisor.troubles",
-                 static_cast<std::uint32_t>(found_.entries().size()) + (children_.state().stopping() ? 1U : 0U));
+    const unsigned more = (children_.state().stopping() ? 1U : 0U) + (node_.snapshot().get(config::kObjections) ? 1U : 0U);
+    values_->u32("stats.supervisor.troubles", static_cast<std::uint32_t>(found_.entries().size()) + more);
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const std::string base = "stats.worker." + std::string(children_.plan()[i].name) + ".";
         values_->u64(base + "restarts", children_.state().restarts(i));

@@ -56,6 +56,8 @@ ReloadReport report_of_reload() {
         out.warnings += "Warning: nothing has changed; in force are " + text_of(supervisor, "config") + (text_of(supervisor, "key_file").empty() ? "" : " and the key " + text_of(supervisor, "key_file")) + "\n";
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string()) out.warnings += "Warning: in force only after a restart: " + printable(key.get<std::string>()) + "\n";
+    for (const Json& objection : list_of(supervisor, "objections"))
+        if (objection.is_string()) out.warnings += "Warning: " + printable(objection.get<std::string>()) + "\n";
     for (const Json& member : list_of(section(*status, "membership"), "members"))
         if (text_of(member, "state") != "joined")
             out.warnings += "Warning: node " + text_of(member, "id") + " " + text_of(member, "name") + " is not in the ring and has not reloaded; it needs the same file (motetctl apply)\n";

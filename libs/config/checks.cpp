@@ -9,6 +9,7 @@
 
 #include "libs/config/address.h"
 #include "libs/config/address_fault.h"
+#include "libs/config/default_file.h"
 #include "libs/config/listen.h"
 #include "libs/config/schema.h"
 #include "libs/config/services.h"
@@ -42,11 +43,20 @@ public:
     }
 
 private:
-    [[gnu::format(printf, 3, 4)]] void fail(std::string key, const char* format, ...) {
+    // What a start with a corosync.conf does about an error. Unless one of these is called, it refuses.
+    struct AtStart {
+        Finding& finding;
+        bool told;
+        void ignore() const { ignore({finding.key}); }
+        void ignore(std::vector<std::string> keys) const { finding.tolerable = true, finding.ignored = std::move(keys); }
+        void accept(bool harmless = true) const { finding.tolerable = harmless, finding.warning = harmless && told; }
+    };
+    [[gnu::format(printf, 3, 4)]] AtStart fail(std::string key, const char* format, ...) {
         va_list args;
         va_start(args, format);
         add(false, std::move(key), format, args);
         va_end(args);
+        return {found_.back(), has(kObjections)};
     }
     [[gnu::format(printf, 3, 4)]] void warn(std::string key, const char* format, ...) {
         va_list args;
@@ -109,16 +119,16 @@ void Checks::services() {
     if (!all) {
         const std::string& text = all.error().text;
         const std::size_t colon = text.find(": ");
-        fail(text.substr(0, colon), "%s", text.substr(colon + 2).c_str());
+        fail(text.substr(0, colon), "%s", text.substr(colon + 2).c_str()).ignore({"services"});
     }
 }
 
 void Checks::metrics() {
     const auto where = in_.get("metrics.listen");
     if (!where) return;
-    if (const Result<Listen> good = parse_listen(*where); !good) return fail("metrics.listen", "%s", good.error().text.c_str());
+    if (const Result<Listen> good = parse_listen(*where); !good) return fail("metrics.listen", "%s", good.error().text.c_str()).ignore();
 #ifndef HAVE_MICROHTTPD
-    fail("metrics.listen", "this build has no HTTP server; build with libmicrohttpd (--with-microhttpd), or remove it and use motetctl metrics");
+    fail("metrics.listen", "this build has no HTTP server; build with libmicrohttpd (--with-microhttpd), or remove it and use motetctl metrics").ignore();
 #endif
 }
 
@@ -127,7 +137,7 @@ void Checks::versions() {
 }
 
 void Checks::transport() {
-    if (has("totem.transport_next") && !knet()) fail("totem.transport_next", "only with transport knet, beside which the other one is spoken; remove it");
+    if (has("totem.transport_next") && !knet()) fail("totem.transport_next", "only with transport knet, beside which the other one is spoken; remove it").ignore();
     if (!rdma())
         for (const auto& [key, value] : in_.entries())
             if (const Key* known = find_key(key); known != nullptr && known->has(kRdmaOnly) && value != known->fallback)
@@ -190,7 +200,7 @@ void Checks::encryption() {
             fail(prefix + "knet_transport", "only udp is supported; libknet itself has given sctp up");
     }
     if (settings_.knet.pmtud_interval_s > 86'400)
-        fail("totem.knet_pmtud_interval", "%u s is more than a day (86400 s); lower it", settings_.knet.pmtud_interval_s);
+        fail("totem.knet_pmtud_interval", "%u s is more than a day (86400 s); lower it", settings_.knet.pmtud_interval_s).ignore();
 }
 
 // udps has one cipher, and no way to do without.
@@ -208,14 +218,16 @@ void Checks::sealed() {
 
 void Checks::key_and_pings() {
     const auto key = in_.get("totem.key");
-    if (key && (key->size() < kKeyBytesMin || key->size() > kKeyBytesMax))
-        fail("totem.key", "%zu bytes; a key has %zu to %zu: make a keyfile with corosync-keygen instead", key->size(), kKeyBytesMin, kKeyBytesMax);
+    if (key && (key->size() < kKeyBytesMin || key->size() > kKeyBytesMax)) {
+        const AtStart at_start = fail("totem.key", "%zu bytes; a key has %zu to %zu: make a keyfile with corosync-keygen instead", key->size(), kKeyBytesMin, kKeyBytesMax);
+        if (!settings_.needs_key() || has("totem.keyfile")) at_start.ignore();
+    }
     for (std::size_t i = 0; i < kLinksMax; ++i) {
         const std::string prefix = "totem.interface." + std::to_string(i) + ".";
         const KnetLinkSettings& link = settings_.knet.links[i];
         if (link.ping_interval.ms() > 0 && link.ping_timeout < link.ping_interval)
             fail(prefix + "knet_ping_timeout", "%lld ms is less than the ping interval of %lld ms, so the link would go down between two pings; raise it",
-                 static_cast<long long>(link.ping_timeout.ms()), static_cast<long long>(link.ping_interval.ms()));
+                 static_cast<long long>(link.ping_timeout.ms()), static_cast<long long>(link.ping_interval.ms())).ignore({prefix + "knet_ping_timeout", prefix + "knet_ping_interval"});
     }
 }
 
@@ -244,6 +256,9 @@ void Checks::rdma_encryption() {
 
 // Every link joins all nodes: one that some nodes lack would be down for ever.
 void Checks::complete_links() {
+    bool any_complete = false;
+    for (std::size_t link = 0; link < kLinksMax; ++link)
+        any_complete |= std::ranges::all_of(settings_.nodes, [link](const NodeSettings& node) { return link < node.addresses.size() && !node.addresses[link].empty(); });
     for (std::size_t link = 0; link < kLinksMax; ++link) {
         std::size_t with = 0, without = 0;
         for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
@@ -254,7 +269,7 @@ void Checks::complete_links() {
         }
         const bool told = link == 0 && (rdma() || settings_.nodes[without].addresses.empty());
         if (!told && with > 0 && with < settings_.nodes.size())
-            fail(node_key(without, "ring" + std::to_string(link) + "_addr"), "missing; other nodes have link %zu, so give every node its address on it", link);
+            fail(node_key(without, "ring" + std::to_string(link) + "_addr"), "missing; other nodes have link %zu, so give every node its address on it", link).accept(any_complete && !rdma());
     }
 }
 
@@ -285,12 +300,12 @@ void Checks::nodes() {
         }
         if (!node.name.empty()) {
             const auto [owner, fresh] = name_owner_.emplace(node.name, i);
-            if (!fresh) fail(node_key(i, "name"), "\"%s\" appears twice: node %zu of the list has it too; give each node its own", node.name.c_str(), owner->second + 1);
+            if (!fresh) fail(node_key(i, "name"), "\"%s\" appears twice: node %zu of the list has it too; give each node its own", node.name.c_str(), owner->second + 1).accept();
         }
     }
     if (!one_link()) complete_links();
     loopback_among_others();
-    if (votes == 0) fail("nodelist", "all nodes have 0 votes, so no part of the cluster could ever act; give quorum_votes to some");
+    if (votes == 0) fail("nodelist", "all nodes have 0 votes, so no part of the cluster could ever act; give quorum_votes to some").accept();
 }
 
 void Checks::node_addresses(std::size_t index) {
@@ -324,7 +339,7 @@ void Checks::node_addresses(std::size_t index) {
             continue;
         }
         if (address->unspecified() || address->multicast() || address->broadcast()) {
-            fail(key, "%s is not the address of one host; give the address of the node's interface", text.c_str());
+            fail(key, "%s is not the address of one host; give the address of the node's interface", text.c_str()).accept();
             continue;
         }
         const bool wrong_family = address->ipv6 ? settings_.ip_version == IpVersion::ipv4 : settings_.ip_version == IpVersion::ipv6;
@@ -338,7 +353,7 @@ void Checks::node_addresses(std::size_t index) {
             fail(key, "%s is an IPv%d address but the nodes before have IPv%d on this link; use one family per link", text.c_str(), family, family_[link]);
         }
         const auto [owner, fresh] = address_owner_.emplace(std::string(reinterpret_cast<const char*>(address->bytes.data()), 16) + (address->ipv6 ? "6" : "4"), key);
-        if (!fresh) fail(key, "%s is also %s; give each node its own address", text.c_str(), owner->second.c_str());
+        if (!fresh) fail(key, "%s is also %s; give each node its own address", text.c_str(), owner->second.c_str()).accept();
     }
 }
 
@@ -381,11 +396,11 @@ void Checks::timers() {
     }
     if (s.token_retransmit >= s.token)
         fail("totem.token_retransmit", "%lld ms is not less than the token timeout of %lld ms, so a lost token would never be sent again; lower it",
-             static_cast<long long>(s.token_retransmit.ms()), static_cast<long long>(s.token.ms()));
+             static_cast<long long>(s.token_retransmit.ms()), static_cast<long long>(s.token.ms())).ignore();
     if (s.token_retransmit.ms() >= 30) at_least("totem.hold", s.hold, 14, "raise it");
     if (s.hold >= s.token)
         fail("totem.hold", "%lld ms is not less than the token timeout of %lld ms: an idle ring would lose its token; lower it",
-             static_cast<long long>(s.hold.ms()), static_cast<long long>(s.token.ms()));
+             static_cast<long long>(s.hold.ms()), static_cast<long long>(s.token.ms())).ignore();
     if (s.consensus < s.join)
         fail("totem.consensus", "%lld ms is less than totem.join, %lld ms: nodes would give up before they ask twice; raise consensus or lower join",
              static_cast<long long>(s.consensus.ms()), static_cast<long long>(s.join.ms()));
@@ -400,9 +415,9 @@ void Checks::windows() {
              static_cast<unsigned>(written), settings_.knet.mtu);
     if (settings_.window_size + settings_.max_messages >= kSendWindowMax)
         fail("totem.window_size", "window_size %u and max_messages %u together reach %u; keep their sum below it",
-             settings_.window_size, settings_.max_messages, kSendWindowMax);
+             settings_.window_size, settings_.max_messages, kSendWindowMax).ignore({"totem.window_size", "totem.max_messages"});
     if (one_link() && settings_.netmtu > kUdpPayloadMax)
-        fail("totem.netmtu", "%u bytes do not fit a UDP datagram; with %s use at most %u", settings_.netmtu, transport_name(), kUdpPayloadMax);
+        fail("totem.netmtu", "%u bytes do not fit a UDP datagram; with %s use at most %u", settings_.netmtu, transport_name(), kUdpPayloadMax).ignore();
 }
 
 void Checks::links() {
@@ -417,10 +432,10 @@ void Checks::links() {
             if (warned.insert(link).second) warn(i->first, "transport %s has link 0 only, so this item has no effect; remove it", transport_name());
             continue;
         }
-        if (key == "knet_link_priority" && i->second != "1") fail(i->first, "only for transport knet; remove it");
+        if (key == "knet_link_priority" && i->second != "1") fail(i->first, "only for transport knet; remove it").ignore();
         if (key == "bindnetaddr") warn(i->first, "has no effect, the addresses in the nodelist decide; remove it");
         if (settings_.transport == Transport::udp) continue;
-        if (key == "ttl" && i->second != "1") fail(i->first, "can only be set for multicast, that is transport udp; remove it");
+        if (key == "ttl" && i->second != "1") fail(i->first, "can only be set for multicast, that is transport udp; remove it").ignore();
         if (key == "mcastaddr" || (key == "broadcast" && i->second == "yes")) warn(i->first, "has no effect with transport udpu; remove it");
     }
     if (settings_.transport == Transport::udp) multicast();
@@ -450,7 +465,7 @@ void Checks::multicast() {
 void Checks::quorum() {
     const bool two_node = in_.flag("quorum.two_node", false);
     if (two_node && !in_.flag("quorum.auto_tie_breaker", false) && !settings_.nodes.empty() && settings_.nodes.size() != 2)
-        fail("quorum.two_node", "is for exactly two nodes and the nodelist has %zu; remove it", settings_.nodes.size());
+        fail("quorum.two_node", "is for exactly two nodes and the nodelist has %zu; remove it", settings_.nodes.size()).ignore();
     if (has("quorum.votes") && !settings_.nodes.empty()) warn("quorum.votes", "has no effect beside a nodelist; use quorum_votes of the nodes");
     if (!settings_.votequorum) {
         for (const char* key : {"quorum.expected_votes", "quorum.two_node", "quorum.wait_for_all", "quorum.last_man_standing", "quorum.auto_tie_breaker", "quorum.allow_downscale",
@@ -477,16 +492,17 @@ void Checks::quorum() {
     for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
         if (settings_.nodes[i].votes == 1) continue;
         fail("quorum.last_man_standing", "needs one vote per node but node %zu of the list has %u; set its quorum_votes to 1 or remove last_man_standing",
-             i + 1, settings_.nodes[i].votes);
+             i + 1, settings_.nodes[i].votes).ignore();
         return;
     }
 }
 
 void Checks::quorum_device() {
-    if (!has("quorum.device.model")) return;
+    if (in_.get_or("quorum.device.model", "").empty()) return;
     for (const char* other : {"two_node", "last_man_standing", "auto_tie_breaker", "allow_downscale"}) {
         if (!in_.flag(std::string("quorum.") + other, false)) continue;
-        fail("quorum.device.model", "and %s cannot be used together; remove one of them", other);
+        const AtStart at_start = fail("quorum.device.model", "and %s cannot be used together; remove one of them", other);
+        if (other == std::string_view("auto_tie_breaker")) at_start.ignore({"quorum.auto_tie_breaker"});
         return;
     }
     const bool expected_given = in_.number_or("quorum.expected_votes", 0) != 0;
@@ -494,12 +510,13 @@ void Checks::quorum_device() {
     if (!has("quorum.device.votes")) {
         for (const NodeSettings& node : settings_.nodes) {
             if (node.votes == 1 && !expected_given) continue;
-            fail("quorum.device.model", "needs quorum.device.votes where expected_votes is set or a node has other than 1 vote; add it");
+            fail("quorum.device.model", "needs quorum.device.votes where expected_votes is set or a node has other than 1 vote; add it")
+                .accept(!expected_given && settings_.expected_votes == settings_.nodes.size());
             return;
         }
     } else if (expected_given && settings_.expected_votes < votes + 2) {
         fail("quorum.device.votes", "is %llu of %u expected votes: the nodes would have less than 2; lower it or raise expected_votes",
-             static_cast<unsigned long long>(votes), settings_.expected_votes);
+             static_cast<unsigned long long>(votes), settings_.expected_votes).accept(votes == 0);
     }
 }
 
@@ -515,7 +532,10 @@ void Checks::tie_breaker() {
             bool listed = false;
             for (const NodeSettings& n : settings_.nodes) listed = listed || std::to_string(n.id) == id;
             if (!listed) {
-                fail("quorum.auto_tie_breaker_node", "\"%.40s\" is not the id of a node; write lowest, highest, or ids from the nodelist separated by blanks", id.c_str());
+                const AtStart at_start = fail("quorum.auto_tie_breaker_node", "\"%.40s\" is not the id of a node; write lowest, highest, or ids from the nodelist separated by blanks", id.c_str());
+                // A node that was removed wins no tie. Text that begins with no id switches the tie breaker off, as with Corosync.
+                if (node[0] >= '1' && node[0] <= '9') at_start.accept();
+                else at_start.ignore({"quorum.auto_tie_breaker", "quorum.auto_tie_breaker_node"});
                 break;
             }
         }
@@ -536,14 +556,14 @@ void Checks::tie_breaker() {
 void Checks::logging() {
     const bool wanted = in_.flag("logging.to_logfile", false) || in_.flag("logging.to_file", false);
     if (wanted && in_.get_or("logging.logfile", "").empty())
-        fail("logging.to_logfile", "needs the path of the file; add logfile or remove to_logfile");
+        fail("logging.to_logfile", "needs the path of the file; add logfile or remove to_logfile").ignore({"logging.to_logfile", "logging.to_file"});
     for (const auto& [key, value] : in_.entries()) {
         constexpr std::string_view kSubsystems = "logging.logger_subsys.", kTo = ".to_logfile";
         if (key.starts_with(kSubsystems) && key.ends_with(kTo) && value == "yes" && in_.get_or("logging.logfile", "").empty() &&
             in_.get_or(key.substr(0, key.size() - kTo.size()) + ".logfile", "").empty())
             warn(key, "has no effect without the path of the file; add logfile or remove to_logfile");
         if (key.starts_with("logging.") && key.ends_with("logfile") && !key.ends_with("to_logfile") && !value.starts_with('/'))
-            fail(key, "\"%.80s\" is not a full path; begin it with /", value.c_str());
+            fail(key, "\"%.80s\" is not a full path; begin it with /", value.c_str()).ignore();
     }
 }
 
@@ -557,10 +577,10 @@ void Checks::processes() {
         const bool real_time = in_.get_or("system.sched_rr", "auto") != "no";
         if (!n || (real_time ? negative || *n < 1 || *n > 99 : negative ? *n > 20 : *n > 19))
             fail("system.priority", "\"%.40s\" is not a priority; write max, min or a number from %s", std::string(priority).c_str(),
-                 real_time ? "1 to 99" : "-20 to 19 (sched_rr is no)");
+                 real_time ? "1 to 99" : "-20 to 19 (sched_rr is no)").ignore();
     }
     const auto state_dir = in_.get("system.state_dir");
-    if (state_dir && !state_dir->starts_with('/')) fail("system.state_dir", "\"%.80s\" is not a full path; begin it with /", std::string(*state_dir).c_str());
+    if (state_dir && !state_dir->starts_with('/')) fail("system.state_dir", "\"%.80s\" is not a full path; begin it with /", std::string(*state_dir).c_str()).ignore();
 }
 
 void Checks::not_in_this_build() {

@@ -7,6 +7,8 @@ namespace motet::config {
 
 // In a snapshot: key_fingerprint() of the text that it was read from.
 inline constexpr const char* kFileDigest = "motet.digest";
+// Lines for Health: what a check would refuse, and a start or a reload has tolerated.
+inline constexpr const char* kObjections = "motet.objections";
 
 // motet.yaml, unless it is the packages' starter file as they wrote it and there is a corosync.conf. Empty: neither exists.
 std::string default_file(const std::string& etc = MOTET_SYSCONFDIR);

@@ -111,6 +111,8 @@ Diagnosis diagnose(const Answer& answer) {
     if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
     if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
     if (!membership.is_null()) add_of_ring(membership, all);
+    for (const Json& objection : list_of(supervisor, "objections"))
+        if (objection.is_string()) all.push_back(printable(objection.get<std::string>()));
     if (unfinished.empty()) add_of_files(supervisor, all);
     out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +

@@ -29,10 +29,11 @@ Result<config::Snapshot> compile(std::string_view text, const std::string& path,
     const fs::path real = fs::absolute(path, ignored);
     const std::string folder = real.parent_path(), trial = scratch.path() + "/" + real.filename().string();
     for (const char* beside : {"/authkey", "/uidgid.d"})
-        if (scrutiny != Scrutiny::text) fs::create_symlink(folder + beside, scratch.path() + beside, ignored);
+        if (scrutiny > Scrutiny::text) fs::create_symlink(folder + beside, scratch.path() + beside, ignored);
     if (const Status written = replace_file(trial, text, 0600); !written) return written.error();
 
     Program reader{{reader_path(), "--check", "--config", trial}};
+    if (scrutiny == Scrutiny::as_start) reader.words.emplace_back("--as-start");
     if (node != 0) reader.words.insert(reader.words.end(), {"--node", std::to_string(node)});
     Outcome read =
         scrutiny == Scrutiny::machine ? run_one(reader, kReaderLimit) : Outcome{.status = 0, .output = {}, .errors = {}};

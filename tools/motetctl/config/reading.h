@@ -10,8 +10,9 @@
 
 namespace motet::ctl {
 
-// folder: with the files of uidgid.d; machine: it also looks at key, addresses and log files here
-enum class Scrutiny : std::uint8_t { text, folder, machine };
+// as_start: tolerant as a start is; folder: with the files of uidgid.d; machine: it also looks at key, addresses and log
+// files here
+enum class Scrutiny : std::uint8_t { as_start, text, folder, machine };
 
 // What motet-config makes of `text` if it stood at `path`, for `node` (0: whichever this machine is). The error has its
 // lines.

@@ -53,7 +53,7 @@ std::string without_secrets(std::string_view part, const Pieces& pieces) {
 std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file) {
     std::map<std::string, std::string> parts;
     const Result<std::string> text = read_file(config_file);
-    const Result<config::Snapshot> config = text ? compile(*text, config_file, 0) : text.error();
+    const Result<config::Snapshot> config = text ? compile(*text, config_file, 0, Scrutiny::as_start) : text.error();
     Pieces pieces;
     if (config) add_pieces(pieces, std::string(config->get_or("totem.key", "")));
     parts["configuration"] =

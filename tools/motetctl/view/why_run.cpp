@@ -65,7 +65,8 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
 Json members_at_rest() {
     Json members = Json::array();
     const Result<std::string> text = read_file(config_at_rest());
-    if (const Result<config::Snapshot> config = text ? compile(*text, config_at_rest(), 0) : text.error())
+    if (const Result<config::Snapshot> config =
+            text ? compile(*text, config_at_rest(), 0, Scrutiny::as_start) : text.error())
         for (const config::NodeSettings& node : config::derive(*config).nodes)
             members.push_back(
                 {{"id", node.id}, {"name", node.name}, {"address", node.addresses.empty() ? "" : node.addresses[0]}});
