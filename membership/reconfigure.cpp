@@ -65,6 +65,13 @@ void Process::ask_for_addresses() {
         if (!named.empty() && link.connected && !link.one_way) up.emplace_back(link.peer, link.link);
     for (const auto& link : named)   // of a transport that does not watch links
         if (links.empty() && members_.joined(link.first)) up.push_back(link);
+    // Where no peer answers it may be this node that has moved. Over udp and rdma only a start can follow that.
+    const bool can_move = settings_.nodes.size() > 1 && settings_.transport != config::Transport::udp && settings_.transport != config::Transport::rdma;
+    for (std::size_t link = 0; can_move && link < settings_.self().addresses.size(); ++link) {
+        const auto carries = [link](const transport::LinkState& state) { return state.link == link && state.connected && !state.one_way; };
+        if (settings_.self().by_name(link) && (links.empty() ? node_->totem().members().size() <= 1 : std::ranges::none_of(links, carries)))
+            named.emplace_back(settings_.self().id, link);
+    }
     std::ranges::sort(named);
     std::ranges::sort(up);
     std::ranges::set_difference(named, up, std::back_inserter(down));

@@ -124,6 +124,7 @@ private:
     void local_node();
     void while_running();
     void own_address();
+    void await_address(const config::TotemSettings& settings);
 
     void store(const std::string& key, std::string value, const Place& at) {
         if (key.size() > config::kKeyMax) {
@@ -548,6 +549,7 @@ void Compiler::local_node() {
     const auto settings = config::totem_settings(snapshot_, input_.node_wanted, input_.host);
     if (settings) {
         snapshot_.set(std::string(config::kLocalPosition), std::to_string(settings->local));
+        if (input_.starts && !input_.host.addresses.empty()) await_address(*settings);
     } else if (input_.node_wanted.empty() && config::nodes_here(config::derive(snapshot_), input_.host) == 0) {
         // A check needs no node here; at a start the address of this one may still come.
         if (input_.anywhere) problems_.warn(place("nodelist"), "", settings.error().text);
@@ -560,6 +562,15 @@ void Compiler::local_node() {
         problems_.fail(place("nodelist"), "", settings.error().text);
     }
     unresolved_names();
+}
+
+// knet and udps bind to an address before it is there; the other transports cannot.
+void Compiler::await_address(const config::TotemSettings& settings) {
+    if (settings.transport == config::Transport::knet || settings.transport == config::Transport::udps) return;
+    const std::vector<std::string>& own = settings.self().addresses;
+    if (std::ranges::any_of(own, [this](const std::string& text) { return !config::parse_address(text) || is_here(text, input_.host); })) return;
+    const std::string key = "nodelist.node." + std::to_string(settings.local) + ".ring0_addr";
+    problems_.fail_for_now(place(key), key, own[0] + " is not an address of this machine yet; give it to an interface, or correct it");
 }
 
 // What can be taken over by a node that runs, and what has to wait.

@@ -26,6 +26,7 @@ struct Input {
     std::optional<config::Snapshot> running;   // of the node that would take this configuration over while it runs
     bool anywhere = false;         // only checked: this machine may be none of the nodes
     std::vector<Source> unreadable = {};       // files of uidgid.d, each with the reason as its text
+    bool starts = false;           // a node is about to start with it on this machine
 };
 
 // What a text that does not show it is taken for: Corosync's syntax by the name's end, otherwise YAML.

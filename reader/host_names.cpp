@@ -51,7 +51,7 @@ std::map<std::string, std::string> addresses_in(const config::Snapshot& snapshot
 }
 
 // A node whose id follows from its address would be another node at another one.
-std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down, std::size_t local) {
+std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down) {
     std::set<std::pair<NodeId, std::size_t>> links;
     for (Reader in(down); in.ok() && in.remaining() != 0;) {
         const NodeId id = in.u32();
@@ -59,8 +59,7 @@ std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down, 
     }
     std::vector<HostName> hosts = host_names(running);
     std::erase_if(hosts, [&](const HostName& host) {
-        return host.node == local || !links.contains({host.id, host.link}) ||
-               running.get(config::derived_id_key(host.node));
+        return !links.contains({host.id, host.link}) || running.get(config::derived_id_key(host.node));
     });
     return hosts;
 }
@@ -97,24 +96,33 @@ std::vector<HostName> keep_addresses(const config::Snapshot& running, config::Sn
     return kept;
 }
 
-config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Names& names) {
+bool is_here(const std::string& text, const config::Host& host) {
+    const auto address = config::parse_address(text);
+    return address && (address->loopback() ||
+                       std::any_of(host.addresses.begin(), host.addresses.end(),
+                                   [&address](const std::string& own) { return config::parse_address(own) == address; }));
+}
+
+config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Names& names, const config::Host& machine) {
     const std::vector<config::NodeSettings> nodes = config::derive(running).nodes;
     const std::uint64_t local = running.number_or(config::kLocalPosition, UINT64_MAX);
     if (local >= nodes.size()) return running;
     const std::vector<std::string>& own = nodes[static_cast<std::size_t>(local)].addresses;
-    const std::vector<HostName> hosts = asked_for(running, down, static_cast<std::size_t>(local));
+    const std::vector<HostName> hosts = asked_for(running, down);
     std::vector<Host> questions;
     for (const HostName& host : hosts) {
         const bool ipv6 = host.link < own.size() && own[host.link].find(':') != std::string::npos;
         questions.push_back({host.name, ipv6 ? config::IpVersion::ipv6 : config::IpVersion::ipv4});
-        running.erase(config::address_key(host.node, host.link));
+        if (host.node != local) running.erase(config::address_key(host.node, host.link));
     }
     const std::vector<std::string> found = names.addresses(questions);
     // What names say now comes first: two of them may have exchanged their addresses.
     Giver giver(running);
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (hosts[i].node == local && is_here(found[i], machine)) giver.give(hosts[i], found[i]);
     std::vector<HostName> without;
     for (std::size_t i = 0; i < hosts.size(); ++i)
-        if (!giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
+        if (hosts[i].node != local && !giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
     for (const HostName& host : without) giver.give(host, host.address);
     return running;
 }

@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "libs/config/address.h"
 #include "libs/config/key_file.h"
+#include "reader/host_names.h"
 
 namespace motet::reader {
 namespace {
@@ -58,13 +58,6 @@ void log_files(const config::Snapshot& snapshot, std::vector<Finding>& out) {
     }
 }
 
-bool is_here(const std::string& text, const config::Host& host) {
-    const auto address = config::parse_address(text);
-    return address && (address->loopback() ||
-                       std::any_of(host.addresses.begin(), host.addresses.end(),
-                                   [&address](const std::string& own) { return config::parse_address(own) == address; }));
-}
-
 }  // namespace
 
 std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host, bool strict) {
@@ -86,14 +79,13 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
     }
     for (std::size_t link = 0; link < self.addresses.size(); ++link) {
         if (self.addresses[link].empty() || is_here(self.addresses[link], host)) continue;
-        // knet binds to an address before it is there, and so does udps if another link has its own.
         const bool can_wait =
             settings.transport == config::Transport::knet || (settings.transport == config::Transport::udps && addressed);
-        out.push_back({.warning = can_wait,
+        out.push_back({.warning = can_wait || !strict,
                        .key = "nodelist.node." + std::to_string(local) + ".ring" + std::to_string(link) + "_addr",
                        .text = self.addresses[link] + " is not an address of this machine now; " +
                                (can_wait ? "the node is alone on this link until it is"
-                                         : "give it to an interface first, the node cannot start without it")});
+                                         : "give it to an interface first, the node cannot join without it")});
     }
     key(snapshot, strict, out);
     log_files(snapshot, out);

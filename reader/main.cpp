@@ -234,13 +234,14 @@ void complain(const std::vector<std::string>& lines) {
 }
 
 int apply_changes(const Options& options, int names_socket = -1) {
+    const config::Host machine = options.look_up ? config::this_host() : config::Host();
     const auto entered = sandbox::enter({.profile = sandbox::Profile::config, .user = "motet-config"});
     const Result<Bytes> messages = entered ? take_contents(options.report_fd) : entered.error();
     const Result<config::Snapshot> running = messages ? take_running(options.snapshot_fd) : messages.error();
     if (!running) return complain({"motet-config: " + running.error().text}), kCannot;
     std::vector<std::string> errors;
     RemoteNames names(names_socket);
-    const config::Snapshot fresh = options.look_up ? with_new_addresses(*running, *messages, names) : with_client_changes(*running, *messages, errors);
+    const config::Snapshot fresh = options.look_up ? with_new_addresses(*running, *messages, names, machine) : with_client_changes(*running, *messages, errors);
     complain(errors);
     const int written = write_result(options.report_fd, report_on(&*running, fresh).encode());
     return written != kOk ? written : write_result(options.snapshot_fd, fresh.encode());
@@ -366,6 +367,7 @@ int run(Options options) {
     options.absolute = input.main.name.starts_with('/') || getcwd(here, sizeof here) == nullptr ? input.main.name : std::string(here) + "/" + input.main.name;
     input.node_wanted = options.node;
     input.anywhere = options.check;
+    input.starts = options.report_fd >= 0 && !options.running;
     const auto text = read_file(input.main.name, kFileMax);
     if (!text) {
         std::fprintf(stderr, "%s: %s\n", input.main.name.c_str(), text.error().text.c_str());

@@ -36,6 +36,8 @@ Result<UniqueFd> open_socket(const Address& bind_to, std::uint8_t dscp, const ch
     if (!s) return error("cannot open a UDP socket for %s: %s", purpose, std::strerror(errno));
     const int on = 1;
     if (bind_to.is_multicast()) setsockopt(s.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    // A new IPv6 address is listed before it can be bound, while the kernel looks for a duplicate.
+    if (bind_to.family() == AF_INET6) setsockopt(s.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
     set_buffer(s.get(), SO_RCVBUFFORCE, SO_RCVBUF, kReceiveBuffer);
     set_buffer(s.get(), SO_SNDBUFFORCE, SO_SNDBUF, kSendBuffer);
     setsockopt(s.get(), SOL_SOCKET, SO_PRIORITY, &kPriority, sizeof kPriority);

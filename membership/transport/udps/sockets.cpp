@@ -84,7 +84,6 @@ Status Sockets::open(const SocketsConfig& config, std::vector<std::string>* miss
     };
     std::vector<GuardedLink> guarded;
     std::string absent_links;
-    bool any_present = false;
     for (std::size_t n = 0; n < kLinksMax; ++n) {
         Link& link = links[n];
         if (config.self.addresses[n].empty()) continue;
@@ -112,15 +111,11 @@ Status Sockets::open(const SocketsConfig& config, std::vector<std::string>* miss
         }
         if (absent)
             absent_links += (absent_links.empty() ? "link " : ", link ") + std::to_string(n) + " at " + link.own.text();
-        any_present |= !absent;
         GuardedLink guard{.own = link.own, .peers = {}};
         for (const Address& peer : link.peers)
             if (peer.length != 0) guard.peers.push_back(peer);
         if (!guard.peers.empty()) guarded.push_back(std::move(guard));
     }
-    if (!any_present)
-        return give_up(error("cannot open %s: no interface of this machine has that address: check the node's addresses",
-                             absent_links.c_str()));
     if (!absent_links.empty())
         MOTET_LOG(warning, "%s: down until an interface of this machine has that address", absent_links.c_str());
     for (std::size_t n = 0; n < kLinksMax; ++n)
