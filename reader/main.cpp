@@ -40,7 +40,7 @@ namespace {
 constexpr int kOk = 0, kBadConfiguration = 1, kBadUsage = 2, kCannot = 3, kNotYet = 4;
 constexpr std::size_t kAccessFilesMax = 256;          // files in uidgid.d
 constexpr std::size_t kAccessBytesMax = kFileMax;     // all of them together
-constexpr unsigned kTotalTimeout_s = 20;              // then the kernel ends us; names alone may take five
+constexpr unsigned kTotalTimeout_s = 70;              // then the kernel ends us; the supervisor gives up first
 
 constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
@@ -338,7 +338,7 @@ void on_child_ended(int) {
 
 // Whoever started us may have blocked or ignored what we rely on.
 void on_alarm(int) {
-    constexpr std::string_view kLate = "motet-config: the configuration was not read within 20 s; try again when the machine is less busy, and "
+    constexpr std::string_view kLate = "motet-config: the configuration was not read within 70 s; try again when the machine is less busy, and "
                                        "check that its file system and the name server answer\n";
     (void)!write(STDERR_FILENO, kLate.data(), kLate.size());
     _exit(kCannot);

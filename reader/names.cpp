@@ -20,6 +20,7 @@
 #include <charconv>
 #include <map>
 #include <set>
+#include <utility>
 
 namespace motet::reader {
 namespace {
@@ -165,8 +166,16 @@ std::vector<std::string> RemoteNames::addresses(const std::vector<Host>& hosts) 
 std::optional<std::string> RemoteNames::address(std::string_view host, IpVersion version) {
     return ask('h', static_cast<char>('0' + static_cast<int>(version)), host);
 }
-std::optional<std::uint32_t> RemoteNames::user(std::string_view name) { return to_number(ask('u', '0', name)); }
-std::optional<std::uint32_t> RemoteNames::group(std::string_view name) { return to_number(ask('g', '0', name)); }
+std::optional<std::uint32_t> RemoteNames::user(std::string_view name) { return account('u', name); }
+std::optional<std::uint32_t> RemoteNames::group(std::string_view name) { return account('g', name); }
+
+std::optional<std::uint32_t> RemoteNames::account(char kind, std::string_view name) {
+    if (left_ms_ <= 0) return std::nullopt;
+    const int for_hosts = std::exchange(left_ms_, kAccountsTimeoutMs);
+    const std::optional<std::string> number = ask(kind, '0', name);
+    left_ms_ = std::min(left_ms_, for_hosts);
+    return to_number(number);
+}
 
 void serve_names(int socket, Names& names, std::size_t questions_max) {
     std::array<char, kNameMax + 2> question{};

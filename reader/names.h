@@ -12,6 +12,8 @@
 namespace motet::reader {
 
 inline constexpr int kNamesTimeoutMs = 5'000;
+// Of users and groups, longer than the supervisor waits: a late answer must not count as "no such user".
+inline constexpr int kAccountsTimeoutMs = 65'000;
 
 inline constexpr std::size_t kLookupsAtOnce = 32;
 
@@ -37,7 +39,7 @@ public:
     std::optional<std::uint32_t> group(std::string_view name) override;
 };
 
-// The same through a socket to serve_names(). All questions together may take kNamesTimeoutMs; later ones fail at once.
+// The same through a socket to serve_names(). All questions for hosts together may take kNamesTimeoutMs; later ones fail at once.
 class RemoteNames final : public Names {
 public:
     explicit RemoteNames(int socket) : socket_(socket) {}
@@ -49,6 +51,7 @@ public:
 
 private:
     std::optional<std::string> ask(char kind, char detail, std::string_view name);
+    std::optional<std::uint32_t> account(char kind, std::string_view name);
     std::optional<std::string> answer();
     int socket_;
     int left_ms_ = kNamesTimeoutMs;

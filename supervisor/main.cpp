@@ -93,7 +93,7 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
             MOTET_LOG(warning, "waiting until this configuration can be used, looking again every %u s: %s", kLookAgain_s, why.c_str());
             notify.status("waiting: " + why);
         }
-        notify.say("EXTEND_TIMEOUT_USEC=60000000\nWATCHDOG=1\n");
+        notify.say("EXTEND_TIMEOUT_USEC=90000000\nWATCHDOG=1\n");
         sleep(kLookAgain_s);
     }
 }

@@ -95,7 +95,7 @@ std::optional<Reading> ConfigurationRun::look() {
     // Late, the machine may be busy with its boot: nothing is known to be wrong with the file.
     out.early = late_ || (!ended.signalled && ended.code == kTooEarly);
     if (late_) {
-        out.errors.push_back(file_ + ": not read within 10 s. Is it on a file system that does not answer?");
+        out.errors.push_back(file_ + ": not read within 60 s. Is it on a file system that does not answer?");
     } else if (ended.signalled || ended.code != 0) {
         if (out.errors.empty() || ended.signalled) out.errors.push_back(file_ + ": motet-config failed: " + ended.text);
     } else {

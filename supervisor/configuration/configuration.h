@@ -48,7 +48,7 @@ struct Reading {
 // One run of motet-config.
 class ConfigurationRun {
 public:
-    static constexpr Duration kLimit = seconds(10);
+    static constexpr Duration kLimit = seconds(60);
 
     // `running`: the encoded snapshot of the node that is to take the new one over while it runs; empty at the start.
     // `mode`: motet-config's option for what to do with it; `changes` are for the modes that read no file.

@@ -576,7 +576,8 @@ void Reload::on_crypto(NodeId from, std::uint32_t phase, Output& out) {
 
 void Reload::on_time(Instant now, Output& out) {
     if (started_) {
-        due_ = now + (question_ ? kStepMax : std::min(kPauseFirst * (1 << std::min(repeats_, 8u)) / 2, kPauseMax));
+        const bool reads = question_ && question_->stage == Stage::preparing && !question_->rekeyed;
+        due_ = now + (reads ? kReadMax : question_ ? kStepMax : std::min(kPauseFirst * (1 << std::min(repeats_, 8u)) / 2, kPauseMax));
         started_ = false;
     }
     if (now < due_) return;

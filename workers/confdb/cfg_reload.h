@@ -32,7 +32,8 @@ struct Prepared {
 
 class Reload {
 public:
-    static constexpr Duration kStepMax = seconds(15);   // for every node to read its file, and again to carry it out
+    static constexpr Duration kReadMax = seconds(70);   // for every node to read its file; its supervisor gives up first
+    static constexpr Duration kStepMax = seconds(15);   // to carry it out, and for newcomers during a change of the key
     static constexpr unsigned kTriesMax = 3;            // when the ring changes meanwhile
     // Files that disagree: the pause before a repetition doubles from the first to the longest. Callers are answered after
     // kRepeatsAwaited, some 4 s. The node with the highest config_version goes on alone up to kRepeatsMax, an hour.

@@ -12,7 +12,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::seconds kReaderLimit{30};
+constexpr std::chrono::seconds kReaderLimit{80};
 
 std::string with_folder(std::string text, const std::string& trial, const std::string& real) {
     for (std::size_t at = 0; (at = text.find(trial, at)) != std::string::npos; at += real.size())

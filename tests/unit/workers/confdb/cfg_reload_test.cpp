@@ -407,7 +407,7 @@ TEST(CfgReload, ANodeThatDoesNotAnswerEndsItForAllAfterTheTimeLimit) {
     ring[1].request(1, Request::reload);
     ring.run();
     ring.tick(0);
-    ring.tick(15'001);
+    ring.tick(70'001);
     ring.run();
     for (NodeId id = 1; id <= 3; ++id) EXPECT_TRUE(ring[id].said("no answer in time from node 3")) << id;
     EXPECT_EQ(ring[1].code(1), Code::invalid_param);
