@@ -58,6 +58,8 @@ public:
         for (const Source& source : input_.uidgid) take_access(source);
         for (const Source& source : input_.unreadable) problems_.object({source.name}, "", source.text, "the file is ignored");
         roles_.write(snapshot_);
+        if (input_.running && !(roles_.items().empty() && config::Roles(*input_.running).items().empty()))
+            if (const auto id = names_.user("hacluster")) snapshot_.set(config::kPacemakerUser, std::to_string(*id));
         yaml_ = document.yaml;
         ignored_keys();
         if (!document.yaml) corosync_defaults();

@@ -24,7 +24,7 @@ struct Node {
     std::string name;
     char* const* arguments = nullptr;  // the command line, for a successor
 
-    // In force. Only Reloads changes them.
+    // In force. Only Reloads changes them, and Clients adds what Pacemaker keeps.
     Configuration configuration;
     UniqueFd key;  // invalid without encryption
 

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/config/default_file.h"
 #include "libs/ipc/hello.h"
 #include "libs/ring/segment.h"
 #include "supervisor/clients/metrics_socket.h"
@@ -256,7 +257,34 @@ void Clients::cut(std::size_t index) {
     stores_[index].clear();
 }
 
+// Daemons of Pacemaker that lose their connection end for good, on all nodes at once, and leave the resources running.
+// So their user gets an item with the rights that it has.
+void Clients::spare_pacemaker() {
+    const auto user = static_cast<uid_t>(node_.snapshot().number_or(config::kPacemakerUser, 0));
+    Access after = access_;
+    after.configure(node_.snapshot());
+    config::Roles kept;
+    for (std::size_t i = 0; i < children_.plan().admin(); ++i)
+        for (const auto& [id, client] : stores_[i].all()) {
+            if (client.entry.uid != user) continue;
+            const config::Rights has = access_.rights(user, client.entry.gid), gets = after.rights(user, client.entry.gid);
+            if (gets.includes(has)) continue;
+            for (const config::Rights& rights : {has, gets}) kept.add(Access::Of::user, user, rights);
+        }
+    if (kept.items().empty()) return;
+    const char* why =
+        "uidgid: hacluster keeps the rights that the configuration takes away, as Pacemaker would end. "
+        "To force the change, stop Pacemaker on this node and reload, or restart the node";
+    MOTET_LOG(warning, "%s", why);
+    config::Snapshot snapshot = node_.snapshot();
+    kept.write(snapshot);
+    snapshot.set(config::kObjections, std::string(snapshot.get_or(config::kObjections, "")) + why + "\n");
+    if (Result<Configuration> made = Configuration::of(snapshot)) node_.configuration.file = std::move(made->file);
+    node_.configuration.snapshot = std::move(snapshot);
+}
+
 void Clients::configure() {
+    spare_pacemaker();
     const Access before = access_;
     access_.configure(node_.snapshot());
     for (const Access::Of which : {Access::Of::user, Access::Of::group})

@@ -56,6 +56,7 @@ public:
     std::size_t of_user(uid_t uid) const;
     // By this user, and by all whose roles are below `exempt`.
     pools::Use use(uid_t uid, config::Role exempt) const;
+    const std::map<std::uint64_t, Connection>& all() const { return connections_; }
     std::size_t size() const { return connections_.size(); }
 
     void add(Connection connection);
