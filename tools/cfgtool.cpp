@@ -24,7 +24,7 @@ namespace {
 
 constexpr int kOk = 0, kFailed = 1;
 constexpr int kTries = 30;               // of a request that is told to try again, a second apart
-constexpr int kDecision_ms = 3'600'000;  // a shutdown may be negotiated, a reload read slow files: silence alone ends these
+constexpr int kDecision_ms = 3'600'000;  // a shutdown may be negotiated, a reload read slow files
 constexpr const char* kTool = "corosync-cfgtool";
 
 using motet::tools::Limit;
@@ -52,7 +52,7 @@ public:
         if (open_) corosync_cfg_finalize(handle_);
     }
     cs_error_t open() {
-        const cs_error_t result = corosync_cfg_initialize(&handle_, nullptr);
+        const cs_error_t result = motet::tools::through_pause([&] { return corosync_cfg_initialize(&handle_, nullptr); });
         open_ = result == CS_OK;
         return result;
     }
@@ -77,7 +77,7 @@ public:
         if (open_) cmap_finalize(handle_);
     }
     int need() {
-        const cs_error_t result = cmap_initialize(&handle_);
+        const cs_error_t result = motet::tools::through_pause([&] { return cmap_initialize(&handle_); });
         open_ = result == CS_OK;
         if (open_) return kOk;
         std::fprintf(stderr, "Could not initialize corosync cmap API error %s\n", cs_strerror(result));
@@ -208,7 +208,7 @@ int reload() {
         const Limit limit(kTool);
         if (const int failed = cfg.need(true); failed != kOk) return failed;
     }
-    const Limit limit(kTool, Limit::kStall_ms, kDecision_ms);
+    const Limit limit(kTool, kDecision_ms);
     if (const std::string ignored = motet::tools::ignored_config(); !ignored.empty()) std::fprintf(stderr, "Warning: %s\n", ignored.c_str());
     const cs_error_t result = when_settled([&] { return corosync_cfg_reload_config(*cfg); });
     if (result != CS_OK) {
@@ -277,7 +277,7 @@ int shut_down(bool force) {
     std::fflush(stdout);
     const auto flags = force ? COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS : COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST;
     const cs_error_t result = when_settled([&] {
-        const Limit limit(kTool, Limit::kStall_ms, kDecision_ms);
+        const Limit limit(kTool, kDecision_ms);
         return corosync_cfg_try_shutdown(*cfg, flags);
     });
     // A veto is an answer, not a failure of the tool.

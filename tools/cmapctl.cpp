@@ -65,7 +65,7 @@ bool connect(cmap_map_t map) {
             usleep(kPauseUs);
             patience.step();
         }
-        error = cmap_initialize_map(&handle, map);
+        error = motet::tools::through_pause([&] { return cmap_initialize_map(&handle, map); });
     }
     patience.step();
     if (error == CS_OK) return true;

@@ -72,13 +72,13 @@ struct Wishes {
 int list(const Wishes& wishes) {
     const motet::tools::Limit limit(kTool);
     corosync_cfg_handle_t cfg;
-    if (const cs_error_t result = corosync_cfg_initialize(&cfg, nullptr); result != CS_OK) {
+    if (const cs_error_t result = motet::tools::through_pause([&] { return corosync_cfg_initialize(&cfg, nullptr); }); result != CS_OK) {
         // Corosync's tool connects to cpg first; the text is its own.
         std::fprintf(stderr, "Could not initialize corosync cpg API error %d\n", static_cast<int>(result));
         return kFailed;
     }
     cpg_handle_t cpg;
-    if (const cs_error_t result = cpg_initialize(&cpg, nullptr); result != CS_OK) {
+    if (const cs_error_t result = motet::tools::through_pause([&] { return cpg_initialize(&cpg, nullptr); }); result != CS_OK) {
         std::fprintf(stderr, "Could not initialize corosync cpg API error %d\n", static_cast<int>(result));
         return kFailed;
     }

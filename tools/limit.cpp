@@ -18,13 +18,13 @@ namespace {
 // A process publishes its page at least every second.
 constexpr std::int64_t kSilent_ms = 1300;
 
-// "motet-cpg has been silent for 2000 ms", of all processes that have been for `silent_ms`; "" if none has.
-std::string who_is_silent(int ask_ms, std::int64_t silent_ms) {
-    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "status", ask_ms);
-    if (!answer) return answer.error().text;
+// "motet-cpg has been silent for 2000 ms", of all processes that have been for kSilent_ms; "" if none has.
+std::string who_is_silent() {
+    const Result<ctl::Answer> answer = ctl::ask(runtime_dir(), "status", Limit::kAsk_ms);
+    if (!answer) return "motet itself does not answer";
     std::string out;
     for (const auto& [name, section] : *answer) {
-        if (name == "supervisor" || (section.age_ms >= 0 && section.age_ms < silent_ms)) continue;
+        if (name == "supervisor" || (section.age_ms >= 0 && section.age_ms < kSilent_ms)) continue;
         out += (out.empty() ? "" : ", ") + std::string("motet-") + name +
                (section.age_ms < 0 ? " does not run" : " has been silent for " + std::to_string(section.age_ms) + " ms");
     }
@@ -65,7 +65,7 @@ ReloadReport report_of_reload() {
     return out;
 }
 
-Limit::Limit(std::string tool, int ask_ms, int most_ms) : tool_(std::move(tool)), thread_([this, ask_ms, most_ms] { watch(ask_ms, most_ms); }) {}
+Limit::Limit(std::string tool, int most_ms) : tool_(std::move(tool)), thread_([this, most_ms] { watch(most_ms); }) {}
 
 Limit::~Limit() {
     {
@@ -76,19 +76,24 @@ Limit::~Limit() {
     thread_.join();
 }
 
-void Limit::watch(int ask_ms, int most_ms) {
+void Limit::watch(int most_ms) {
     const auto begin = std::chrono::steady_clock::now();
     const auto passed = [&] { return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin).count(); };
-    for (int next_ms = kPatience_ms;; next_ms += 500) {
+    for (int next_ms = kPatience_ms;; next_ms = std::min(next_ms + 500, most_ms)) {
         {
             std::unique_lock lock(mutex_);
             if (ended_.wait_until(lock, begin + std::chrono::milliseconds(next_ms), [this] { return over_; })) return;
         }
-        const std::string silent = who_is_silent(ask_ms, next_ms >= most_ms ? kSilent_ms : std::min(next_ms, kStall_ms));
+        const std::string silent = who_is_silent();
         const bool late = passed() >= most_ms;
         if (silent.empty() && !late) continue;
         const std::lock_guard lock(mutex_);
         if (over_) return;
+        if (!late) {
+            std::fprintf(stderr, "%s: waiting: %s\n", tool_.c_str(), silent.c_str());
+            next_ms = most_ms;
+            continue;
+        }
         std::fflush(stdout);
         std::fprintf(stderr, "%s: no answer within %.1f s: %s\n", tool_.c_str(), static_cast<double>(passed()) / 1000.0,
                      silent.empty() ? "no process is silent; see motetctl status" : silent.c_str());

@@ -1,6 +1,9 @@
-// No tool waits for ever: calls of the client libraries have no time limit of their own, so a guard counts beside them. When
-// the time is up it asks the supervisor which process is silent, says so in one line, and ends the tool with status 1.
+// No tool waits for ever: calls of the client libraries have no time limit of their own, so a guard counts beside them. It asks the
+// supervisor which process is silent and says so, and when the time is up it ends the tool with status 1.
 #pragma once
+#include <corosync/corotypes.h>
+
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <string>
@@ -8,19 +11,20 @@
 
 namespace motet::tools {
 
-// From construction to destruction. The time is up after `most_ms`. From kPatience_ms on it is also up if a process has been silent all
-// along or for kStall_ms, or the supervisor takes more than `ask_ms` to tell. `tool` stands before the line.
+// From construction to destruction. Who is silent is told from kPatience_ms on, and the time is up after `most_ms`. `tool` stands before the lines.
 class Limit {
 public:
-    static constexpr int kPatience_ms = 1800, kMost_ms = 2500, kAsk_ms = 400, kStall_ms = 10'000;
+    static constexpr int kPatience_ms = 1800, kBrief_ms = 2300, kAsk_ms = 400;
+    // Fence agents call Corosync's tools, so those outlast any pause that a ring bears. A silent node cannot tell its timers.
+    static constexpr int kLongestPause_ms = 600'000;
 
-    explicit Limit(std::string tool, int ask_ms = kAsk_ms, int most_ms = kMost_ms);
+    explicit Limit(std::string tool, int most_ms = kLongestPause_ms);
     ~Limit();
     Limit(const Limit&) = delete;
     Limit& operator=(const Limit&) = delete;
 
 private:
-    void watch(int ask_ms, int most_ms);
+    void watch(int most_ms);
 
     const std::string tool_;
     std::mutex mutex_;
@@ -28,6 +32,16 @@ private:
     bool over_ = false;
     std::thread thread_;
 };
+
+// Connects, under a Limit. The libraries give a silent node up after some seconds; a node that refuses does so at once.
+template <class Initialize>
+cs_error_t through_pause(Initialize initialize) {
+    for (;;) {
+        const auto began = std::chrono::steady_clock::now();
+        const cs_error_t result = initialize();
+        if (result != CS_ERR_TRY_AGAIN || std::chrono::steady_clock::now() - began < std::chrono::seconds(4)) return result;
+    }
+}
 
 // $MOTET_RUNTIME_DIR (not in set-uid programs), else the built-in one.
 std::string runtime_dir();

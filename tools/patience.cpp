@@ -15,7 +15,7 @@ void Patience::step() {
     const std::int64_t now_ms = now.tv_sec * 1000 + now.tv_nsec / 1'000'000;
     if (limit_ && now_ms - begun_ms_ < kNewLimitAfterMs) return;
     limit_.reset();
-    limit_ = std::make_unique<tools::Limit>(tool_);
+    limit_ = std::make_unique<tools::Limit>(tool_, most_ms_);
     begun_ms_ = now_ms;
 }
 

@@ -19,8 +19,11 @@
 #include <cstring>
 #include <ctime>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "tools/limit.h"
 
 #ifndef MOTET_COROSYNC_VERSION
 #define MOTET_COROSYNC_VERSION "3.1.7"
@@ -477,5 +480,7 @@ int main(int argc, char** argv) {
             default: return usage(argv[0]);
         }
     }
+    std::optional<motet::tools::Limit> limit;
+    if (options.action != Action::monitor) limit.emplace("corosync-quorumtool");
     return Tool(options).run();
 }

@@ -190,22 +190,25 @@ def stopped(checks, ring):
     pids = node.pids()
     for victim in ("motet", "motet-membership", "motet-cpg", "motet-confdb"):
         asked = []
+        checks.watch()
         os.kill(pids[victim], signal.SIGSTOP)
         time.sleep(1.0)
         try:
-            for name, *args in (("corosync-cfgtool", "-s"), ("corosync-cfgtool", "-R"), ("corosync-cpgtool",), ("motetctl", "metrics")):
-                began = time.monotonic()
-                p = node.ctl(*args) if name == "motetctl" else tool(node, name, *args, timeout=20)
-                asked.append((name, args, round(time.monotonic() - began, 2), p.returncode, p.stderr.strip()))
+            began = time.monotonic()
+            calls = (("corosync-cfgtool", "-s"), ("corosync-cfgtool", "-R"), ("corosync-cpgtool",), ("motetctl", "metrics"))
+            tools = [node.client(*call) for call in calls]
+            for call, p in zip(calls, tools):
+                asked.append((call, p.stderr.readline(), round(time.monotonic() - began, 2)))   # empty if it has simply ended
         finally:
             verdict.resuming()
             with contextlib.suppress(ProcessLookupError):   # a worker that had work for 3 s has been replaced
                 os.kill(pids[victim], signal.SIGCONT)
         late = [a for a in asked if a[2] >= 3]
-        unnamed = [a for a in asked if a[3] != 0 and victim not in a[4] and "motet" not in a[4]]
-        checks.in_time(f"with {victim} stopped every tool answers in 3 s", not late, late)
-        checks.that(f"with {victim} stopped a tool that fails names it", not unnamed and
-                    (victim == "motet-membership" or any(a[3] != 0 and victim in a[4] for a in asked)), asked)
+        ended = [(p.communicate(timeout=60), p.returncode) for p in tools]
+        checks.in_time(f"with {victim} stopped every tool answers or says in 3 s who is silent", not late, late)
+        checks.steady(f"with {victim} stopped for a while Corosync's tools succeed", not any(status for _, status in ended[:3]), ended)
+        checks.that(f"with {victim} stopped a tool that waits names it",
+                    (victim == "motet-membership" or any(f"waiting: {victim} " in a[1] for a in asked)), asked)
         wait_for("all well again", lambda: tool(node, "corosync-cfgtool", "-s").returncode == 0 and node.members() == 3, 20)
         pids = node.pids()
 

@@ -84,16 +84,17 @@ def statistics(checks, node):
 
 
 def bounded(checks, node):
-    for name, words in (("motet-confdb", "motet-confdb"), ("motet", "motet runs but has not answered")):
+    for name, words in (("motet-confdb", "motet-confdb"), ("motet", "motet itself does not answer")):
         pid = node.pids()[name]
         os.kill(pid, signal.SIGSTOP)
         try:
             started = time.monotonic()
-            p = tool(node, "-g", "totem.version", timeout=10)
+            p = node.client("corosync-cmapctl", "-g", "totem.version")
+            line = p.stderr.readline()
             took = time.monotonic() - started
         finally:
             os.kill(pid, signal.SIGCONT)
-        checks.that(f"with {name} stopped the tool ends and names it", p.returncode == 1 and words in p.stderr, (p, took))
+        checks.that(f"with {name} stopped the tool names it and waits", p.wait(30) == 0 and words in line, (line, took))
         print(f"# in {took:.1f} s")
         checks.that("and the node serves again", wait_for("service", lambda: get(node, "totem.version") == "2", 20), node.log()[-500:])
 

@@ -218,7 +218,7 @@ private:
     const std::vector<std::string> words_;
     const bool json_;
     std::string entries_;
-    Patience patience_{"motetctl"};
+    Patience patience_{"motetctl", tools::Limit::kBrief_ms};
     confdb_handle_t handle_ = 0;
 };
 
