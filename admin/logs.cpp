@@ -36,8 +36,11 @@ bool SystemLog::take(const spool::Record& record) {
     const bool is_daemon = record.is.errors_are_journal || record.is.to != spool::To::terminal;
     if (record.is.kind == spool::Kind::audit && is_daemon && send(record, true, with_fields(record, verbosity.facility)))
         return true;
-    if (spool::places_of(line->is, verbosity).system_log)
-        send(record, false, spool::for_system_log(*line, verbosity.facility, getppid()));
+    if (!spool::places_of(line->is, verbosity).system_log) return true;
+    if (line->is.level == log::Level::error)
+        shared_.ask(which_, control::header_of(control::SystemLog{.record = record.is.number, .copy = 1}),
+                    spool::for_system_log(*line, verbosity.facility, getppid(), true));
+    send(record, false, spool::for_system_log(*line, verbosity.facility, getppid()));
     return true;
 }
 

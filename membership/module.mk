@@ -47,7 +47,7 @@ membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/no
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la
 
 pkglibexec_PROGRAMS += motet-membership
-motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/lookups.h membership/link.h \
+motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/lookups.h membership/watched_lines.cpp membership/watched_lines.h membership/link.h \
 	membership/grant_file.cpp membership/grant_file.h membership/memory.cpp membership/memory.h membership/ring_file.cpp membership/ring_file.h membership/slow_start.h membership/settings.cpp membership/settings.h \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h

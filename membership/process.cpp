@@ -252,6 +252,7 @@ void Process::go() {
               settings_.self().name.c_str(), transport_->describe().c_str(), settings_.encrypted ? "" : ", UNENCRYPTED",
               static_cast<unsigned long long>(ring_file_->loaded()), static_cast<long long>(settings_.token.ms()),
               static_cast<long long>(settings_.consensus.ms()));
+    WatchedLines::on_start(settings_.transport);
     follow_disk();
     node_->start(now_);
     transport_->flush();
@@ -460,9 +461,11 @@ void Process::note_late_wakeup() {
     if (expected_ != Instant{} && now_ - expected_ > settings_.token * 4 / 5) {
         timespec t{};
         clock_gettime(CLOCK_REALTIME, &t);
-        if (late_.note(now_, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000))
+        if (late_.note(now_, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
+            WatchedLines::on_late_wakeup(late_.last());
             MOTET_LOG(warning, "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer totem.token",
                       static_cast<long long>(late_.last().ms()), static_cast<long long>(settings_.token.ms()));
+        }
     }
     expected_ = now_;
 }
@@ -660,6 +663,7 @@ void Process::tell_departures() {
 }
 
 void Process::log_events() {
+    watched_lines_.look_at_token(node_->totem(), settings_, now_);
     tell_departures();
     if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
         MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
@@ -668,6 +672,7 @@ void Process::log_events() {
         tell_departure(settings_.self().id, departed.reason, departed.detail);
     for (const node::Event& e : node_->take_events()) {
         members_.note(e);
+        watched_lines_.on_event(e, heard_.leave_recent(now_));
         const auto seq = static_cast<unsigned long long>(e.ring.seq);
         switch (e.kind) {
             case node::Event::Kind::transitional:
@@ -715,6 +720,7 @@ void Process::publish_status() {
     ask_for_addresses();
     limit_frames();
     const std::span<const transport::LinkState> links = transport_->links();
+    watched_lines_.look_at_links(links);
     const bool news = node_->totem().state() != totem::State::operational ||
                       std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });
     if (news || now_ >= pages_due_) write_pages();

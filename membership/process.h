@@ -22,6 +22,7 @@
 #include "membership/settings.h"
 #include "membership/status.h"
 #include "membership/status_values.h"
+#include "membership/watched_lines.h"
 
 namespace motet {
 
@@ -125,6 +126,7 @@ private:
     LateWakeups late_;
     Instant expected_{};                  // when the loop was to turn again at the latest
     MemberLog members_;
+    WatchedLines watched_lines_;
     totem::State told_state_{};         // in a debug line
     Heard heard_;
     Lookups lookups_;

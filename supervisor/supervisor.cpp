@@ -200,6 +200,7 @@ void Supervisor::stop_with(int code, const char* why) {
     if (why != nullptr) MOTET_LOG(notice, "stopping: %s", why);
     else MOTET_LOG(error, "stopping with exit code %d: %s", code, code == kExitConfig ? "correct the configuration, then start motet again"
                                                                                      : "remove the reason given above, then start motet again");
+    log::write(log::Level::notice, "[SERV  ] Unloading all Corosync service engines.");   // for watchers of Corosync's log
     notify_.say("STOPPING=1");
     children_.stop(code);
 }

@@ -76,7 +76,7 @@ constexpr Key kKeys[] = {
     {kTotem, "ip_dscp", u8, "", 0, 63, "0", N, kDscp, "Mark on every packet by which routers and switches may prefer it (differentiated services); 0 is none."},
     {kTotem, "token", u32, "ms", 0, kDayMs, "3000", L, kZeroUnset, "Time without a token after which the ring is formed anew; token_coefficient is added for every node after the second, and the sum is at least 30."},
     {kTotem, "token_coefficient", u32, "ms", 0, kDayMs, "650", L, 0, "Added to token for every node after the second. With 0 a large cluster notices a silent node as soon as a small one."},
-    {kTotem, "token_warning", u32, "%", 0, 100, "75", L, kLater, "Part of the token time after which a late token is logged; 0 never."},
+    {kTotem, "token_warning", u32, "%", 0, 100, "75", L, 0, "Part of the token time after which a late token is logged; 0 never."},
     {kTotem, "token_retransmit", u32, "ms", 30, kDayMs, "", L, kZeroUnset, "Time after which an unanswered token is sent again; by default derived from token and token_retransmits_before_loss_const."},
     {kTotem, "token_retransmits_before_loss_const", u32, "", 1, 1000, "4", L, kZeroUnset, "Number of times the token is sent again before it counts as lost."},
     {kTotem, "hold", u32, "ms", 14, kDayMs, "", L, kZeroUnset, "Time an idle ring keeps the token at one node; by default derived from token_retransmit."},

@@ -139,8 +139,8 @@ struct OpenFile {
 
 struct SystemLog {
     static constexpr Type kType = Type::system_log;
-    std::uint64_t record = 0;  // its number: none is sent twice
-    std::uint64_t with_fields = 0;
+    std::uint64_t record = 0;                 // its number: none is sent twice
+    std::uint64_t with_fields = 0, copy = 0;  // the copy of a record comes before it
 };
 
 // To OpenFile and SystemLog.

@@ -50,9 +50,11 @@ std::string for_file(const Record& line, std::string_view style) {
     return time_stamp(line.is.time_ns, style) + bare(line) + "\n";
 }
 
-std::string for_system_log(const Record& line, int facility, pid_t pid) {
+std::string for_system_log(const Record& line, int facility, pid_t pid, bool copy) {
+    const bool watched = line.text.starts_with('[') && line.text.find("] ") == 7;
     return "<" + std::to_string(facility | static_cast<int>(line.is.level)) + ">" +
-           time_as(line.is.time_ns, "%b %e %H:%M:%S") + " motet[" + std::to_string(pid) + "]: " + bare(line);
+           time_as(line.is.time_ns, "%b %e %H:%M:%S") + (watched || copy ? " corosync[" : " motet[") + std::to_string(pid) +
+           "]: " + (watched ? "  " + tamed(line.text) : bare(line));
 }
 
 }  // namespace motet::spool

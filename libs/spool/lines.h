@@ -21,7 +21,7 @@ std::string tamed(std::string_view text);
 std::string time_stamp(std::int64_t time_ns, std::string_view style);
 // With its end of line.
 std::string for_file(const Record& line, std::string_view style);
-// As syslog(3) would send it for that process.
-std::string for_system_log(const Record& line, int facility, pid_t pid);
+// As syslog(3) would send it for that process. Lines such as "[TOTEM ] ..." and the `copy` of an error are Corosync's.
+std::string for_system_log(const Record& line, int facility, pid_t pid, bool copy = false);
 
 }  // namespace motet::spool

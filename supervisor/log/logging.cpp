@@ -78,7 +78,9 @@ void print(const spool::Record& line, bool to_errors, bool to_system_log) {
         const std::string text = spool::for_file(line, "hires");
         (void)!write(STDERR_FILENO, text.data(), text.size());
     }
-    if (to_system_log && places.system_log) send_to(kSystemLog, spool::for_system_log(line, all.facility, getpid()));
+    if (!to_system_log || !places.system_log) return;
+    if (line.is.level == log::Level::error) send_to(kSystemLog, spool::for_system_log(line, all.facility, getpid(), true));
+    send_to(kSystemLog, spool::for_system_log(line, all.facility, getpid()));
 }
 
 std::uint64_t position_of(spool::Destination destination) {
@@ -167,7 +169,7 @@ int progress_fd() { return the_log().progress.writable.get(); }
 int relay(const control::SystemLog& what, ByteView datagram) {
     if (what.record < the_log().relayed) return 0;  // for the predecessor of this motet-admin
     const int failure = send_to(what.with_fields != 0 ? kJournal : kSystemLog, as_text(datagram));
-    if (failure == 0) the_log().relayed = std::min(what.record, the_log().spool->records()) + 1;
+    if (failure == 0 && what.copy == 0) the_log().relayed = std::min(what.record, the_log().spool->records()) + 1;
     return failure;
 }
 

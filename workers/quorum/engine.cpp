@@ -171,6 +171,10 @@ void QuorumEngine::note_quorum(bool quorate, const std::string& reason) {
     quorate_since_ = loop::monotonic_now();
     MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", reason), "%s: %s",
                quorate ? "quorate" : "not quorate", reason.c_str());
+    if (logged_quorate_ == quorate) return;
+    logged_quorate_ = quorate;
+    log::write(log::Level::notice, "[QUORUM] This node is within the %s",   // for watchers of Corosync's log
+               quorate ? "primary component and will provide service." : "non-primary component and will NOT provide any services.");
 }
 
 }  // namespace motet::quorum

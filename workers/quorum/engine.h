@@ -67,6 +67,7 @@ private:
     bool synchronised_ = false;
     // Only the answer to a pure request depends on it, and a successor's later reading of the clock errs on the safe side.
     Instant quorate_since_, device_current_;
+    std::optional<bool> logged_quorate_;
     config::Snapshot born_with_;   // the configuration that this process was started with, until it has been looked at
     bool successor_ = false;       // has taken up a state and not compared it yet
 };
