@@ -195,9 +195,11 @@ Status Worker::take_up(const Journal::Kept& kept) {
     uplink_.restore(*frame);
     for (std::size_t i = 0; i < kept.entries.size(); ++i) {
         repeating_ = i + 1 < kept.entries.size();   // whether the last was told to the supervisor is not known: twice is better than never
+        mute_log(repeating_);
         repeat(kept.entries[i]);
     }
     repeating_ = false;
+    mute_log(false);
     uplink_.repeated();
     return Done{};
 }

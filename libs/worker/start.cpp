@@ -72,10 +72,13 @@ Result<config::Snapshot> read_config(int fd) {
     return result;
 }
 
+static bool g_log_muted = false;
+void mute_log(bool muted) { g_log_muted = muted; }
+
 void log_to_supervisor() {
     log::set_sink([](log::Level level, std::string_view line, const EventFields& fields) {
         metrics::record_text(line);
-        control::send_line(control::Type::log, static_cast<int>(level), line, fields);
+        if (!g_log_muted) control::send_line(control::Type::log, static_cast<int>(level), line, fields);
     });
 }
 

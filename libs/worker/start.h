@@ -29,6 +29,8 @@ struct Started {
 
 // Log lines go to the supervisor from here on.
 void log_to_supervisor();
+// Meanwhile no line is sent: the predecessor has logged what a successor repeats.
+void mute_log(bool muted);
 // What cannot go on says why, once, and exits. `state_lost`: nor can a successor go on from what is kept.
 [[noreturn]] void fatal(const std::string& why, bool state_lost = false);
 
