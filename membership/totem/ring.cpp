@@ -305,8 +305,9 @@ bool Core::keep_token() {
 
 void Core::send_merge_detect() {
     if (state_ != State::operational || !representative()) return;
-    // There is no other ring to be found.
-    if (config_.block_unlisted && std::ranges::all_of(listed_, [this](NodeId node) { return contains(memb_, node); })) return;
+    // There is no other ring to be found. It counts all the same: programs take this counter for a sign of life.
+    if (config_.block_unlisted && std::ranges::all_of(listed_, [this](NodeId node) { return contains(memb_, node); }))
+        return void(++counters_.merge_detects_sent);
     encode_merge_detect();
     multicast_and_loop_back(scratch_);
 }

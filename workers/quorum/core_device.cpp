@@ -20,7 +20,6 @@ Refusal Votes::check_device(std::string_view name) const {
 
 Votes::Registration Votes::register_device(std::string_view name, Effects& out) {
     if (!sound_name(name)) return {Refusal::invalid_param, false};
-    if (!settings_.device.configured) return {Refusal::access, false};
     if (device_registered()) return {name == device_name_ ? Refusal::ok : Refusal::exist, false};
     if (!registering_.empty()) return {Refusal::try_again, false};
     if (!device_name_.empty() && name != device_name_) return {Refusal::exist, false};

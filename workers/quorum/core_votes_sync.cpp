@@ -42,7 +42,9 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
     ring_ = ring;
     device_waits_ = false;
     step_open_ = false;
-    if (device_registered() && (us().flags & wire_vq::kQdeviceAlive) != 0) {
+    if (!settings_.device.configured) {
+        us().flags &= ~wire_vq::kQdeviceCastVote;   // no ring waits for a device that the file lacks, so its last vote ends here
+    } else if (device_registered() && (us().flags & wire_vq::kQdeviceAlive) != 0) {
         device_timer_.stop();   // it hears of the ring in process(), which may be a lease away
         device_waits_ = true;
     }

@@ -75,11 +75,18 @@ TEST_F(Device, RefusesWhatMakesNoSense) {
     EXPECT_EQ(c.node(2).ask(kDevice, Request::device_unregister, record(device_name("Qdevice"))), kNotExist);
 }
 
-TEST_F(Device, NeedsAConfiguration) {
-    Cluster plain(1);
-    plain.ring({1});
+TEST_F(Device, ThatTheFileLacksMayRegisterAndNeitherCountsNorHoldsUpARing) {
+    Cluster plain(2);
+    const RingId both = plain.ring({1, 2});
     ASSERT_EQ(plain.node(1).open(kDevice, client::Interface::votequorum), kOk);
-    EXPECT_EQ(plain.node(1).ask(kDevice, Request::device_register, record(device_name("Qdevice"))), kAccess);
+    plain.node(1).ask(kDevice, Request::device_register, record(device_name("Qdevice")));
+    plain.deliver({1, 2});
+    EXPECT_EQ(plain.node(1).ask(kDevice, Request::device_poll, record(client::PollRequest{both.seq, both.rep, true, device_name("Qdevice")})), kOk);
+    plain.deliver({1, 2});
+    EXPECT_EQ(plain.node(1).core.votes().total_votes(), 2u);
+    plain.ring({1});
+    EXPECT_FALSE(plain.node(1).core.votes().device_lags());
+    EXPECT_FALSE(plain.quorate(1));
 }
 
 TEST_F(Device, ItsVoteKeepsTheSurvivingHalfQuorate) {
