@@ -40,7 +40,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
-motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/view/report_parts.cpp
+motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp
 motetctl_LDADD += libs/client/libcfg.la
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS)

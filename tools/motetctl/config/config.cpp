@@ -11,6 +11,7 @@
 
 #include "libs/config/explain.h"
 #include "libs/config/programs.h"
+#include "tools/motetctl/config/needs.h"
 
 namespace motet::ctl {
 namespace {
@@ -22,6 +23,7 @@ constexpr const char* kHelp =
     "  check [FILE] [--node NAME-or-ID]\n"
     "                     tell everything that is wrong with a file, and what this machine lacks to start with it;\n"
     "                     with --node for another node than this machine\n"
+    "  needs [FILE]       what puts the file into force here: exit status 0 nothing, 10 a reload, 11 a restart; 1 it has a fault\n"
     "  convert FILE       print corosync.conf as motet.yaml, or motet.yaml as corosync.conf\n"
     "  default            a commented file with every default\n";
 
@@ -132,6 +134,7 @@ int run_config(const Invocation& invocation) {
         if (for_node) arguments.insert(arguments.end(), {"--node", node});
         return become_reader(arguments);
     }
+    if (what == "needs" && words.size() <= 2) return tell_needs(invocation, words.size() == 2 ? words[1] : "");
     if (what == "convert" && words.size() == 2) return become_reader({"--convert", "--config", words[1]});
     if (what == "default" && words.size() == 1) return become_reader({"--print-default"});
     std::fputs(kHelp, stderr);
