@@ -13,6 +13,7 @@
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/lock/command.h"
+#include "tools/motetctl/migrate/check.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
@@ -103,6 +104,8 @@ constexpr std::array kCommands{
             true},
     Command{"config", run_config, "[ARGUMENT]...", "explain keys, check and convert files",
             "explain check needs convert default", "--node", true},
+    Command{"migrate", run_migrate, "", "whether this node of Corosync can move to Motet, and the steps", "", "--check",
+            true},
     Command{"lock", run_lock, "NAME -- COMMAND", "run a command on one node at a time", "",
             "--nonblock --conflict-exit-code --at-least --lease --untraced --list", true},
     Command{"sam", nullptr, "[ARGUMENT]...", "applications under supervision", "list show restart fail forget data run", "",

@@ -13,7 +13,8 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/services.cpp tools/motetctl/change/services.h \
 	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
-	tools/motetctl/change/agents.h tools/motetctl/change/request.h
+	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
+	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
@@ -27,7 +28,10 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
 motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h
-motetctl_LDADD += libs/client/libconfdb.la libs/client/libcorosync_common.la -lpthread
+motetctl_SOURCES += tools/motetctl/migrate/check.cpp tools/motetctl/migrate/check.h
+# Not libconfdb itself, which Corosync 3 lacks: "migrate --check" runs from the unpacked package, on Corosync's libraries.
+motetctl_SOURCES += libs/client/confdb/connection.cpp libs/client/confdb/keys.cpp libs/client/confdb/objects.cpp
+motetctl_LDADD += libs/client/libcorosync_common.la -lpthread
 motetctl_SOURCES += tools/motetctl/sam/sam.cpp tools/motetctl/sam/sam.h tools/motetctl/sam/sam_run.cpp tools/motetctl/sam/sam_run.h libs/client/sam/api.cpp
 motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/client/libcmap.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
 motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \

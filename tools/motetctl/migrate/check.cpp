@@ -1,0 +1,128 @@
+#include "tools/motetctl/migrate/check.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "tools/motetctl/config/config.h"
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/migrate/steps.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/units.h"
+
+namespace motet::ctl {
+namespace {
+
+constexpr std::chrono::seconds kLookLimit{80};
+constexpr const char* kMigrateHelp =
+    "Usage: motetctl migrate --check\n"
+    "Looks at this node of Corosync: its file and key, the quorum without it, and what runs on Corosync's libraries.\n"
+    "Prints the steps that move it to Motet, and changes nothing. Exit status 0: it can be moved; 1: not yet.\n";
+
+bool has_client_library(const std::filesystem::path& process) {
+    constexpr std::array kLibraries{"/libcpg.so",    "/libcmap.so",       "/libcfg.so",
+                                    "/libquorum.so", "/libvotequorum.so", "/libsam.so"};
+    std::ifstream maps(process / "maps");
+    for (std::string line; std::getline(maps, line);)
+        if (std::ranges::any_of(kLibraries, [&](const char* name) { return line.find(name) != std::string::npos; }))
+            return true;
+    return false;
+}
+
+// What somebody has started from a shell or by cron must not get sshd or cron stopped.
+std::string service_of(const std::filesystem::path& process) {
+    std::ifstream groups(process / "cgroup");
+    for (std::string line; std::getline(groups, line);) {
+        if (line.find(":/system.slice/") == std::string::npos || !line.ends_with(".service")) continue;
+        const std::string unit = std::filesystem::path(line).stem();
+        return unit == "ssh" || unit == "sshd" || unit == "cron" ? "" : unit;
+    }
+    return {};
+}
+
+void look_at_processes(migrate::Machine& machine) {
+    std::error_code ignored;
+    const auto pids_of = [&ignored](const std::filesystem::path& process) {
+        return std::filesystem::read_symlink(process / "ns/pid", ignored);
+    };
+    for (const std::filesystem::directory_entry& entry : std::filesystem::directory_iterator("/proc", ignored)) {
+        const std::string pid = entry.path().filename();
+        if (pid.find_first_not_of("0123456789") != std::string::npos || pid == std::to_string(getpid())) continue;
+        if (pids_of(entry.path()) != pids_of("/proc/self")) continue;  // a container has its own libraries
+        std::string program;
+        std::getline(std::ifstream(entry.path() / "comm"), program);
+        machine.runs = machine.runs || program == "corosync";
+        if (has_client_library(entry.path())) machine.clients.push_back({program, pid, service_of(entry.path())});
+    }
+}
+
+migrate::Machine this_machine() {
+    migrate::Machine machine;
+    look_at_processes(machine);
+    machine.configured = machine.runs || !config_at_rest().empty();
+    machine.version = run_one({{"/usr/sbin/corosync", "-v"}}, kLookLimit).output;
+    machine.votes = migrate::votes_in(run_one({{"/usr/sbin/corosync-quorumtool", "-s", "-i"}}, kLookLimit).output);
+    for (const char* unit : {"pve-ha-lrm", "pve-ha-crm"})
+        if (unit_state(unit).active) machine.proxmox_ha.insert(unit);
+    const std::string package = run_one({{"dpkg-query", "-W", "-f", "${Version}", "corosync"}}, kLookLimit).output;
+    machine.newer_package = run_one({{"dpkg", "--compare-versions", package, "gt", "3.1.9+motet"}}, kLookLimit).status == 0;
+    return machine;
+}
+
+void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
+    const std::string file = config_at_rest();
+    if (file.empty() && machine.runs)
+        steps.obstacles.push_back("Corosync runs, and Motet would find no file; put it at " + place_for_config(false));
+    if (file.empty()) return;
+    if (file == place_for_config(true))
+        steps.obstacles.push_back("Motet would read " + file + " and not Corosync's file; remove it");
+    const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
+    std::istringstream lines(read.errors);
+    for (std::string line; std::getline(lines, line);) {
+        // With this warning the node would wait for its place in the list.
+        const bool starts =
+            line.find(": warning: ") != std::string::npos && line.find("is not in the nodelist") == std::string::npos;
+        (starts ? steps.notes : steps.obstacles).push_back(line);
+    }
+    if (read.status != 0 && read.status != 1)
+        steps.obstacles.push_back(file +
+                                  " could not be checked; install the libraries that dpkg -f motet_*.deb Depends names");
+}
+
+}  // namespace
+
+int run_migrate(const Invocation& invocation) {
+    const Arguments given = parse(invocation.words, {{"check"}, {"help"}});
+    if (given.has("help")) return std::fputs(kMigrateHelp, stdout) < 0 ? 1 : 0;
+    if (!given.has("check") || !given.operands.empty() || !given.refused.empty())
+        return std::fputs(kMigrateHelp, stderr), 2;
+    if (geteuid() != 0)
+        return std::fputs("motetctl: only root sees the key and all processes; run it as root\n", stderr), 1;
+    migrate::Steps steps;
+    if (is_down(invocation.runtime_dir)) {
+        const migrate::Machine machine = this_machine();
+        steps = migrate::steps_for(machine);
+        judge_files(machine, steps);
+    } else {
+        steps.notes.emplace_back("Motet runs on this node already");
+    }
+    if (!steps.obstacles.empty()) steps.commands.clear();
+    std::string text;
+    for (const std::string& note : steps.notes) text += "Note: " + printable(note) + "\n";
+    for (const std::string& obstacle : steps.obstacles) text += "Not yet: " + printable(obstacle) + "\n";
+    if (!steps.commands.empty()) text += "This node can be moved. In the folder above Motet's packages, run:\n";
+    for (const std::string& command : steps.commands) text += "    " + printable(command) + "\n";
+    if (invocation.json)
+        text =
+            dumped(
+                {{"schema", kSchema}, {"obstacles", steps.obstacles}, {"notes", steps.notes}, {"steps", steps.commands}}) +
+            "\n";
+    return std::fputs(text.c_str(), stdout) < 0 || !steps.obstacles.empty() ? 1 : 0;
+}
+
+}  // namespace motet::ctl

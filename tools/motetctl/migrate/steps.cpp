@@ -1,0 +1,82 @@
+#include "tools/motetctl/migrate/steps.h"
+
+#include <algorithm>
+#include <sstream>
+
+namespace motet::migrate {
+namespace {
+
+void judge_ring(const Machine& machine, Steps& out) {
+    if (machine.version.find("version '3.1") == std::string::npos)
+        out.obstacles.emplace_back(
+            "corosync -v does not show version 3.1, and others have other defaults; install 3.1 first");
+    const Votes votes = machine.votes.value_or(Votes());
+    if (!machine.configured)
+        out.notes.emplace_back("this machine has no corosync.conf, so it is in no cluster");
+    else if (!machine.runs)
+        out.notes.emplace_back(
+            "Corosync does not run here, so what was stopped with it is not in the steps; start that too");
+    else if (!machine.votes)
+        out.notes.emplace_back("corosync-quorumtool shows no votes; make sure that the others can do without this node");
+    else if (votes.nodes == 1 && votes.total >= votes.needed)
+        out.notes.emplace_back("this node is the only one in its ring, so its services stop for the move");
+    else if (votes.total < votes.needed + votes.own)
+        out.obstacles.push_back(
+            "without this node the others have " + std::to_string(votes.total - std::min(votes.own, votes.total)) +
+            " of the " + std::to_string(votes.needed) +
+            " votes that quorum needs; bring back what is missing, or stop the services of all nodes first");
+}
+
+// Those that are stopped by name, each with a blank before it. sbd refuses that, and follows Corosync.
+std::string units_of(const Machine& machine, Steps& out) {
+    std::set<std::string> units;
+    for (const Client& client : machine.clients) {
+        if (client.unit.empty() && client.program != "corosync")
+            out.notes.push_back(client.program + " (pid " + client.pid +
+                                ") uses Corosync's libraries and is no service; end it before, and start it afterwards");
+        if (client.program == "dlm_controld" && client.unit != "pacemaker")
+            out.notes.emplace_back(
+                "first unmount GFS2 and stop lvmlockd's locks, until dlm_tool ls shows nothing; else this node is fenced");
+        if (!client.unit.empty() && client.unit != "corosync" && client.unit != "sbd") units.insert(client.unit);
+    }
+    std::string words;
+    for (const std::string& unit : units) words += " " + unit;
+    return words;
+}
+
+}  // namespace
+
+std::optional<Votes> votes_in(const std::string& status) {
+    Votes votes;
+    std::istringstream lines(status);
+    for (std::string line, id; std::getline(lines, line);) {
+        std::istringstream value(line.substr(line.find(':') + 1));
+        if (line.starts_with("Nodes:")) value >> votes.nodes;
+        if (line.starts_with("Total votes:")) value >> votes.total;
+        if (line.starts_with("Quorum:")) value >> votes.needed;
+        if (line.ends_with("(local)")) std::istringstream(line) >> id >> votes.own;
+    }
+    return votes.needed != 0 ? std::optional(votes) : std::nullopt;
+}
+
+Steps steps_for(const Machine& machine) {
+    Steps out;
+    judge_ring(machine, out);
+    const std::string units = units_of(machine, out);
+    std::vector<std::string>& commands = out.commands;
+    // The local manager needs a cluster manager to freeze its guests, and only then lets go of the watchdog.
+    for (const char* unit : {"pve-ha-lrm", "pve-ha-crm"})
+        if (machine.proxmox_ha.contains(unit)) commands.push_back(std::string("systemctl stop ") + unit);
+    if (!units.empty()) commands.push_back("systemctl stop" + units);
+    commands.emplace_back("systemctl stop corosync");
+    commands.push_back(std::string("apt install ") + (machine.newer_package ? "--allow-downgrades " : "") +
+                       "./packages/*.deb");
+    if (machine.configured || !units.empty())
+        commands.push_back((machine.configured ? "systemctl start corosync" : "systemctl start") + units);
+    if (machine.configured) commands.emplace_back("motetctl status    # go on when all members have joined");
+    for (const char* unit : {"pve-ha-crm", "pve-ha-lrm"})
+        if (machine.proxmox_ha.contains(unit)) commands.push_back(std::string("systemctl start ") + unit);
+    return out;
+}
+
+}  // namespace motet::migrate

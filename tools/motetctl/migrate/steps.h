@@ -1,0 +1,37 @@
+// From what a node of Corosync runs to the steps that move it to Motet, or to the reasons against it. Pure.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace motet::migrate {
+
+struct Votes {
+    std::uint64_t total = 0, needed = 0, own = 0, nodes = 0;
+};
+// From the output of corosync-quorumtool -s; none without votequorum.
+std::optional<Votes> votes_in(const std::string& status);
+
+// A process that has one of Corosync's libraries loaded.
+struct Client {
+    std::string program, pid;
+    std::string unit;  // of systemd, without ".service"; empty: none
+};
+
+struct Machine {
+    std::string version;  // as corosync -v prints it
+    bool configured = true, runs = false;
+    std::optional<Votes> votes;
+    std::vector<Client> clients;
+    std::set<std::string> proxmox_ha;  // its units that are active
+    bool newer_package = false;        // than Motet's of the same name
+};
+
+struct Steps {
+    std::vector<std::string> obstacles, notes, commands;
+};
+Steps steps_for(const Machine& machine);
+
+}  // namespace motet::migrate
