@@ -89,6 +89,8 @@ std::optional<int> corosync_options(int argc, char** argv, Options& out) {
     }
     out.corosync = true;
     if (out.pid_link.empty()) out.pid_link = "/run/corosync.pid";
+    if (const char* named = secure_getenv("COROSYNC_MAIN_CONFIG_FILE"); named != nullptr && out.check && file.empty())
+        file = named;  // Puppet checks a new file so
     // Of this name one expects that file, even beside a motet.yaml.
     if (!file.empty()) {
         const Result<std::string> whole = absolute("c", file.c_str());

@@ -75,7 +75,7 @@ void on_vote_nodes(votequorum_handle_t, uint64_t, votequorum_ring_id_t ring, uin
 template <class Call>
 cs_error_t patiently(Call call) {
     cs_error_t error = CS_OK;
-    for (int i = 0; i < kTriesMax && (error = call()) == CS_ERR_TRY_AGAIN; ++i) usleep(kTryPauseUs);
+    for (int i = 0; i < kTriesMax && (error = motet::tools::through_pause(call)) == CS_ERR_TRY_AGAIN; ++i) usleep(kTryPauseUs);
     return error;
 }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "libs/base/sha256.h"
+#include "libs/base/text.h"
 
 namespace motet::config {
 namespace {
@@ -31,10 +32,8 @@ bool is_starter(const std::string& path) {
     if (!std::ifstream(path).read(text.data(), text.size())) return false;
     Sha256 sum;
     sum.add(as_bytes(std::string_view(text.data(), text.size())));
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::string hex;
-    for (const std::uint8_t byte : sum.finish()) hex += {kDigits[byte / 16], kDigits[byte % 16]};
-    return hex == kStarterSha256;
+    const Digest digest = sum.finish();
+    return hex(as_text(digest)) == kStarterSha256;
 }
 
 }  // namespace

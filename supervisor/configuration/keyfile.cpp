@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 
 #include "libs/base/log.h"
@@ -24,9 +23,7 @@ constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_SEAL;
 
 Result<UniqueFd> sealed(UniqueFd memory, const char* what) {
     if (fcntl(memory.get(), F_ADD_SEALS, kSeals) != 0) return error("%s: sealing the copy of the key: %s", what, std::strerror(errno));
-    char path[64];
-    std::snprintf(path, sizeof path, "/proc/self/fd/%d", memory.get());
-    UniqueFd read_only(open(path, O_RDONLY | O_CLOEXEC));
+    UniqueFd read_only(open(("/proc/self/fd/" + std::to_string(memory.get())).c_str(), O_RDONLY | O_CLOEXEC));
     if (!read_only) return error("%s: opening the copy of the key: %s. Is /proc mounted?", what, std::strerror(errno));
     return read_only;
 }

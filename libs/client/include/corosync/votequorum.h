@@ -149,7 +149,6 @@ cs_error_t votequorum_context_set(votequorum_handle_t handle, void *context);
  * Register the quorum device of this node. It does not vote before its first poll. Returns when all nodes know.
  *
  * @retval CS_ERR_INVALID_PARAM  name empty or of 255 bytes and more
- * @retval CS_ERR_ACCESS         the configuration has no device
  * @retval CS_ERR_EXIST          registered under another name, here or in the cluster
  * @retval CS_ERR_TRY_AGAIN      a registration is under way
  */
