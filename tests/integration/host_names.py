@@ -63,6 +63,25 @@ def follows(checks: Checks, transport: str) -> None:
         checks.that("and its node joins", area.wait_members(3), area.log_tails())
 
 
+def address(verb: str, last: int) -> None:
+    subprocess.run(["ip", "address", verb, f"10.0.0.{last}/32", "dev", "lo"], check=True, timeout=10)
+
+
+def comes_late(checks: Checks, transport: str) -> None:
+    """The second node starts with a name whose address is not there, and gets another."""
+    with Cluster(2, transport, start=False) as area:
+        by_name(area)
+        Path("/etc/hosts").write_text("10.0.0.1 host1\n10.0.0.2 host2\n")
+        address("replace", 1)
+        for node in area.nodes:
+            node.start()
+        area.node(2).wait_log("is ready" if transport in ("udps", "knet") else "is not an address of this machine yet", 30)
+        address("add", 3)
+        Path("/etc/hosts").write_text("10.0.0.1 host1\n10.0.0.3 host2\n")
+        checks.that(f"{transport}: a node waits for its address and follows its name", area.wait_members(2, seconds=60), area.log_tails())
+        address("delete", 3)
+
+
 def silent_server(checks: Checks) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server, Cluster(8, start=False) as area:
         server.bind(("127.0.0.1", 53))
@@ -87,6 +106,7 @@ def main() -> None:
         lay_over("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n", files.dir)
         for transport in ("udps", "knet", "udpu", "udp"):
             follows(checks, transport)
+            comes_late(checks, transport)
         silent_server(checks)
     checks.end()
 

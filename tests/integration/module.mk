@@ -78,7 +78,9 @@ integration_tests = \
 	tests/integration/suspend.py \
 	tests/integration/transports.py \
 	tests/integration/udps.py \
+	tests/integration/unattended.py \
 	tests/integration/views.py \
+	tests/integration/what_corosync_starts.py \
 	tests/integration/worker_deaths.py
 TESTS += $(integration_tests) tests/integration/clients/escape_probe
 dist_check_SCRIPTS += $(integration_tests)

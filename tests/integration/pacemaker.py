@@ -86,6 +86,18 @@ def operator(checks, cluster, parts):
                 cluster.node(1).events(action="grant", allowed=True) and cluster.node(1).events(action="kill", allowed=False, role="read"), cluster.node(1).events(kind="audit"))
 
 
+def items_removed(checks, cluster, parts):
+    before = [p.daemons() for p in parts]
+    for node in cluster.nodes:
+        os.unlink(os.path.join(os.path.dirname(node.config), "uidgid.d/pacemaker"))
+    for value in ("removed", "reloaded-again"):
+        done = cluster.run(1, binary("corosync-cfgtool"), "-R")
+        checks.that(f"uidgid {value}: the reload says what hacluster keeps", done.returncode == 0 and "hacluster keeps" in done.stderr, done)
+        checks.that("and Pacemaker goes on", through(parts[0], parts, value) and [p.daemons() for p in parts] == before, parts[0].log()[-1500:])
+    items = cluster.must(1, binary("corosync-cmapctl"), "uidgid.")
+    checks.that("as a member, and its group has nothing left", "role (str) = member" in items and ".gid." not in items and "(u8)" not in items, items)
+
+
 def begin(checks, cluster, name):
     parts = [Pacemaker(cluster, n) for n in range(1, cluster.n + 1)]
     everyone = {p.name for p in parts}
@@ -134,6 +146,7 @@ def motet(checks):
         node_dies(checks, "Motet", parts, everyone)
 
         operator(checks, cluster, parts)
+        items_removed(checks, cluster, parts)
 
         alone, *others = parts
         for p in others:

@@ -1,0 +1,44 @@
+#include <gtest/gtest.h>
+
+#include "tools/motetctl/migrate/steps.h"
+
+namespace motet::migrate {
+namespace {
+
+Machine one_of_three() {
+    Machine machine;
+    machine.version = "Corosync Cluster Engine, version '3.1.7'";
+    machine.runs = true;
+    machine.votes = Votes{.total = 3, .needed = 2, .own = 1, .nodes = 3};
+    return machine;
+}
+
+TEST(Migrate, ANodeIsMovedOnlyIfTheOthersKeepQuorum) {
+    Machine machine = one_of_three();
+    EXPECT_TRUE(steps_for(machine).obstacles.empty());
+    machine.votes = votes_in("Nodes:   3\nTotal votes:   4\nQuorum:   3  \n   1   1 fd00::1\n   7   2 fd00::7 (local)\n");
+    ASSERT_EQ(steps_for(machine).obstacles.size(), 1U);
+    EXPECT_TRUE(steps_for(machine).obstacles[0].starts_with("without this node the others have 2 of the 3 votes"));
+}
+
+TEST(Migrate, TheWatchdogOfProxmoxIsClosedFirstAndArmedLast) {
+    Machine machine = one_of_three();
+    machine.proxmox_ha = {"pve-ha-crm", "pve-ha-lrm"};
+    machine.clients = {{"pmxcfs", "5", "pve-cluster"}, {"corosync-qdevic", "6", "corosync-qdevice"}};
+    const std::vector<std::string> commands = steps_for(machine).commands;
+    EXPECT_EQ(commands.front(), "systemctl stop pve-ha-lrm");
+    EXPECT_EQ(commands.at(5), "systemctl start corosync corosync-qdevice pve-cluster");
+    EXPECT_EQ(commands.back(), "systemctl start pve-ha-lrm");
+}
+
+TEST(Migrate, SbdFollowsCorosyncAndWhatIsNoServiceIsNamed) {
+    Machine machine = one_of_three();
+    machine.clients = {{"sbd", "5", "sbd"}, {"dlm_controld", "6", "pacemaker"}, {"mine", "7", ""}};
+    const Steps steps = steps_for(machine);
+    EXPECT_EQ(steps.commands.front(), "systemctl stop pacemaker");
+    ASSERT_EQ(steps.notes.size(), 1U);
+    EXPECT_TRUE(steps.notes[0].starts_with("mine (pid 7)"));
+}
+
+}  // namespace
+}  // namespace motet::migrate
