@@ -14,6 +14,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   crmsh     crm cluster init, and the way back from the package that it needs
   day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
+  tools     packages are exchanged under running programs; Ansible and Puppet manage a pair; the way back from there
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
   units     the unit tests, with the compiler and libraries of each of these; an hour
@@ -30,13 +31,14 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import automation
 import cluster_tools
 import day_two
 import fencing
 import package
 import tutorial
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
-from lab import succeeds, tool, works_again
+from lab import back_to_corosync, succeeds, tool, works_again
 
 TOP = HERE.parent.parent
 sys.path.insert(0, str(TOP / "tests/integration"))
@@ -161,9 +163,10 @@ def first_cluster(checks: Checks) -> None:
 
 def move(checks: Checks, node: str, other: str, packages: Path) -> None:
     """The steps of docs/guide/migration.md on one node; another one is asked how it goes."""
-    run(node, f"crm_standby -N {node} -v on")
+    tool("copy", *packages.glob("motet_*.deb"), f"{node}:/root")
+    steps = run(node, "dpkg -x motet_*.deb unpacked && unpacked/usr/bin/motetctl migrate --check")
+    run(node, "\n".join(line for line in steps.splitlines() if line.startswith("    systemctl stop")))
     checks.soon(f"{node}: its work has moved", lambda: place_of_work(other) not in ("", node), 60, evidence(other))
-    run(node, "systemctl stop pacemaker corosync")
     installed = "dpkg-query -W -f '${db:Status-Abbrev} ${Package}\\n' | sed -n 's/^ii  *//p'"
     replaced = ("corosync", "libcfg7", "libcmap4", "libcorosync-common4", "libcpg4", "libquorum5", "libsam4", "libvotequorum8")
     before = {name for name in run(node, installed).split() if name not in replaced}
@@ -232,9 +235,9 @@ def back(checks: Checks) -> None:
     """One node returns to Debian's corosync, then nothing of Motet is left there."""
     run("c", "crm_standby -N c -v on; systemctl stop pacemaker motet")
     run("c", "motetctl config convert /etc/motet/motet.yaml >/etc/corosync/corosync.conf")
-    said = apt("c", "install corosync pacemaker")
+    said = back_to_corosync("c")
     kept = succeeds("c", "dpkg-query -W -f '${db:Status-Abbrev}\\n' corosync pacemaker | grep -c ^ii | grep -qx 2")
-    checks.that("c: one apt command leads back, and Pacemaker stays", kept, said)
+    checks.that("c: apt leads back, and Pacemaker stays", kept, said)
     run("c", "systemctl start corosync pacemaker")
     run("a", "crm_standby -N c -D", check=False)   # Pacemaker on c may not answer yet
     checks.soon(
@@ -397,7 +400,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing")
+    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing,tools")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -416,10 +419,10 @@ def main() -> int:
     os.environ.setdefault("MACHINES", "motet-check")
     directory = HOME / "motet-machines"
     directory.mkdir(parents=True, exist_ok=True)
-    if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "releases", "units", *ON_FRESH}:
+    if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "tools", "releases", "units", *ON_FRESH}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
-    if set(steps) <= {"tutorial", "fencing"}:
+    if set(steps) <= {"tutorial", "fencing", "tools"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
@@ -459,6 +462,8 @@ def main() -> int:
     def fenced_cluster() -> None:
         if "fencing" in steps:
             fencing.check(checks, root["bookworm"], packages["bookworm"])
+        if "tools" in steps:
+            automation.check(checks, make_root("bookworm", directory / "tools", automation.PACKAGES), packages["bookworm"])
 
     def one_cluster() -> None:
         if "migrate" in steps:

@@ -2,7 +2,7 @@
 import time
 from pathlib import Path
 
-from lab import Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, succeeds, tool
+from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, succeeds, tool
 
 NODES, ARBITER, OLD = ("x", "y", "z"), "k", "o"
 FIRST = NODES[0]
@@ -132,7 +132,7 @@ def with_crmsh(checks: Checks, root: Path, packages: Path) -> None:
     """A cluster of one node; then what the package called corosync does to apt."""
     node = "m"
     tool("up", node, "--from", root)
-    install(node, packages, "./packages/crmsh/*.deb", "pacemaker", "crmsh")
+    install(node, packages, "pacemaker", "crmsh")
     does(checks, node, "crm cluster init --yes --name crm")
     checks.that("Motet runs that cluster", quorate(node) and "cluster crm" in run(node, "motetctl status"), evidence(node)())
     does(checks, node, "crm configure primitive work ocf:pacemaker:Dummy")
@@ -143,8 +143,7 @@ def with_crmsh(checks: Checks, root: Path, packages: Path) -> None:
     run(node, "cat /srv/debian/Packages.real >/srv/debian/Packages")
     checks.that("apt does not take a newer corosync for an upgrade", "9.0-1" in said and "Remv" not in said and "Inst " not in said, said)
     does(checks, node, "crm cluster stop")
-    apt(node, "remove corosync")
-    said = apt(node, "-o Dpkg::Options::=--force-confold install corosync pacemaker")
+    said = back_to_corosync(node)
     run(node, "crm cluster start")
     back = "test ! -e /usr/sbin/motet && corosync-quorumtool -s && systemctl is-active pacemaker"
     checks.soon("two apt commands lead back to Debian's corosync", lambda: succeeds(node, back), 60, lambda: said)

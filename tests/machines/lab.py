@@ -1,5 +1,6 @@
 """What the steps of `make check-machines` share: commands on machines, questions to them, and the lines of the result."""
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -113,13 +114,20 @@ def root_of(node: str) -> Path:
 def install(node: str, packages: Path, *more: str) -> str:
     """What the manual says: one command."""
     run(node, "rm -rf packages")
-    tool("copy", *packages.glob("*.deb"), *packages.glob("crmsh"), f"{node}:/root/packages")
+    tool("copy", *packages.glob("*.deb"), f"{node}:/root/packages")
     return apt(node, f"install ./packages/*.deb {' '.join(more)}")
 
 
 def apt(node: str, words: str) -> str:
     """apt-get, asking nothing; what it says."""
     return run(node, f"apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -q -y {words} 2>&1", timeout=600)
+
+
+def back_to_corosync(node: str) -> str:
+    """The two apt commands of the guide."""
+    page = (HERE.parents[1] / "docs/guide/migration.md").read_text()
+    remove, libraries = re.findall(r"`apt ((?:remove|install) corosync[^`]*)`", page.split("## Back")[1])
+    return apt(node, remove) + apt(node, f"-o Dpkg::Options::=--force-confold {libraries}")
 
 
 def engine_pid(node: str) -> str:

@@ -54,7 +54,7 @@ def first_installation(checks: Checks, packages: Path) -> None:
     """The starter cluster, the unit under both names, and the way from there to a real file."""
     said = install(NODE, packages)
     checks.that("the node runs when apt ends", "cluster motet" in said_by("motetctl status"), said)
-    found = said_by("lintian --allow-root --fail-on error packages/*.deb packages/crmsh/*.deb 2>&1; echo status $?")
+    found = said_by("lintian --allow-root --fail-on error packages/*.deb 2>&1; echo status $?")
     checks.that("Lintian finds no error", found.endswith("status 0"), found)
     version = run(NODE, "dpkg-query -W -f '${Version}' motet").split("~")[0]
     versions = said_by("motet --version; motetctl --version; corosync -v")
