@@ -39,8 +39,8 @@ totem:
   #crypto_model: nss
   # on is short for crypto_cipher aes256 and crypto_hash sha256. [on|off]
   #secauth: off
-  # File with the cluster's key, 128 to 4096 bytes, made with corosync-keygen; by default authkey beside
-  # motet.yaml, with corosync.conf /etc/corosync/authkey.
+  # File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count;
+  # by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey.
   #keyfile:
   # The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so
   # prefer keyfile.
@@ -73,6 +73,8 @@ totem:
   # Added to token for every node after the second. With 0 a large cluster notices a silent node as soon as a
   # small one. [ms]
   #token_coefficient: 650
+  # Part of the token time after which a late token is logged; 0 never. [0 to 100 %]
+  #token_warning: 75
   # Time after which an unanswered token is sent again; by default derived from token and
   # token_retransmits_before_loss_const. [ms, 30 or more]
   #token_retransmit:
@@ -89,8 +91,8 @@ totem:
   #consensus:
   # Idle time after which a ring looks for other rings. [ms, 30 or more]
   #merge: 200
-  # Rotations of the token in which a node misses one message before it leaves the ring. It never leaves
-  # before token + consensus has passed. [rotations, 1 or more]
+  # Rotations of the token in which a node misses one message before it leaves the ring; while the token
+  # rests, 2 ms count as one. It never leaves before token + consensus has passed. [rotations, 1 or more]
   #fail_recv_const: 2500
   # Rotations without a message before the token is held; not set, a ring of Motet nodes alone holds it after
   # three. [rotations, 1 or more]
@@ -192,7 +194,7 @@ quorum:
   #expected_votes_tracking: 0
   # A quorum device.
   #device:
-    # Kind of the quorum device; without it this section is ignored. [net]
+    # Kind of the quorum device, net for corosync-qdevice; without it this section is ignored.
     #model:
     # Votes of the device; by default nodes - 1 when every node has one vote. [votes]
     #votes:
