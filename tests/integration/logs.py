@@ -54,6 +54,7 @@ def files(checks: Checks) -> None:
             )
         node = area.nodes[0].start()
         checks.that("the node is up", node.wait_members(1, 30), node.log() + read(common)[-1000:])
+        wait_for("both files", lambda: "motet-cpg is ready" in read(common) and "debug motet-cpg: " in read(own), 20)
         line = re.search(STAMPED + r"notice motet: (\S+):(\d+) (\w+)\(\) motet-cpg is ready", read(common), re.MULTILINE)
         checks.that(
             "a line has time, level, process, and file, line and function where they are wanted", line, read(common)[-800:]

@@ -46,7 +46,7 @@ def under_load(checks, area, path):
         first = first or fds(one.daemon())
     after = one.pids()
     checks.that("the supervisor keeps its pid and every child lives on", after == before, (before, after))
-    checks.that("no descriptor is left over", fds(one.daemon()) <= first + 2, (first, fds(one.daemon())))
+    checks.that("no descriptor is left over", wait_for("the end of motet-config", lambda: fds(one.daemon()) <= first + 2, 20), (first, fds(one.daemon())))
     for m in members:
         m.finish()
     check_traffic(checks, "under load", members)
