@@ -9,16 +9,33 @@ Machine one_of_three() {
     Machine machine;
     machine.version = "Corosync Cluster Engine, version '3.1.7'";
     machine.runs = true;
-    machine.votes = Votes{.total = 3, .needed = 2, .own = 1, .nodes = 3};
+    machine.votes = Votes{.total = 3, .expected = 3, .needed = 2, .nodes = 3, .others = 2};
     return machine;
 }
 
 TEST(Migrate, ANodeIsMovedOnlyIfTheOthersKeepQuorum) {
     Machine machine = one_of_three();
     EXPECT_TRUE(steps_for(machine).obstacles.empty());
-    machine.votes = votes_in("Nodes:   3\nTotal votes:   4\nQuorum:   3  \n   1   1 fd00::1\n   7   2 fd00::7 (local)\n");
+    machine.votes = votes_in(
+        "Nodes:   2\nExpected votes: 5\nTotal votes:   4\nQuorum:   3  \n   1   2 fd00::1\n   7   2 fd00::7 (local)\n");
     ASSERT_EQ(steps_for(machine).obstacles.size(), 1U);
     EXPECT_TRUE(steps_for(machine).obstacles[0].starts_with("without this node the others have 2 of the 3 votes"));
+}
+
+TEST(Migrate, TheDeviceCountsOnlyIfItVotesForThoseWhoStay) {
+    Machine machine = one_of_three();
+    for (const std::string peer : {"A,V,NMW", "A,NV,NMW", "NR"}) {
+        machine.votes = votes_in("Nodes: 2\nExpected votes: 3\nTotal votes: 3\nQuorum: 2\n 1 1 A,V,NMW a (local)\n 2 1 " +
+                                 peer + " b\n 0 1 Qdevice\n");
+        EXPECT_EQ(steps_for(machine).obstacles.empty(), peer == "A,V,NMW") << peer;
+    }
+}
+
+TEST(Migrate, APlainPairGetsItsStepsUnderACondition) {
+    Machine machine = one_of_three();
+    machine.votes = votes_in("Nodes: 2\nExpected votes: 2\nTotal votes: 2\nQuorum: 2\n 1 1 a (local)\n 2 1 b\n");
+    EXPECT_TRUE(steps_for(machine).obstacles.empty());
+    EXPECT_TRUE(steps_for(machine).condition.ends_with("on ALL nodes"));
 }
 
 TEST(Migrate, TheWatchdogOfProxmoxIsClosedFirstAndArmedLast) {

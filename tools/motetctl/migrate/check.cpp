@@ -112,10 +112,13 @@ int run_migrate(const Invocation& invocation) {
         steps.notes.emplace_back("Motet runs on this node already");
     }
     if (!steps.obstacles.empty()) steps.commands.clear();
+    if (!steps.condition.empty()) steps.obstacles.push_back(steps.condition);
     std::string text;
     for (const std::string& note : steps.notes) text += "Note: " + printable(note) + "\n";
     for (const std::string& obstacle : steps.obstacles) text += "Not yet: " + printable(obstacle) + "\n";
-    if (!steps.commands.empty()) text += "This node can be moved. In the folder above Motet's packages, run:\n";
+    if (!steps.commands.empty())
+        text += std::string(steps.obstacles.empty() ? "This node can be moved. In" : "Only then, in") +
+                " the folder above Motet's packages, run:\n";
     for (const std::string& command : steps.commands) text += "    " + printable(command) + "\n";
     if (invocation.json)
         text =

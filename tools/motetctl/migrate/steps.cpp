@@ -11,6 +11,8 @@ void judge_ring(const Machine& machine, Steps& out) {
         out.obstacles.emplace_back(
             "corosync -v does not show version 3.1, and others have other defaults; install 3.1 first");
     const Votes votes = machine.votes.value_or(Votes());
+    const std::string shortfall = "without this node the others have " + std::to_string(votes.others) + " of the " +
+                                  std::to_string(votes.needed) + " votes that quorum needs";
     if (!machine.configured)
         out.notes.emplace_back("this machine has no corosync.conf, so it is in no cluster");
     else if (!machine.runs)
@@ -20,11 +22,11 @@ void judge_ring(const Machine& machine, Steps& out) {
         out.notes.emplace_back("corosync-quorumtool shows no votes; make sure that the others can do without this node");
     else if (votes.nodes == 1 && votes.total >= votes.needed)
         out.notes.emplace_back("this node is the only one in its ring, so its services stop for the move");
-    else if (votes.total < votes.needed + votes.own)
-        out.obstacles.push_back(
-            "without this node the others have " + std::to_string(votes.total - std::min(votes.own, votes.total)) +
-            " of the " + std::to_string(votes.needed) +
-            " votes that quorum needs; bring back what is missing, or stop the services of all nodes first");
+    else if (votes.others < votes.needed && votes.total >= votes.expected && votes.of_device == 0)
+        out.condition =
+            shortfall + ", and the cluster has no more; first stop Pacemaker, or pve-ha-lrm and pve-ha-crm, on ALL nodes";
+    else if (votes.others < votes.needed)
+        out.obstacles.push_back(shortfall + "; bring back the missing nodes, or the quorum device on all of them");
 }
 
 // Those that are stopped by name, each with a blank before it. sbd refuses that, and follows Corosync.
@@ -49,13 +51,20 @@ std::string units_of(const Machine& machine, Steps& out) {
 std::optional<Votes> votes_in(const std::string& status) {
     Votes votes;
     std::istringstream lines(status);
-    for (std::string line, id; std::getline(lines, line);) {
+    bool device_votes_for_all = true;
+    for (std::string line; std::getline(lines, line);) {
         std::istringstream value(line.substr(line.find(':') + 1));
         if (line.starts_with("Nodes:")) value >> votes.nodes;
         if (line.starts_with("Total votes:")) value >> votes.total;
         if (line.starts_with("Quorum:")) value >> votes.needed;
-        if (line.ends_with("(local)")) std::istringstream(line) >> id >> votes.own;
+        if (line.starts_with("Expected votes:")) value >> votes.expected;
+        std::uint64_t id = 0, count = 0;
+        std::string device;
+        if (!(std::istringstream(line) >> id >> count >> device) || line.ends_with("(local)")) continue;
+        (id == 0 ? votes.of_device : votes.others) += count;
+        device_votes_for_all = device_votes_for_all && (id == 0 || device.starts_with("A,V"));
     }
+    if (device_votes_for_all) votes.others += votes.of_device;
     return votes.needed != 0 ? std::optional(votes) : std::nullopt;
 }
 

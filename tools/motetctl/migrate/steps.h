@@ -9,7 +9,8 @@
 namespace motet::migrate {
 
 struct Votes {
-    std::uint64_t total = 0, needed = 0, own = 0, nodes = 0;
+    std::uint64_t total = 0, expected = 0, needed = 0, nodes = 0, of_device = 0;
+    std::uint64_t others = 0;  // what the other members have without this one
 };
 // From the output of corosync-quorumtool -s; none without votequorum.
 std::optional<Votes> votes_in(const std::string& status);
@@ -31,6 +32,8 @@ struct Machine {
 
 struct Steps {
     std::vector<std::string> obstacles, notes, commands;
+    // Not empty: even the whole cluster has no vote to spare, so the commands are safe only after this.
+    std::string condition;
 };
 Steps steps_for(const Machine& machine);
 
