@@ -91,10 +91,12 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
     with_ansible(checks)
     with_puppet(checks)
     node = NODES[0]
-    run(node, "systemctl stop pacemaker corosync")
+    run(node, "systemctl stop pacemaker corosync; systemd-run --unit pve-cluster python3 /root/client.py")
     said = back_to_corosync(node)
     run(node, "systemctl start corosync pacemaker")
     kept = "test ! -e /usr/sbin/motet && test -e /usr/sbin/corosync-qdevice && systemctl is-enabled corosync"
     checks.that("the way back, from under the pin, removes only Motet", succeeds(node, kept), said)
     checks.soon("and Corosync joins", ring_of(node, 2), 60, evidence(node))
+    renewed = "grep 'libquorum.*[0-9]$' /proc/$(systemctl show -p MainPID --value pve-cluster)/maps"
+    checks.soon("a pve-cluster that was left running gets Corosync's libraries", lambda: succeeds(node, renewed), 30, lambda: said)
     tool("down", MANAGER, *NODES)
