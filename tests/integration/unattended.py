@@ -66,7 +66,7 @@ def pause(checks):
     with Cluster(1, token=30000) as area:
         node = area.node(1)
         node.pause()
-        calls = (("corosync-cmapctl", "-g", "totem.token"), ("corosync-cfgtool", "-s"), ("corosync-cpgtool",), ("corosync-quorumtool", "-l"))
+        calls = (("corosync-cmapctl", "totem.token"), ("corosync-cfgtool", "-s"), ("corosync-cpgtool",), ("corosync-quorumtool", "-l"))
         tools = [node.client(*call) for call in calls]
         lines = [tool.stderr.readline() for tool in tools]
         time.sleep(4)  # beyond the libraries' own wait

@@ -55,7 +55,7 @@ KNOWN = [
     {"totem.interface.knet_transport": "sctp"},
 ]
 # How Motet words the refusals that corosync.conf(5) lists.
-LISTED = ("knet_transport:", "nozzle.name:", "change the cluster's key", "allow_unencrypted", "quorum_votes: expected", "too large for knet")
+LISTED = ("knet_transport:", "nozzle.name:", "change the cluster's key", "allow_unencrypted", "quorum_votes: expected", "large for knet")
 # These rightly let one node act, or would reach beyond the test.
 LEFT_OUT = ("provider", "expected_votes", "watchdog_device")
 

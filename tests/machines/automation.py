@@ -74,7 +74,7 @@ def with_puppet(checks: Checks) -> None:
     for node in NODES:
         run(node, "seq 2000 >key; rm /etc/corosync/corosync.conf; cat >site.pp", text=manifest)
         said = run(node, apply)
-        checks.that(f"{node}: Puppet configures Motet", said.endswith("status 2") and "cluster puppet" in run(node, "motetctl status"), said)
+        checks.that(f"{node}: Puppet sets Motet up", said.endswith("status 2") and "cluster puppet" in run(node, "motetctl status"), said)
     checks.soon("Pacemaker is online on Puppet's cluster", lambda: online(*NODES), 120, evidence(NODES[0]))
     said = run(NODES[0], apply)
     checks.that("a second run of Puppet changes nothing", said.endswith("status 0"), said)

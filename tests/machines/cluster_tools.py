@@ -2,7 +2,8 @@
 import time
 from pathlib import Path
 
-from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, succeeds, tool
+from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate
+from lab import ring_of, run, succeeds, tool
 
 NODES, ARBITER, OLD = ("x", "y", "z"), "k", "o"
 FIRST = NODES[0]

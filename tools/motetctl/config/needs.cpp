@@ -30,6 +30,7 @@ Result<config::Snapshot> in_place_of(const std::string& path, const std::string&
 Result<Need> compared(const config::Snapshot& running, config::Snapshot fresh, const std::string& key_in_force) {
     const config::Merged merged = config::merge(running, fresh);
     std::vector<std::string> reasons;
+    reasons.reserve(merged.findings.size());
     for (const config::Finding& finding : merged.findings) reasons.push_back(finding.key + ": " + finding.text);
     if (!reasons.empty()) return restart_for(reasons);
     fresh.erase("totem.key");
