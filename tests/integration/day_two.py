@@ -204,6 +204,27 @@ def migrated(site: Site) -> None:
     checks.that("three have no two_node", text.startswith("# ours\ntotem {") and "two_node" not in text and site.ring(3) == [1, 2, 3], text)
 
 
+def tolerated(site: Site) -> None:
+    """As other tools leave a cluster: two_node beside three nodes, and a long key."""
+    site.wipe()
+    nodes = "".join(f"node {{\nnodeid: {n}\nring0_addr: 10.9.0.{n}\n}}\n" for n in (1, 2, 3))
+    for n in (1, 2, 3):
+        site.key(n).write_text("k" * 5000)
+        site.key(n).chmod(0o400)
+        totem = f"totem {{\nversion: 2\ntransport: udps\nkeyfile: {site.key(1)}\n}}\n"
+        site.file(n).write_text(f"{totem}nodelist {{\n{nodes}}}\nquorum {{\nprovider: corosync_votequorum\ntwo_node: 1\n}}\n")
+        site.on(n)
+    site.wait_ring(1, 3)
+    does(site, 1, "cluster", "stop", "--stop-members")
+    does(site, 1, "cluster", "start")
+    health(site, 2, 1, "two_node is ignored")
+    site.edit(1, "version: 2", "version: 2\ntoken: 4000")
+    refuses(site, 1, "is for exactly two nodes", "apply")
+    site.edit(1, "two_node: 1\n", "")
+    checks.that("a long key is not taken for a new one", "the key" not in does(site, 1, "apply"))
+    health(site, 2, 0)
+
+
 def lists(site: Site) -> None:
     page = (Path(__file__).parents[2] / "docs/man/motetctl.8").read_text()
     checks.that("motetctl(8) has the synopsis of motetctl list-synopsis", site.ctl(1, "list-synopsis").stdout + ".SH DESCRIPTION" in page)
@@ -211,6 +232,6 @@ def lists(site: Site) -> None:
 
 
 with Site(5) as machines:
-    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes):
+    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes, tolerated):
         part(machines)
 checks.end()

@@ -104,7 +104,7 @@ bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& pla
     const std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
     const Indexes odd = survey.those(starting, [&](const Machine& one) {
         const File& disk = one.seen.disk;
-        if (!disk.settings || !disk.fault.empty() || disk.key_fingerprint != key) return true;
+        if (!disk.settings || (disk.yaml && !disk.fault.empty()) || disk.key_fingerprint != key) return true;
         Settings own = *disk.settings;
         const bool current = own.version() == ours.version() && (!one.seen.running || agree(own, one.seen.loaded));
         for (const std::string& name : differing_keys(own, ours))

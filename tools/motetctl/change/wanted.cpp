@@ -304,6 +304,8 @@ std::string key_on_a_disk(const Survey& survey, const std::string& fingerprint) 
     return "";
 }
 
-std::string fingerprint_of(const std::string& key) { return key.empty() ? "" : config::key_fingerprint(as_bytes(key)); }
+std::string fingerprint_of(const std::string& key) {
+    return key.empty() ? "" : config::key_fingerprint(as_bytes(key.substr(0, config::kKeyBytesMax)));
+}
 
 }  // namespace motet::change

@@ -35,9 +35,10 @@ change::Words files_in(const fs::path& folder) {
 }
 
 // A node that the list lacks can still read it.
-Result<config::Snapshot> read(const std::string& text, const std::string& path, NodeId node) {
-    Result<config::Snapshot> snapshot = compile(text, path, node);
-    return snapshot || node == 0 ? snapshot : compile(text, path, 0);
+Result<config::Snapshot> read(const std::string& text, const std::string& path, NodeId node,
+                              Scrutiny scrutiny = Scrutiny::text) {
+    Result<config::Snapshot> snapshot = compile(text, path, node, scrutiny);
+    return snapshot || node == 0 ? snapshot : compile(text, path, 0, scrutiny);
 }
 
 Result<Edited> without_key(const std::string& text, const std::string& path, const char* key) {
@@ -62,6 +63,11 @@ File read_configuration(const std::string& text, const std::string& path, NodeId
             snapshot = std::move(again);
             file.text = mended->text;
         }
+    // A node runs with such a file, so it can be stopped and started. Only writing one is refused, by prepare().
+    if (!snapshot && !file.yaml) {
+        snapshot = read(text, path, node, Scrutiny::as_start);
+        if (snapshot) file.fault.clear();
+    }
     if (!snapshot) return file;
     file.settings = Settings::of(*snapshot);
     const config::TotemSettings totem = config::derive(*snapshot);
