@@ -23,6 +23,8 @@ using config::Key;
 using config::Snapshot;
 
 constexpr std::size_t kSubsysNameMax = 63;
+// Absent after an upgrade in place from 0.4, whose membership process takes no snapshot with a fault in it.
+constexpr const char* kStartedTolerant = "motet.tolerant";
 
 // What cmap accepts in the name of a key.
 bool cmap_name(std::string_view name) {
@@ -56,7 +58,7 @@ public:
         yaml_ = document.yaml;
         take(document);
         for (const Source& source : input_.uidgid) take_access(source);
-        for (const Source& source : input_.unreadable) problems_.object({source.name}, "", source.text, "the file is ignored");
+        for (const Source& source : input_.unreadable) unreadable(source);
         roles_.write(snapshot_);
         if (input_.running && !(roles_.items().empty() && config::Roles(*input_.running).items().empty()))
             if (const auto id = names_.user("hacluster")) snapshot_.set(config::kPacemakerUser, std::to_string(*id));
@@ -67,14 +69,14 @@ public:
         old_names();
         addresses();
         node_ids();
-        for (const config::Finding& finding : problems_.tolerant && whole ? tolerate(snapshot_) : std::vector<config::Finding>())
-            problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
+        for (const config::Finding& finding : problems_.tolerant && whole ? tolerate(snapshot_) : std::vector<config::Finding>()) object_to(finding);
         note_objections();
         keyfile();
         if (whole) relations();
         if (problems_.ok()) local_node();
         if (problems_.ok() && input_.running) while_running();
         note_objections();
+        if (input_.starts || (input_.running && input_.running->get(kStartedTolerant))) snapshot_.set(kStartedTolerant, "yes");
         snapshot_.set("motet.file", input_.main.name);
         snapshot_.set("motet.syntax", document.yaml ? "yaml" : "corosync");
         if (snapshot_.encode().size() > config::kSnapshotMax) problems_.fail({input_.main.name}, "", "more than this build can hold; shorten it");
@@ -82,6 +84,19 @@ public:
     }
 
 private:
+    void object_to(const config::Finding& finding) {
+        if (finding.ignored.empty() && input_.running && !input_.running->get(kStartedTolerant)) problems_.fail(place(finding.key), finding.key, finding.text);
+        else problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
+    }
+    // It may hold the role that limits somebody whom a grant would make an admin.
+    void unreadable(const Source& source) {
+        const config::Roles before(input_.running.value_or(Snapshot()));
+        const bool limits = std::ranges::any_of(before.items(), [this](const auto& item) {
+            return item.second.role < config::Role::admin && !roles_.items().contains(item.first);
+        });
+        if (limits) problems_.fail({source.name}, "", source.text);
+        else problems_.object({source.name}, "", source.text, "the file is ignored, and its roles limit nobody");
+    }
     void note_objections() {
         if (std::string lines = problems_.objections(); !lines.empty()) snapshot_.set(config::kObjections, std::move(lines));
     }
@@ -549,7 +564,10 @@ void Compiler::relations() {
 
 void Compiler::local_node() {
     const auto settings = config::totem_settings(snapshot_, input_.node_wanted, input_.host);
-    if (settings) {
+    if (settings && settings->self().addresses.empty()) {
+        const std::string key = "nodelist.node." + std::to_string(settings->local) + ".ring0_addr";
+        problems_.fail(place(key), key, "missing; give this node its address");
+    } else if (settings) {
         snapshot_.set(std::string(config::kLocalPosition), std::to_string(settings->local));
         if (input_.starts && !input_.host.addresses.empty()) await_address(*settings);
     } else if (input_.node_wanted.empty() && config::nodes_here(config::derive(snapshot_), input_.host) == 0) {
@@ -580,9 +598,11 @@ void Compiler::while_running() {
     config::Merged merged = config::merge(*input_.running, snapshot_);
     for (const config::Finding& finding : merged.findings) {
         if (finding.warning) problems_.warn(place(finding.key), finding.key, finding.text);
+        else if (finding.tolerable && finding.ignored.empty()) object_to(finding);
         else problems_.fail(place(finding.key), finding.key, finding.text);
     }
     snapshot_ = std::move(merged.snapshot);
+    note_objections();
     if (problems_.ok()) own_address();
 }
 

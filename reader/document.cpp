@@ -39,7 +39,7 @@ bool plausible(const std::string& file, std::string& text, Problems& problems) {
             const Place at{file, line, static_cast<int>(i - begin) + 1};
             const char* const why = "not text: a control character; remove it";
             // Corosync bears them in comments and values, and the zeros that a power cut leaves at the end.
-            const bool zeros = c == 0 && text.find_first_not_of('\0', i) == text.npos;
+            const bool zeros = c == 0 && text.find_first_not_of(std::string_view("\0\r\n", 3), i) == text.npos;
             if (!problems.tolerant || !(zeros || (c != 0 && past_name))) return problems.fail(at, "", why), false;
             problems.object(at, "", why, "the node runs with this fault");
             if (zeros) text.resize(i);

@@ -312,7 +312,7 @@ void Checks::node_addresses(std::size_t index) {
     const NodeSettings& node = settings_.nodes[index];
     // Over several links any of them may be given up, also the first.
     if (node.addresses.empty() || (node.addresses[0].empty() && (one_link() || rdma())))
-        fail(node_key(index, "ring0_addr"), "missing; give every node its address on link 0");
+        fail(node_key(index, "ring0_addr"), "missing; give every node its address on link 0").accept(node.addresses.empty() && node.id != 0 && !rdma());
     for (std::size_t link = 0; link < node.addresses.size(); ++link) {
         const std::string& text = node.addresses[link];
         const std::string key = node_key(index, "ring" + std::to_string(link) + "_addr");

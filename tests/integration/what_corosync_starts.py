@@ -34,7 +34,7 @@ VALUES = ("", "0", "2", "+7", "-20", "200", "70000", "4000000000", "true", "a\tw
 KNOWN = [
     *({"@mode": mode} for mode in (0o644, 0o444, 0o755, 0o666)),
     *({"@bytes": size} for size in (127, 128, 5000)),
-    *({"@end": text} for text in ("# \f\n", "\0\0\0", "totem {\n: x\n}\n", "services {\nname: pacemaker\n}\n")),
+    *({"@end": text} for text in ("# \f\n", "\0\0\n", "totem {\n: x\n}\n", "services {\nname: pacemaker\n}\n")),
     {"quorum.two_node": 1, "quorum.wait_for_all": 0},
     {"quorum.provider": None, "quorum:.provider": "corosync_votequorum"},
     {"quorum.device.model": "disk", "quorum.device.votes": 1},
@@ -48,6 +48,8 @@ KNOWN = [
     *({f"nodelist.node#{n}.ring1_addr": f"10.0.1.{n}"} for n in (1, 3)),
     *({"nodelist.node#3.ring0_addr": address} for address in ("10.0.0.1", "10.0.0.2", "0.0.0.0", "239.1.1.1", "10.0.1.1")),
     {"nodelist.node#3.name": "n2"},
+    {"nodelist.node#3.ring0_addr": None, "totem.transport": "knet"},
+    {"nodelist.node#3.ring0_addr": None, "totem.transport": "udpu", "totem.crypto_cipher": "none", "totem.crypto_hash": "none"},
     {"totem.token_retransmit": 9000, "totem.hold": 9000},
     {"totem.interface.knet_ping_interval": 900, "totem.interface.knet_ping_timeout": 300},
     {"logging.to_logfile": "yes", "logging.logfile": "relative.log"},

@@ -667,5 +667,33 @@ TEST(Compile, ServicesOfOthersAreNumberedAndTheirFaultsHavePlaces) {
     EXPECT_NE(bare.text().find("program"), std::string::npos) << bare.text();
 }
 
+// As at a start, or with `running` in a reload.
+Outcome tolerantly(int nodes, const std::string& more, std::optional<config::Snapshot> running = {}, std::vector<Source> unreadable = {}) {
+    std::string text = "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\n";
+    for (int n = 1; n <= nodes; ++n) text += "node {\nnodeid: " + std::to_string(n) + "\nring0_addr: 192.0.2." + std::to_string(n) + "\n}\n";
+    const Input input{{"a.conf", text + "}\n" + more}, {}, "1", {}, running, false, std::move(unreadable), !running};
+    FixedNames names;
+    Problems problems;
+    problems.tolerant = true;
+    const config::Snapshot snapshot = compile(input, names, problems);
+    return {problems.ok(), problems.lines(), snapshot};
+}
+
+TEST(Tolerance, AReloadMayRemoveTheTieBreakerUnlessMembershipIsTooOldForThat) {
+    const std::string quorum = "quorum {\nprovider: corosync_votequorum\nauto_tie_breaker: 1\nauto_tie_breaker_node: ";
+    config::Snapshot running = tolerantly(4, quorum + "4\n}\n").snapshot;
+    const Outcome fresh = tolerantly(3, quorum + "1\n}\n", running);
+    EXPECT_TRUE(fresh.ok && config::totem_settings(fresh.snapshot, "")) << fresh.text();
+    running.erase("motet.tolerant");
+    EXPECT_FALSE(tolerantly(3, quorum + "1\n}\n", running).ok);
+}
+
+TEST(Tolerance, AFileThatCannotBeReadLiftsNoLimitInAReload) {
+    const std::vector<Source> gone{{"uidgid.d/a", "cannot be read"}};
+    EXPECT_FALSE(tolerantly(1, "", tolerantly(1, "uidgid {\ngid: 5\nrole: read\n}\n").snapshot, gone).ok);
+    const Outcome start = tolerantly(1, "", {}, gone);
+    EXPECT_TRUE(start.ok && start.get("motet.objections").ends_with("limit nobody\n")) << start.text();
+}
+
 }  // namespace
 }  // namespace motet::reader
