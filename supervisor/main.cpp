@@ -165,7 +165,8 @@ int take_over(const char* descriptor, char* const* arguments) {
     return called_as_corosync(arguments[0]) ? corosync_exit_code(code) : code;
 }
 
-int start(int argc, char** argv) {
+int run(int argc, char** argv) {
+    logging::open(logging::To::terminal);
     if (const char* before = getauxval(AT_SECURE) == 0 ? getenv(TakeOver::kEnvironment) : nullptr; before != nullptr) return take_over(before, argv);
     Options as_corosync;
     const bool corosync = called_as_corosync(argv[0]);
@@ -205,11 +206,6 @@ int start(int argc, char** argv) {
     const int code = exit_code(serve(*options, argv, *file, *libexec, daemon, notify));
     daemon.finish(code);
     return code;
-}
-
-int run(int argc, char** argv) {
-    logging::open(logging::To::terminal);
-    return start(argc, argv);
 }
 
 }  // namespace

@@ -22,8 +22,8 @@ enum class Role : std::uint8_t {
 std::string_view name(Role role);
 // Grants through cmap, for users and again for groups.
 inline constexpr std::size_t kGrantsMax = 4096;
-// In a snapshot for a reload: the id of hacluster, as which Pacemaker's daemons run.
-inline constexpr const char* kPacemakerUser = "motet.pacemaker_user";
+// In a snapshot for a reload: the id of hacluster, Pacemaker's user; the same if its item is not the file's.
+inline constexpr const char *kPacemakerUser = "motet.pacemaker_user", *kSparedUser = "motet.spared_user";
 std::optional<Role> role_of_item(std::string_view word);
 
 struct Rights {

@@ -21,6 +21,8 @@ std::vector<std::uint32_t> Access::granted(Of which) const {
 }
 
 void Access::configure(const config::Snapshot& snapshot) {
+    if (snapshot.get(config::kSparedUser) && !spared_.items().empty()) return;  // no new file
+    spared_ = {};
     const config::Roles fresh(snapshot);
     for (const auto& [who, rights] : file_.items()) {
         if (fresh.items().contains(who)) continue;
@@ -36,7 +38,8 @@ bool Access::is_ours(uid_t uid) { return uid == 0 || uid == geteuid(); }
 
 config::Rights Access::rights(uid_t uid, gid_t gid) const {
     if (is_ours(uid)) return {.role = config::Role::root};
-    if (const config::Rights* listed = file_.find(uid, gid)) return *listed;
+    for (const config::Rights* listed : {spared_.find(uid, gid), file_.find(uid, gid)})
+        if (listed != nullptr) return *listed;
     const auto latest = [uid, gid](const When(&of)[2]) {
         const auto user = of[0].find(uid), group = of[1].find(gid);
         return std::max(user != of[0].end() ? user->second : 0, group != of[1].end() ? group->second : 0);

@@ -24,6 +24,7 @@ public:
     // An item that has gone takes the grant for the same user or group along, and no earlier grant counts for those whom it
     // covered: they would become admins by it.
     void configure(const config::Snapshot& snapshot);
+    void spare(const config::Roles& items) { spared_ = items; }  // until the next file; their end voids no grant
 
     // For a supervisor that takes over; configure() brings the items. Predecessors up to release 0.3 leave only the first
     // part.
@@ -48,7 +49,7 @@ private:
     using When = std::map<std::uint32_t, std::uint64_t>;  // by id, a value of changes_
     static std::size_t kind(Of which) { return which == Of::user ? 0 : 1; }
 
-    config::Roles file_;
+    config::Roles file_, spared_;
     When grants_[2], removed_[2];
     std::uint64_t changes_ = 0;
 };

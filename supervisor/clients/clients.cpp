@@ -259,15 +259,13 @@ void Clients::cut(std::size_t index) {
 
 // Daemons of Pacemaker that lose their connection end for good, on all nodes at once, and leave the resources running.
 // So their user gets an item with the rights that it has.
-void Clients::spare_pacemaker() {
+void Clients::spare_pacemaker(const Access& before) {
     const auto user = static_cast<uid_t>(node_.snapshot().number_or(config::kPacemakerUser, 0));
-    Access after = access_;
-    after.configure(node_.snapshot());
     config::Roles kept;
     for (std::size_t i = 0; i < children_.plan().admin(); ++i)
         for (const auto& [id, client] : stores_[i].all()) {
             if (client.entry.uid != user) continue;
-            const config::Rights has = access_.rights(user, client.entry.gid), gets = after.rights(user, client.entry.gid);
+            const config::Rights has = before.rights(user, client.entry.gid), gets = access_.rights(user, client.entry.gid);
             if (gets.includes(has)) continue;
             for (const config::Rights& rights : {has, gets}) kept.add(Access::Of::user, user, rights);
         }
@@ -276,17 +274,18 @@ void Clients::spare_pacemaker() {
         "uidgid: hacluster keeps the rights that the configuration takes away, as Pacemaker would end. "
         "To force the change, stop Pacemaker on this node and reload, or restart the node";
     MOTET_LOG(warning, "%s", why);
-    config::Snapshot snapshot = node_.snapshot();
+    access_.spare(kept);
+    config::Snapshot& snapshot = node_.configuration.snapshot;
     kept.write(snapshot);
+    snapshot.set(config::kSparedUser, std::to_string(user));
     snapshot.set(config::kObjections, std::string(snapshot.get_or(config::kObjections, "")) + why + "\n");
     if (Result<Configuration> made = Configuration::of(snapshot)) node_.configuration.file = std::move(made->file);
-    node_.configuration.snapshot = std::move(snapshot);
 }
 
 void Clients::configure() {
-    spare_pacemaker();
     const Access before = access_;
     access_.configure(node_.snapshot());
+    spare_pacemaker(before);
     for (const Access::Of which : {Access::Of::user, Access::Of::group})
         if (const std::size_t gone = before.granted(which).size() - access_.granted(which).size(); gone != 0)
             MOTET_LOG(notice, "uidgid: the grants of %zu %s end with their items", gone,

@@ -55,7 +55,7 @@ private:
     bool give(std::size_t index);
     bool owed(std::size_t index) const;
     // Ends the connections of those who could do something under `before` that they cannot do now.
-    void spare_pacemaker();
+    void spare_pacemaker(const Access& before);
     void review(const Access& before);
     bool tell_grants();
     void audit(spool::Record entry);

@@ -3,6 +3,7 @@
 """Debian's Pacemaker, unmodified, on three Motet nodes over udps: it finds its cluster, starts a resource, does not notice the deaths of
 our workers, moves the resource when a node dies, stops it without quorum and leaves in order. Then over knet, on a ring with a corosync
 node, which is what a cluster is while it is moved from one to the other. Skipped where it is not installed."""
+import grp
 import os
 import signal
 import time
@@ -96,6 +97,10 @@ def items_removed(checks, cluster, parts):
         checks.that("and Pacemaker goes on", through(parts[0], parts, value) and [p.daemons() for p in parts] == before, parts[0].log()[-1500:])
     items = cluster.must(1, binary("corosync-cmapctl"), "uidgid.")
     checks.that("as a member, and its group has nothing left", "role (str) = member" in items and ".gid." not in items and "(u8)" not in items, items)
+    cluster.must(1, binary("corosync-cmapctl"), "-s", f"uidgid.gid.{grp.getgrnam('haclient').gr_gid}", "u8", "1")
+    done = cluster.run(1, binary("corosync-cfgtool"), "-R")
+    checks.that("after a new grant, as Pacemaker's start gives it, a reload ends the warning",
+                done.returncode == 0 and "hacluster keeps" not in done.stderr and through(parts[0], parts, "granted"), done)
 
 
 def begin(checks, cluster, name):

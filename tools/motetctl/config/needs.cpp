@@ -5,6 +5,7 @@
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
+#include "libs/config/roles.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
@@ -34,7 +35,10 @@ Result<Need> compared(const config::Snapshot& running, config::Snapshot fresh, c
     for (const config::Finding& finding : merged.findings) reasons.push_back(finding.key + ": " + finding.text);
     if (!reasons.empty()) return restart_for(reasons);
     fresh.erase("totem.key");
-    for (const config::Change& change : config::changes(running, fresh)) reasons.push_back(config::describe(change));
+    // No reload takes that item away while Pacemaker runs; Health says what does.
+    const std::string spared = "uidgid.config.uid." + std::string(running.get_or(config::kSparedUser, "")) + ".";
+    for (const config::Change& change : config::changes(running, fresh))
+        if (!(change.key + ".").starts_with(spared)) reasons.push_back(config::describe(change));
     if (const auto path = fresh.get(config::kKeyfile)) {
         const Result<std::string> key = read_file(std::string(*path));
         if (!key) return key.error();
