@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdarg>
 #include <cstdio>
+#include <cstdlib>
 #include <map>
 #include <set>
 
@@ -533,9 +534,10 @@ void Checks::tie_breaker() {
             for (const NodeSettings& n : settings_.nodes) listed = listed || std::to_string(n.id) == id;
             if (!listed) {
                 const AtStart at_start = fail("quorum.auto_tie_breaker_node", "\"%.40s\" is not the id of a node; write lowest, highest, or ids from the nodelist separated by blanks", id.c_str());
-                // A node that was removed wins no tie. Text that begins with no id switches the tie breaker off, as with Corosync.
-                if (node[0] >= '1' && node[0] <= '9') at_start.accept();
-                else at_start.ignore({"quorum.auto_tie_breaker", "quorum.auto_tie_breaker_node"});
+                // A node that was removed wins no tie. Text that begins with no id switches the tie breaker off, as with Corosync;
+                // a two_node that it has overruled must not come to life by that.
+                if (std::strtol(std::string(node).c_str(), nullptr, 10) != 0 || !in_.flag("quorum.auto_tie_breaker", false)) at_start.accept();
+                else at_start.ignore({"quorum.auto_tie_breaker", "quorum.auto_tie_breaker_node", "quorum.two_node"});
                 break;
             }
         }

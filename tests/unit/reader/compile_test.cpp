@@ -688,6 +688,14 @@ TEST(Tolerance, AReloadMayRemoveTheTieBreakerUnlessMembershipIsTooOldForThat) {
     EXPECT_FALSE(tolerantly(3, quorum + "1\n}\n", running).ok);
 }
 
+TEST(Tolerance, NoFaultOfTheTieBreakerMakesBothHalvesOfAPairQuorate) {
+    for (const std::string node : {"02", "+2", "0 2", "beta", "9 2"}) {
+        const Outcome pair = tolerantly(2, "quorum {\nprovider: corosync_votequorum\ntwo_node: 1\nauto_tie_breaker: 1\nauto_tie_breaker_node: " + node + "\n}\n");
+        EXPECT_TRUE(pair.ok) << pair.text();
+        EXPECT_EQ(config::derive(pair.snapshot).rule.needed, 2u) << node;
+    }
+}
+
 TEST(Tolerance, AFileThatCannotBeReadLiftsNoLimitInAReload) {
     const std::vector<Source> gone{{"uidgid.d/a", "cannot be read"}};
     EXPECT_FALSE(tolerantly(1, "", tolerantly(1, "uidgid {\ngid: 5\nrole: read\n}\n").snapshot, gone).ok);
