@@ -60,8 +60,10 @@ public:
         for (const Source& source : input_.uidgid) take_access(source);
         for (const Source& source : input_.unreadable) unreadable(source);
         roles_.write(snapshot_);
-        if (input_.running && !(roles_.items().empty() && config::Roles(*input_.running).items().empty()))
+        if (input_.running && !(roles_.items().empty() && config::Roles(*input_.running).items().empty())) {
             if (const auto id = names_.user("hacluster")) snapshot_.set(config::kPacemakerUser, std::to_string(*id));
+            if (const auto id = names_.group("haclient")) snapshot_.set(config::kPacemakerGroup, std::to_string(*id));
+        }
         yaml_ = document.yaml;
         ignored_keys();
         if (!document.yaml) corosync_defaults();

@@ -22,8 +22,9 @@ enum class Role : std::uint8_t {
 std::string_view name(Role role);
 // Grants through cmap, for users and again for groups.
 inline constexpr std::size_t kGrantsMax = 4096;
-// In a snapshot for a reload: the id of hacluster, Pacemaker's user; the same if its item is not the file's.
-inline constexpr const char *kPacemakerUser = "motet.pacemaker_user", *kSparedUser = "motet.spared_user";
+// In a snapshot for a reload: the ids of hacluster and haclient.
+inline constexpr const char *kPacemakerUser = "motet.pacemaker_user", *kPacemakerGroup = "motet.pacemaker_group";
+inline constexpr const char* kSparedUser = "motet.spared_user";  // whose item is not the file's
 std::optional<Role> role_of_item(std::string_view word);
 
 struct Rights {

@@ -261,14 +261,17 @@ void Clients::cut(std::size_t index) {
 // So their user gets an item with the rights that it has.
 void Clients::spare_pacemaker(const Access& before) {
     const auto user = static_cast<uid_t>(node_.snapshot().number_or(config::kPacemakerUser, 0));
-    config::Roles kept;
+    std::set<gid_t> groups;
+    // pacemakerd grants access before it starts its daemons, and may wait for sbd in between.
+    if (const auto group = node_.snapshot().number(config::kPacemakerGroup); group && !program_of(granter_).empty())
+        groups.insert(static_cast<gid_t>(*group));
     for (std::size_t i = 0; i < children_.plan().admin(); ++i)
-        for (const auto& [id, client] : stores_[i].all()) {
-            if (client.entry.uid != user) continue;
-            const config::Rights has = before.rights(user, client.entry.gid), gets = access_.rights(user, client.entry.gid);
-            if (gets.includes(has)) continue;
+        for (const auto& [id, client] : stores_[i].all())
+            if (client.entry.uid == user) groups.insert(client.entry.gid);
+    config::Roles kept;
+    for (const gid_t group : groups)
+        if (const config::Rights has = before.rights(user, group), gets = access_.rights(user, group); !gets.includes(has))
             for (const config::Rights& rights : {has, gets}) kept.add(Access::Of::user, user, rights);
-        }
     if (kept.items().empty()) return;
     const char* why =
         "uidgid: hacluster keeps the rights that the configuration takes away, as Pacemaker would end. "
@@ -339,6 +342,7 @@ void Clients::on_audit(std::size_t index, const control::Message& message) {
     const ChildPlan& plan = children_.plan()[index];
     const Connection* client = stores_[index].find(said.connection);
     if (client == nullptr || plan.path != nullptr) return;
+    if (said.allowed != 0 && said.action == std::uint64_t(control::Action::grant)) granter_ = client->entry.pid;
     const bool known = said.action <= static_cast<std::uint64_t>(control::Action::kill);
     audit({.is = {.pid = client->entry.pid,
                   .action = known ? static_cast<control::Action>(said.action) : control::Action::other,

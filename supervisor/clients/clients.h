@@ -68,6 +68,7 @@ private:
     std::vector<UniqueFd> listening_;
     UniqueFd control_socket_;  // as a predecessor without motet-admin has left it
     Access access_;
+    pid_t granter_ = 0;                 // who gave the last grant
     std::optional<Access> unreviewed_;  // what it was before the changes of this round
     std::uint64_t access_serial_ = 0;   // of the last change that the present confdb has asked for
     Refusals refusals_;

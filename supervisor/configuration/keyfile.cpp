@@ -28,6 +28,26 @@ Result<UniqueFd> sealed(UniqueFd memory, const char* what) {
     return read_only;
 }
 
+// Mapped, not copied: what is unmapped is gone.
+class Mapped {
+public:
+    explicit Mapped(const UniqueFd& key) {
+        struct stat info{};
+        if (!key || fstat(key.get(), &info) != 0 || info.st_size <= 0) return;
+        void* at = mmap(nullptr, static_cast<std::size_t>(info.st_size), PROT_READ, MAP_SHARED, key.get(), 0);
+        if (at != MAP_FAILED) bytes_ = {static_cast<const std::uint8_t*>(at), static_cast<std::size_t>(info.st_size)};
+    }
+    ~Mapped() {
+        if (!bytes_.empty()) munmap(const_cast<std::uint8_t*>(bytes_.data()), bytes_.size());
+    }
+    Mapped(const Mapped&) = delete;
+    Mapped& operator=(const Mapped&) = delete;
+    ByteView bytes() const { return bytes_; }
+
+private:
+    ByteView bytes_;
+};
+
 }  // namespace
 
 Result<UniqueFd> open_key(const std::string& path, std::string_view inline_key) {
@@ -74,34 +94,9 @@ std::string key_exposure(const std::string& path) {
     return who + " can read the cluster's key in " + path + "; give the file to root with mode 600, and make a new key if somebody may have read it";
 }
 
-namespace {
-
-// Mapped, not copied: what is unmapped is gone.
-class Mapped {
-public:
-    explicit Mapped(const UniqueFd& key) {
-        struct stat info{};
-        if (!key || fstat(key.get(), &info) != 0 || info.st_size <= 0) return;
-        void* at = mmap(nullptr, static_cast<std::size_t>(info.st_size), PROT_READ, MAP_SHARED, key.get(), 0);
-        if (at != MAP_FAILED) bytes_ = {static_cast<const std::uint8_t*>(at), static_cast<std::size_t>(info.st_size)};
-    }
-    ~Mapped() {
-        if (!bytes_.empty()) munmap(const_cast<std::uint8_t*>(bytes_.data()), bytes_.size());
-    }
-    Mapped(const Mapped&) = delete;
-    Mapped& operator=(const Mapped&) = delete;
-    ByteView bytes() const { return bytes_; }
-
-private:
-    ByteView bytes_;
-};
-
-}  // namespace
-
 bool same_key(const UniqueFd& a, const UniqueFd& b) {
-    if (!a || !b) return !a && !b;
     const Mapped x(a), y(b);
-    return !x.bytes().empty() && x.bytes().size() == y.bytes().size() && std::memcmp(x.bytes().data(), y.bytes().data(), x.bytes().size()) == 0;
+    return (!a && !b) || (!x.bytes().empty() && std::ranges::equal(x.bytes(), y.bytes()));
 }
 
 std::string fingerprint(const UniqueFd& key) {
