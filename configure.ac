@@ -1,5 +1,5 @@
 dnl What the machine must offer. Generates GNUmakefile, which GNU make prefers to the committed Makefile.
-AC_PREREQ([2.71])
+AC_PREREQ([2.69])
 AC_INIT([motet], [0.4.0], [], [motet])
 AC_CONFIG_SRCDIR([membership/totem/totem.h])
 AC_CONFIG_AUX_DIR([build-aux])
@@ -31,12 +31,14 @@ save_CXXFLAGS=$CXXFLAGS
 CXXFLAGS="$CXXFLAGS -std=c++20"
 AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <compare>
 #include <span>]], [[int a[3] = {}; std::span<int> s(a); return static_cast<int>(s.size()) <=> 3 != 0;]])],
-    [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no]); AC_MSG_ERROR([a C++20 compiler is needed: GCC 12 or Clang 14 and later])])
+    [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no]); AC_MSG_ERROR([a C++20 compiler is needed: GCC 11 or Clang 14 and later])])
 CXXFLAGS=$save_CXXFLAGS
 AC_LANG_POP([C++])
 
 PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.6], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
-PKG_CHECK_MODULES([SECCOMP], [libseccomp >= 2.5.3], [], [AC_MSG_ERROR([libseccomp 2.5.3 or later is needed: Debian package libseccomp-dev])])
+PKG_CHECK_MODULES([SECCOMP], [libseccomp >= 2.5.2], [], [AC_MSG_ERROR([libseccomp 2.5.2 or later is needed: Debian package libseccomp-dev])])
+dnl That version, which RHEL 9 has, knows these two calls, but its header lacks their names for SCMP_SYS().
+PKG_CHECK_EXISTS([libseccomp < 2.5.3], [CPPFLAGS="-D__SNR_epoll_pwait2=__NR_epoll_pwait2 -D__SNR_pidfd_getfd=__NR_pidfd_getfd $CPPFLAGS"])
 PKG_CHECK_MODULES([QB], [libqb >= 1.0], [], [AC_MSG_ERROR([libqb is needed: Debian package libqb-dev])])
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 3.0], [], [AC_MSG_ERROR([libcrypto 3.0 or later is needed: Debian package libssl-dev])])
 PKG_CHECK_MODULES([CAPNG], [libcap-ng], [], [AC_MSG_ERROR([libcap-ng is needed: Debian package libcap-ng-dev])])

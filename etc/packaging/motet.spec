@@ -14,10 +14,17 @@ Source0:        motet.tar.xz
 ExclusiveArch:  x86_64 aarch64 ppc64le
 
 BuildRequires:  gcc-c++ make python3 pkgconfig
-BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.3 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
-BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd) json-devel
+BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
+BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd)
+%if 0%{?suse_version}
+BuildRequires:  nlohmann_json-devel
+%else
+BuildRequires:  json-devel
+%endif
 Requires:       motet-libs%{?_isa} = %{version}-%{release}
 Requires:       systemd
+# For the default of totem.crypto_model.
+Requires:       libknet1-crypto-nss-plugin
 Recommends:     logrotate
 Provides:       corosync = %{provided}
 Conflicts:      corosync
