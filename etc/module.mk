@@ -16,4 +16,11 @@ etc_examples_counter_counter_client_LDADD = libs/worker/libmotet-service-client.
 counterexampledir = $(examplesdir)/counter
 dist_counterexample_DATA = etc/examples/counter/counter.cpp etc/examples/counter/counter-client.cpp
 
+# SELinux takes a module's name from its file, so each policy has a folder.
+dist_pkglibexec_SCRIPTS = etc/selinux/motet-selinux
+selinuxdebiandir = $(datadir)/motet/selinux/debian
+dist_selinuxdebian_DATA = etc/selinux/debian/motet.cil
+selinuxredhatdir = $(datadir)/motet/selinux/redhat
+dist_selinuxredhat_DATA = etc/selinux/redhat/motet.cil
+
 include etc/packaging/module.mk

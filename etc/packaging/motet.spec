@@ -25,6 +25,7 @@ Requires:       motet-libs%{?_isa} = %{version}-%{release}
 Requires:       systemd
 # For the default of totem.crypto_model.
 Requires:       libknet1-crypto-nss-plugin
+OrderWithRequires: selinux-policy-targeted policycoreutils
 Recommends:     logrotate
 Provides:       corosync = %{provided}
 Conflicts:      corosync
@@ -82,6 +83,7 @@ fi
 rm -f %{was_enabled}
 
 %post
+%{_libexecdir}/motet/motet-selinux install || :
 systemd-sysusers motet.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create motet.conf >/dev/null 2>&1 || :
 systemctl daemon-reload >/dev/null 2>&1 || :
@@ -100,6 +102,7 @@ if [ "$1" = 0 ]; then
     systemctl stop corosync.service >/dev/null 2>&1 || :
     # On the way back the unit is Corosync's by now.
     ! grep -qs '^ExecStart=.*/motet' %{unit} || systemctl disable corosync.service >/dev/null 2>&1 || :
+    %{_libexecdir}/motet/motet-selinux remove || :
 fi
 
 %post libs -p /sbin/ldconfig
