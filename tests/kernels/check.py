@@ -4,6 +4,8 @@
 A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on the last release and is
 upgraded in place. Then it is saved, and each fault strikes a fresh copy. Right is: no acknowledged write is lost, no file system is
 mounted twice or damaged, and only the faulty node is fenced. ENGINE=corosync plays the faults on Debian's Corosync.
+
+The part `selinux` has cases of its own, which --faults does not select.
 """
 
 import argparse
@@ -18,13 +20,14 @@ import sys
 import time
 from pathlib import Path
 
+import enforcing
 from clusters import CLUSTERS
 from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
 LAST_RELEASE = "3b21c64"
-PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")]
+PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux"]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
 PACKAGES += " psmisc e2fsprogs openssh-server"
 POST_JOIN_SECONDS = 30  # DLM fences nobody so soon after a node has joined
@@ -52,7 +55,11 @@ def make_systems(options):
     rack = Rack("motet-systems", HOME, ())
     depends = subprocess.check_output(["dpkg-deb", "-f", engine_of(options.packages)[0], "Depends"], text=True).split(",")
     libraries = [name for name in (entry.split()[0] for entry in depends) if name.startswith("lib") and "motet" not in name]
-    rack.vms("make", platform.freedesktop_os_release()["VERSION_CODENAME"], HOME / "knet", *PACKAGES.split(), *libraries)
+    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    if "selinux" in options.only:
+        rack.vms("make", suite, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
+    if options.only != ["selinux"]:
+        rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
     if any(part.endswith("udps") for part in options.only):
         rack.vms("make", HOME / "knet", HOME / "udps", *engine_of(options.previous or last_release()))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
@@ -130,6 +137,22 @@ class Part:
         return self.results
 
 
+class EnforcingPart(Part):
+    def __init__(self, name, options):
+        self.name, self.options, self.kind, self.results = name, options, enforcing.Enforcing, []
+        self.rack, self.logs = Rack("motet-selinux", HOME, self.kind.nodes), HOME / "logs" / "motet-selinux"
+
+    def run(self):
+        kind = self.kind
+        try:
+            good = self.case("installation", kind.installation, HOME / "selinux", engine_of(self.options.packages))
+            for play in (kind.clients, kind.upgrade, kind.cut, kind.removal):
+                good = good and self.case(play.__name__, play)
+        finally:
+            self.rack.down()
+        return self.results
+
+
 def parse():
     clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
@@ -154,7 +177,7 @@ def main():
         sys.exit("check-kernels: needs root on x86-64, and the packages qemu-system-x86, qemu-utils and mmdebstrap")
     HOME.mkdir(parents=True, exist_ok=True)
     make_systems(options)
-    parts = [Part(name, options) for name in options.only]
+    parts = [(EnforcingPart if name == "selinux" else Part)(name, options) for name in options.only]
 
     def interrupt(number, _frame):
         Rack.interrupted = True
@@ -163,7 +186,7 @@ def main():
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, interrupt)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results = sum(pool.map(Part.run, parts), [])
+        results = sum(pool.map(lambda part: part.run(), parts), [])
     print(f"{results.count(True)} passed, {results.count(False)} failed, in {(time.monotonic() - began) / 60:.0f} min")
     return int(not all(results))
 
