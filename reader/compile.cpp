@@ -348,7 +348,7 @@ void Compiler::interface(const Part& p, std::string& prefix) {
         if (value) {
             std::from_chars(value->data(), value->data() + value->size(), link);
         } else {
-            problems_.fail(s.at, "totem.interface." + s.name, value.error().text + "; correct it");
+            problems_.object(s.at, "totem.interface." + s.name, value.error().text + "; correct it", "the section is ignored");
             known = false;
         }
     }

@@ -54,6 +54,7 @@ KNOWN = [
     {"totem.interface.knet_ping_interval": 900, "totem.interface.knet_ping_timeout": 300},
     {"logging.to_logfile": "yes", "logging.logfile": "relative.log"},
     {"system.sched_rr": "yes", "system.priority": -20},
+    {"totem.interface.linknumber": 200},
     {"totem.interface.knet_transport": "sctp"},
 ]
 # How Motet words the refusals that corosync.conf(5) lists.
