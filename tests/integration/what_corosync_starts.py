@@ -75,7 +75,7 @@ def rendered(keys):
 
 
 def said(*command):
-    environment = os.environ | ({} if command[0].startswith("/usr/sbin/") else {"LD_LIBRARY_PATH": str(LIBRARIES)})
+    environment = os.environ | ({} if command[0] == "/usr/bin/timeout" else {"LD_LIBRARY_PATH": str(LIBRARIES)})
     return subprocess.run(command, capture_output=True, errors="replace", timeout=90, env=environment)
 
 
@@ -95,7 +95,7 @@ def motet_status():
 
 
 def corosync_status():
-    return "Nodes:            1" in said("/usr/sbin/corosync-quorumtool", "-s", "-i").stdout
+    return "Nodes:            1" in said("/usr/bin/timeout", "5", "/usr/sbin/corosync-quorumtool", "-s", "-i").stdout
 
 
 def start(command, status, seconds):
