@@ -63,6 +63,8 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
         stage.steps.push_back(others_stay);
         stage.steps.push_back(
             step_for(self, {.verb = Verb::stop, .units = kPacemaker}, "Moving the resources off " + one.called()));
+        stage.steps.back().emptied = pacemaker_names(survey, self);
+        stage.steps.back().returns = true;
         const auto other = std::ranges::find_if(nodes, [&](const Restarting& peer) {
             return peer.id != node.id && peer.member && survey[peer.machine].seen.pacemaker.active;
         });
@@ -166,13 +168,13 @@ void plan_reset(const Survey& survey, Plan& plan) {
             rule.votes_of(others, here.device_votes) < rule.needed)
             plan.dangers.push_back(
                 {Risk::lose_quorum, "the others would lose quorum: " + rule.count(others, here.device_votes)});
-        if (here.pacemaker.active && here.cib_nodes.contains(here.id)) plan.emptied.push_back(here.cib_nodes.at(here.id));
     }
     plan.stages.push_back(
         {.steps = {
              step_for({kHere}, {.verb = Verb::stop, .flag = true, .units = kEngine}, "Stopping Motet"),
              step_for({kHere}, {.verb = Verb::retire}, "Putting the files aside",
                       "Stopped and disabled; the configuration and the CIB are put aside, and the key is deleted.")}});
+    if (here.quorate && here.ring.size() > 1) plan.stages.back().steps[0].emptied = pacemaker_names(survey, {kHere});
 }
 
 }  // namespace
@@ -213,7 +215,8 @@ bool go_one_by_one(const std::vector<Restarting>& nodes) {
     });
 }
 
-// Nodes outside the ring come first, as each that returns is one more vote while a member is away.
+// Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
+// without Pacemaker, which can take resources afterwards.
 void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan) {
     Indexes all;
     NodeIds ring;
@@ -248,7 +251,9 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
     }
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
-    std::ranges::stable_sort(order, {}, &Restarting::member);
+    std::ranges::stable_sort(order, {}, [&](const Restarting& node) {
+        return std::pair(node.member, survey[node.machine].seen.pacemaker.active);
+    });
     // A restart that has failed leaves its node without Pacemaker.
     std::optional<Advice> start;
     if (!survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker.active; }).empty())

@@ -276,7 +276,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
     };
     switch (order.verb) {
         case Verb::lock: return lock(order.text);
-        case Verb::predict: return answer(pacemaker::stranded(order.names));
+        case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag));
         case Verb::forget: return answer(pacemaker::forget(order.names));
         case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? Words() : resources_);
         case Verb::reload: return reload_ring(invocation_);
