@@ -83,6 +83,13 @@ TEST_F(ChangeCases, ThePrimaryIsNotStoppedWhileNoReplicaCatchesUp) {
     EXPECT_EQ(run(a, {"cluster", "restart", "--drop-resources"}).kind, Kind::done);
 }
 
+TEST_F(ChangeCases, ANodeStaysEnabledUntilTheRingHasTakenItOffTheList) {
+    start({&a, &b, &c});
+    served = [&](const Host&, const Order&) { EXPECT_TRUE(c.enabled || c.id_in(a.loaded) == 0); };
+    EXPECT_EQ(run(a, {"node", "remove", "n3"}).kind, Kind::done);
+    EXPECT_FALSE(c.enabled);
+}
+
 TEST_F(ChangeCases, NodesDoNotRaceToJoinAPacemakerThatWaitsForQuorum) {
     start({&a, &b, &c});
     b.halt();

@@ -298,7 +298,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
         stage.steps.push_back(step_for({survey_.reference}, {.verb = Verb::fetch}, "Fetching the keys of other programs"));
     write(wanted, who, stage);
 
-    Step stop = step_for(who.leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
+    Step stop = step_for(who.leaving, {.verb = Verb::stop, .units = {.engine = true}},
                          "Moving the resources off " + survey_.names(who.leaving) + " and stopping it",
                          "Stopped: " + survey_.names(who.leaving) + ".");
     stop.emptied = pacemaker_names(survey_, who.leaving);
@@ -312,6 +312,11 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});
     plan_.stages.push_back(stage);
+    // Only now: a removal that is called off must leave a node that boots into its cluster.
+    if (!only_leaving.empty())
+        plan_.stages.push_back(
+            {.steps = {step_for(only_leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
+                                "Disabling " + survey_.names(only_leaving))}});
     retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
     if (!before.get("quorum.device.model").empty() && wanted.settings.get("quorum.device.model").empty()) stop_device(who);
     bring_up(wanted, who);
