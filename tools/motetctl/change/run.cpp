@@ -102,10 +102,10 @@ void Run::show() const {
 }
 
 Verdict Run::refuse_outright() {
-    if (plan_.proposed) {
-        const auto written = request_.dry_run
-                                 ? std::vector<Reply>()
-                                 : ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
+    if (plan_.proposed && request_.dry_run) {
+        console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
+    } else if (plan_.proposed) {
+        const auto written = ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
         if (!written) return end(Kind::refused, plan_.refusal + "\n" + written.error().text);
         console_.say(List::heading,
                      "If the addresses are right, these steps need no ssh (the files can travel in any way):");
