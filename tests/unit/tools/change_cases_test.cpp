@@ -90,6 +90,17 @@ TEST_F(ChangeCases, ANodeStaysEnabledUntilTheRingHasTakenItOffTheList) {
     EXPECT_FALSE(c.enabled);
 }
 
+TEST_F(ChangeCases, WhatStoppedWithTheEngineStartsWhenTheRingIsWhole) {
+    start({&a, &b, &c});
+    b.halt();
+    Words started;
+    served = [&](const Host& host, const Order& order) {
+        if (order.units.others && world.ring_of(host).size() == 3) started.push_back(host.name);
+    };
+    EXPECT_EQ(run(a, {"cluster", "start"}).kind, Kind::done);
+    EXPECT_EQ(started, Words{"n2"});
+}
+
 TEST_F(ChangeCases, NodesDoNotRaceToJoinAPacemakerThatWaitsForQuorum) {
     start({&a, &b, &c});
     b.halt();

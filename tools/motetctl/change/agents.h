@@ -76,6 +76,7 @@ struct Contents {
 
 struct Units {
     bool engine = false, qdevice = false, pacemaker = false;
+    bool others = false;  // the enabled ones that need the engine, and so have stopped with it
 };
 
 // Those behind `lock` are refused unless the same connection holds the lock.

@@ -49,6 +49,9 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     start.done = "Started and in the ring: " + survey.names(started) + ".";
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, false));
+    // Last, as they may need quorum, or pull Pacemaker in.
+    const Indexes were_down = survey.those(started, [all](const Machine& one) { return all || !one.seen.running; });
+    steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting what needs Motet"));
     return steps;
 }
 

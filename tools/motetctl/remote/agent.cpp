@@ -249,6 +249,11 @@ Status Agent::start(const Order& order, const Seen& seen) {
         if (good && wanted && enable) good = systemctl("enable", unit);
         if (good && wanted) good = systemctl("start", unit);
     }
+    for (const std::string& unit : order.units.others ? units_needing_engine() : Words()) {
+        if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd")
+            continue;  // the last starts with the engine only
+        if (const Unit state = unit_state(unit); good && state.enabled && !state.active) good = systemctl("start", unit);
+    }
     return good;
 }
 
