@@ -1,5 +1,7 @@
 #include "admin/destination.h"
 
+#include <sys/stat.h>
+
 #include <thread>
 #include <utility>
 
@@ -34,6 +36,21 @@ bool Destination::step() {
     own.next = number + (counts(read->record) ? 1 : 0);
     advance(read->next);
     return true;
+}
+
+std::string Destination::stall(Duration interval) {
+    constexpr Duration kStallMax = seconds(5);
+    const std::uint64_t position = progress().position;
+    const bool stands = std::exchange(seen_at_, position) == position && position != shared_.spool.head();
+    stalled_ = stands ? stalled_ + interval : Duration{};
+    if (stalled_ < kStallMax) return {};
+    return place_ +
+           std::string(" takes nothing. What belongs there waits in memory; look for a disk or a reader that hangs");
+}
+
+bool Destination::is_deleted(int fd) {
+    struct stat file {};
+    return fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && file.st_nlink == 0;
 }
 
 void Destination::lose(std::uint64_t records) const {

@@ -17,6 +17,8 @@ public:
     Destination& operator=(const Destination&) = delete;
 
     [[noreturn]] void run();
+    // From the main thread, `interval` after its last call: a line for Health while records wait and none is taken.
+    std::string stall(Duration interval);
 
 protected:
     // Before each record, and every few seconds without any. False, here and from take(): the same again in a second.
@@ -32,6 +34,7 @@ protected:
 
     spool::Progress& progress() const { return shared_.progress(which_); }
     Shared::Answer open(control::OpenFile::File file, std::string_view subsystem = {}) const;
+    static bool is_deleted(int fd);
     void lose(std::uint64_t records) const;
 
     Shared& shared_;
@@ -41,6 +44,8 @@ private:
     bool step();
 
     const char* place_;
+    std::uint64_t seen_at_ = 0;  // the position at the last call of stall()
+    Duration stalled_{};
 };
 
 }  // namespace motet::admin

@@ -58,8 +58,16 @@ bool History::succeeded(int failure) {
     return failure == 0;
 }
 
+// What is kept in memory stays; the old file is somebody else's now.
+int History::reopen() {
+    caught_up();
+    Shared::Answer opened = open(which_file());
+    if (opened.file) file_ = std::move(opened.file), synced_ = -1;
+    return opened.error;
+}
+
 bool History::prepare() {
-    if (file_) return true;
+    if (file_) return !is_deleted(file_.get()) || succeeded(reopen());
     const int failure = open_file();
     loaded_ = true;
     return succeeded(failure);
@@ -67,7 +75,7 @@ bool History::prepare() {
 
 bool History::take(const spool::Record& record) {
     taken_ = wants(record) ? as_event(record) : "";
-    if (taken_.empty()) return true;
+    if (taken_.empty()) return record.is.kind != spool::Kind::reopen || succeeded(reopen());
     if (progress().writing != progress().position + 1) {
         if (!succeeded(shorten(size_of(file_.get()))) || !succeeded(cut_ ? write_whole(file_.get(), "\n") : 0))
             return false;

@@ -27,6 +27,7 @@ protected:
     virtual std::vector<std::string> kept() const = 0;
     // Opens the file and gives load() what it holds; an errno.
     virtual int open_file() = 0;
+    virtual control::OpenFile::File which_file() const = 0;
     // Between two writes, when the file has grown beyond its bound; an errno.
     virtual int shorten(off_t size) = 0;
 
@@ -36,8 +37,10 @@ protected:
     std::vector<std::string> kept_now() const;
 
     UniqueFd file_;
+    off_t synced_ = -1;  // its size then
 
 private:
+    int reopen();
     bool prepare() override;
     bool take(const spool::Record& record) override;
     void advance(std::uint64_t position) override;
@@ -60,6 +63,7 @@ private:
     bool wants(const spool::Record& record) const override;
     void keep(std::string line) override;
     std::vector<std::string> kept() const override { return {kept_.begin(), kept_.end()}; }
+    control::OpenFile::File which_file() const override { return control::OpenFile::File::events; }
     int open_file() override;
     int shorten(off_t size) override;
 
@@ -79,12 +83,12 @@ private:
     std::uint64_t number_of(const spool::Record& record) const override { return record.is.audits_before; }
     void keep(std::string line) override { ledger_.add(std::move(line)); }
     std::vector<std::string> kept() const override;
+    control::OpenFile::File which_file() const override { return control::OpenFile::File::audit; }
     int open_file() override;
     int shorten(off_t size) override;
     bool caught_up() override;
 
     Ledger ledger_;
-    off_t synced_ = -1;  // the file's size then
     Instant synced_at_{};
 };
 

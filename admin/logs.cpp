@@ -55,6 +55,7 @@ bool LogFiles::prepare() {
         }
     }
     for (auto& [path, file] : files_) {
+        if (file.fd && is_deleted(file.fd.get())) file = {.subsystem = file.subsystem, .fd = {}};
         if (file.fd || loop::monotonic_now() < file.due) continue;
         Shared::Answer opened = open(control::OpenFile::File::log, file.subsystem);
         file.fd = std::move(opened.file);

@@ -150,8 +150,15 @@ private:
         return std::nullopt;
     }
 
-    std::vector<std::string> troubles() const {
-        std::vector<std::string> all{audit_.trouble(), events_.trouble()};
+    std::vector<std::string> troubles() {
+        // A pause of this whole process is no stall of one place.
+        const Duration passed = std::min(now_ - std::exchange(judged_, now_), kPublishEvery);
+        std::vector<std::string> all;
+        for (History* file : std::initializer_list<History*>{&audit_, &events_}) {
+            const std::string failure = file->trouble(), stall = file->stall(passed);
+            all.push_back(failure.empty() ? stall : failure);
+        }
+        all.insert(all.end(), {log_files_.stall(passed), system_log_.stall(passed), errors_.stall(passed)});
         std::erase(all, "");
         if (const spool::Progress& audit = shared_.progress(spool::Destination::audit);
             audit.lost != 0 && now_ - audit.lost_at < kLossShown)
@@ -187,7 +194,7 @@ private:
                        "error the disk of the state directory has taken nothing for 2 s\n"};
     std::vector<std::pair<control::ConnEntry, UniqueFd>> early_;
     std::string name_, config_file_;
-    Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, diagnosed_{};
+    Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, diagnosed_{}, judged_{};
 };
 
 // One heap and small stacks: five idle threads are to cost next to nothing.

@@ -135,12 +135,30 @@ def full_disk(checks: Checks) -> None:
         checks.that("until that is acknowledged", wait_for("good health", lambda: node.ctl("health").returncode == 0, 10))
 
 
+def files_taken_away(checks: Checks) -> None:
+    with Cluster(1) as cluster:
+        node = cluster.node(1)
+        path = f"{node.state_dir}/audit.log"
+        wait_for("audit.log", lambda: os.path.exists(path), 20)
+        for how, user in (("moved", 4711), ("deleted", 4712)):
+            os.rename(path, f"{path}.1")
+            if how == "moved":
+                node.run("corosync-cfgtool", "-L")
+                node.wait_log("log files reopened", 20)
+            else:
+                os.remove(f"{path}.1")
+            node.run("corosync-cmapctl", "-s", f"uidgid.uid.{user}", "u8", "1")
+            found = wait_for("the entry", lambda: os.path.exists(path) and f"uid.{user}" in read(path), 20)
+            checks.that(f"an audit.log that was {how} is made again", found)
+
+
 def main() -> None:
     checks = Checks()
     under_fire(checks)
     without_it(checks)
     early_failure(checks)
     full_disk(checks)
+    files_taken_away(checks)
     checks.end()
 
 

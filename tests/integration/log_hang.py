@@ -71,6 +71,7 @@ def goes_on(checks: Checks, node: Node, place: str) -> None:
         node.pids(),
     )
     checks.that(f"{place} hangs: clients are served", node.wait_members(1, 20), "")
+    checks.that(f"{place} hangs: Health says so", wait_for("the warning", lambda: "takes nothing" in node.ctl("status").stdout, 30))
 
 
 def up(node: Node) -> bool:

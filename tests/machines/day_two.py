@@ -80,6 +80,7 @@ def change_nodes(checks: Checks, word: dict[str, str]) -> None:
     checks.that("it is refused for that", "resources of its own (trial)" in said and members(FIRST) == 3, said)
     does(checks, SECOND, f"motetctl node add {word['delta']} --drop-resources")
     works(checks, *NODES[:4])
+    checks.that("its Pacemaker can read the key of remote nodes", succeeds("delta", "runuser -u hacluster -- wc /etc/pacemaker/authkey"))
     run(FIRST, f"cibadmin --create --scope constraints --xml-text '{NOWHERE_ELSE}'")
     said = run(SECOND, f"motetctl node remove {FIRST} 2>&1", check=False)
     checks.that("a node whose resource cannot move is not removed", "work" in said and "--drop-resources" in said, said)

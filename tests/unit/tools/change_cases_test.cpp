@@ -64,6 +64,43 @@ TEST_F(ChangeCases, ARestartWithoutQuorumHasAllEnginesUpBeforePacemakerDecides) 
     EXPECT_TRUE(a.pacemaker && b.pacemaker && c.pacemaker);
 }
 
+TEST_F(ChangeCases, ARestartWaitsUntilAReplicaCanBePromoted) {
+    start({&a, &b, &c});
+    c.primary = true;
+    world.lag_after_stop = 6;
+    EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
+    EXPECT_TRUE(a.primary);
+}
+
+TEST_F(ChangeCases, ThePrimaryIsNotStoppedWhileNoReplicaCatchesUp) {
+    start({&a, &b, &c});
+    c.primary = true;
+    world.lag_after_stop = 1000;
+    EXPECT_TRUE(run(a, {"cluster", "restart"}).error.ends_with("the primary of db"));
+    expect_refusal(a, {"cluster", "restart"}, "--drop-resources");
+    expect_refusal(a, {"node", "remove", "n3"}, "--drop-resources");
+    EXPECT_TRUE(c.primary);
+    EXPECT_EQ(run(a, {"cluster", "restart", "--drop-resources"}).kind, Kind::done);
+}
+
+TEST_F(ChangeCases, ANodeStaysEnabledUntilTheRingHasTakenItOffTheList) {
+    start({&a, &b, &c});
+    served = [&](const Host&, const Order&) { EXPECT_TRUE(c.enabled || c.id_in(a.loaded) == 0); };
+    EXPECT_EQ(run(a, {"node", "remove", "n3"}).kind, Kind::done);
+    EXPECT_FALSE(c.enabled);
+}
+
+TEST_F(ChangeCases, WhatStoppedWithTheEngineStartsWhenTheRingIsWhole) {
+    start({&a, &b, &c});
+    b.halt();
+    Words started;
+    served = [&](const Host& host, const Order& order) {
+        if (order.units.others && world.ring_of(host).size() == 3) started.push_back(host.name);
+    };
+    EXPECT_EQ(run(a, {"cluster", "start"}).kind, Kind::done);
+    EXPECT_EQ(started, Words{"n2"});
+}
+
 TEST_F(ChangeCases, NodesDoNotRaceToJoinAPacemakerThatWaitsForQuorum) {
     start({&a, &b, &c});
     b.halt();

@@ -26,6 +26,8 @@ struct Host {
     Settings in_force = {}, loaded = {};
     std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
+    bool primary = false;  // of a database with a replica under each Pacemaker
+    int lag = 0;           // so often Pacemaker is asked before this replica can be promoted
 
     NodeId id_in(const Settings& settings) const { return settings.node_called(address).value_or(Node()).id; }
     bool boot() {
@@ -44,6 +46,7 @@ struct Interrupted {};
 struct World {
     std::vector<Host> hosts;
     unsigned keys = 0;
+    int lag_after_stop = 0;
 
     explicit World(std::size_t count) {
         for (std::size_t i = 1; i <= count; ++i) hosts.push_back({"n" + std::to_string(i), "192.0.2." + std::to_string(i)});
@@ -114,6 +117,24 @@ struct World {
         return std::ranges::any_of(hosts, [&](const Host& one) { return !one.foreign && one.pacemaker && quorate(one); });
     }
 
+    Host* successor_of(const Host& primary) {
+        const auto found =
+            std::ranges::find_if(hosts, [&](const Host& one) { return &one != &primary && one.pacemaker && one.lag == 0; });
+        return found == hosts.end() ? nullptr : &*found;
+    }
+    Words stranded_without(const Words& names) {
+        for (Host& one : hosts) one.lag = std::max(one.lag - 1, 0);
+        const auto strands = [&](const std::string& name) {
+            return host(name).primary && successor_of(host(name)) == nullptr;
+        };
+        return std::ranges::any_of(names, strands) ? Words{"the primary of db"} : Words();
+    }
+    void stop_pacemaker(Host& host) {
+        if (Host* next = successor_of(host); std::exchange(host.primary, false) && next != nullptr) next->primary = true;
+        host.pacemaker = false;
+        host.lag = lag_after_stop;
+    }
+
     Seen look(Host& host) {
         Seen seen;
         seen.host_name = host.name;
@@ -139,6 +160,7 @@ struct World {
         if (!host.running) return seen;
         seen.running = true;
         seen.id = host.id_in(host.loaded);
+        seen.cib_nodes[seen.id] = host.name;
         seen.quorate = quorate(host);
         seen.in_force = host.in_force;
         seen.loaded = host.loaded;
@@ -246,6 +268,7 @@ private:
                 if (host.holder != nullptr) return {Reply::Failure::refused, "another change is under way"};
                 host.holder = this;
                 break;
+            case Verb::predict: reply.names = world_.stranded_without(order.names); break;
             case Verb::mark: host.mark = order.text; break;
             case Verb::join:
                 host.halt();
@@ -255,7 +278,7 @@ private:
             case Verb::reload: reply.error = world_.reload(host); break;
             case Verb::stop:
                 host.enabled = host.enabled && !order.flag;
-                host.pacemaker = false;
+                world_.stop_pacemaker(host);
                 if (order.units.engine) host.halt();
                 break;
             case Verb::restart: host.halt(); [[fallthrough]];

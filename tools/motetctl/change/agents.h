@@ -76,6 +76,7 @@ struct Contents {
 
 struct Units {
     bool engine = false, qdevice = false, pacemaker = false;
+    bool others = false;  // the enabled ones that need the engine, and so have stopped with it
 };
 
 // Those behind `lock` are refused unless the same connection holds the lock.
@@ -85,7 +86,7 @@ enum class Verb : std::uint8_t {
     events,   // one file, as motetctl --json events prints it
     lock,     // for the command in `text`, until the connection ends
     check,    // whether `node` could go on with `contents`; `flag`: start with them
-    predict,  // the names of the resources that would run nowhere without the nodes in `names`
+    predict,  // the resources and primaries that would run nowhere without the nodes in `names`; `flag`: for a restart
     fetch,    // Pacemaker's key and the quorum device's certificates
     propose,  // writes `contents` beside the files in force
     mark,     // `text` becomes the mark of an unfinished change; empty: none

@@ -161,8 +161,6 @@ void Changes::guard(const Cast& cast) {
         plan_.dangers.push_back({.risk = Risk::stop_members,
                                  .why = one.called() + " is a member of the ring, and stops",
                                  .asked_for = request_.action != Action::apply});
-        if (one.seen.pacemaker.active && one.seen.cib_nodes.contains(one.seen.id))
-            plan_.emptied.push_back(one.seen.cib_nodes.at(one.seen.id));
     }
     for (const Index machine : cast.joining) {
         const Machine& one = survey_[machine];
@@ -300,9 +298,10 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
         stage.steps.push_back(step_for({survey_.reference}, {.verb = Verb::fetch}, "Fetching the keys of other programs"));
     write(wanted, who, stage);
 
-    Step stop = step_for(who.leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
+    Step stop = step_for(who.leaving, {.verb = Verb::stop, .units = {.engine = true}},
                          "Moving the resources off " + survey_.names(who.leaving) + " and stopping it",
                          "Stopped: " + survey_.names(who.leaving) + ".");
+    stop.emptied = pacemaker_names(survey_, who.leaving);
     for (const Index machine : who.leaving)
         if (survey_.is_member(machine)) stop.goal.without.insert(survey_[machine].seen.id);
     if (!stop.goal.without.empty())
@@ -313,6 +312,11 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});
     plan_.stages.push_back(stage);
+    // Only now: a removal that is called off must leave a node that boots into its cluster.
+    if (!only_leaving.empty())
+        plan_.stages.push_back(
+            {.steps = {step_for(only_leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
+                                "Disabling " + survey_.names(only_leaving))}});
     retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
     if (!before.get("quorum.device.model").empty() && wanted.settings.get("quorum.device.model").empty()) stop_device(who);
     bring_up(wanted, who);
@@ -470,6 +474,15 @@ Step step_for(const Indexes& machines, const Order& order, std::string doing, st
     Step step{std::move(doing), std::move(done)};
     for (const Index machine : machines) step.orders.emplace_back(machine, order);
     return step;
+}
+
+Words pacemaker_names(const Survey& survey, const Indexes& machines) {
+    Words out;
+    for (const Index machine : machines)
+        if (const Seen& seen = survey[machine].seen;
+            survey.is_member(machine) && seen.pacemaker.active && seen.cib_nodes.contains(seen.id))
+            out.push_back(seen.cib_nodes.at(seen.id));
+    return out;
 }
 
 Plan plan_for(const Survey& survey, const Request& request) {

@@ -33,6 +33,9 @@ struct Step {
     std::vector<std::pair<Index, Order>> orders = {};  // at once
     Indexes reload = {};                               // those of them that run get their files into force
     Goal goal = {};
+    // Its orders stop Pacemaker on these nodes, so it is asked first whether their resources find another.
+    Words emptied = {};
+    bool returns = false;  // they only restart
 };
 
 // If one of its steps fails, `undo` leads back to its beginning. Without that there is only the way on.
@@ -53,9 +56,7 @@ struct Plan {
     Words notes, missed;
     bool offers_restart = false;
 
-    // Whose resources must find another node, and the machine that can tell whether they will.
-    Words emptied;
-    std::optional<Index> pacemaker;
+    std::optional<Index> pacemaker;  // a member that can tell it to forget nodes
 
     // Where ssh fails: the files to write beside those in force, and what to do with them.
     std::optional<Contents> proposed;
@@ -66,6 +67,9 @@ Plan plan_for(const Survey& survey, const Request& request);
 
 // The same order for each.
 Step step_for(const Indexes& machines, const Order& order, std::string doing, std::string done = "");
+
+// As Pacemaker calls those of them that are members and run it.
+Words pacemaker_names(const Survey& survey, const Indexes& machines);
 
 // A machine of the list that does not run, has files that are not in force, or lacks the Pacemaker that it should run.
 bool has_loose_ends(const Survey& survey, const Indexes& nodes);

@@ -14,6 +14,7 @@ using List = Console::List;
 
 // A node whose membership process has hung stays alone for 30 s, and a ring may wait as long for its quorum device.
 constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s;
+constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 250;  // bytes; health shows a line of 400
 constexpr int kCritical = 2;
@@ -54,6 +55,8 @@ private:
     Verdict end(Kind kind, std::string error, const std::vector<Advice>& advice = {}) const;
     void show() const;
     Verdict refuse_outright();
+    Status resources_move(const Step& step);
+    Status await_takers(const Step& step);
     void predict();
     std::optional<Verdict> get_permission();
     bool has_work() const;
@@ -99,10 +102,10 @@ void Run::show() const {
 }
 
 Verdict Run::refuse_outright() {
-    if (plan_.proposed) {
-        const auto written = request_.dry_run
-                                 ? std::vector<Reply>()
-                                 : ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
+    if (plan_.proposed && request_.dry_run) {
+        console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
+    } else if (plan_.proposed) {
+        const auto written = ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
         if (!written) return end(Kind::refused, plan_.refusal + "\n" + written.error().text);
         console_.say(List::heading,
                      "If the addresses are right, these steps need no ssh (the files can travel in any way):");
@@ -111,20 +114,42 @@ Verdict Run::refuse_outright() {
     return end(Kind::refused, plan_.refusal, plan_.advice);
 }
 
-void Run::predict() {
-    if (plan_.emptied.empty()) return;
-    const Indexes able = survey_.those(survey_.all(), [&](const Machine& one) {
+// A node that is about to stop is asked itself if it can be: the others may have left in an earlier stage.
+Status Run::resources_move(const Step& step) {
+    Indexes able = survey_.those(survey_.all(), [&](const Machine& one) {
         return survey_.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
     });
+    std::ranges::stable_partition(able, [&](Index machine) { return machine == step.orders.at(0).first; });
+    const Order order{.verb = Verb::predict, .flag = step.returns, .names = step.emptied};
     const auto replies =
-        able.empty() ? Error{"pacemaker-cli-utils is not installed"}
-                     : ask(step_for({able[0]}, {.verb = Verb::predict, .names = plan_.emptied}, "Asking Pacemaker"));
-    if (!replies)
-        plan_.dangers.push_back(
-            {Risk::drop_resources, "Pacemaker does not tell whether the resources can move: " + replies.error().text});
-    else if (const Words& stranded = replies->at(0).names; !stranded.empty())
-        plan_.dangers.push_back(
-            {Risk::drop_resources, "these resources are not managed or can run on no other node: " + joined(stranded)});
+        able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
+    if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
+    if (replies->at(0).names.empty()) return Done{};
+    return Error{"without " + joined(step.emptied) + " these resources " + (step.returns ? "" : "are not managed or ") +
+                 "can run on no other node: " + joined(replies->at(0).names)};
+}
+
+Status Run::await_takers(const Step& step) {
+    if (step.emptied.empty() || request_.allows(Risk::drop_resources)) return Done{};
+    for (const auto until = agents_.now() + kCatchUpLimit;;) {
+        Status good = resources_move(step);
+        if (good || agents_.now() > until) return good;
+        agents_.pause(kCatchUpPause, "Waiting, as " + good.error().text);
+    }
+}
+
+// As things stand now, which says nothing of the stops after a further node has got its Pacemaker.
+void Run::predict() {
+    const auto adds_pacemaker = [this](const auto& each) {
+        return each.second.verb == Verb::start && each.second.units.pacemaker &&
+               pacemaker_names(survey_, {each.first}).empty();
+    };
+    for (const Stage& stage : plan_.stages)
+        for (const Step& step : stage.steps) {
+            if (std::ranges::any_of(step.orders, adds_pacemaker)) return;
+            if (const Status good = step.emptied.empty() ? Done{} : resources_move(step); !good)
+                plan_.dangers.push_back({Risk::drop_resources, good.error().text});
+        }
 }
 
 std::optional<Verdict> Run::get_permission() {
@@ -240,6 +265,7 @@ Status Run::await(const Step& step) {
 }
 
 Status Run::take(const Step& step) {
+    if (Status good = await_takers(step); !good) return good;
     const auto replies = ask(step);
     if (!replies) return replies.error();
     for (std::size_t i = 0; i < replies->size(); ++i) {

@@ -49,6 +49,9 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     start.done = "Started and in the ring: " + survey.names(started) + ".";
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, false));
+    // Last, as they may need quorum, or pull Pacemaker in.
+    const Indexes were_down = survey.those(started, [all](const Machine& one) { return all || !one.seen.running; });
+    steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting what needs Motet"));
     return steps;
 }
 
@@ -63,6 +66,8 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
         stage.steps.push_back(others_stay);
         stage.steps.push_back(
             step_for(self, {.verb = Verb::stop, .units = kPacemaker}, "Moving the resources off " + one.called()));
+        stage.steps.back().emptied = pacemaker_names(survey, self);
+        stage.steps.back().returns = true;
         const auto other = std::ranges::find_if(nodes, [&](const Restarting& peer) {
             return peer.id != node.id && peer.member && survey[peer.machine].seen.pacemaker.active;
         });
@@ -166,13 +171,13 @@ void plan_reset(const Survey& survey, Plan& plan) {
             rule.votes_of(others, here.device_votes) < rule.needed)
             plan.dangers.push_back(
                 {Risk::lose_quorum, "the others would lose quorum: " + rule.count(others, here.device_votes)});
-        if (here.pacemaker.active && here.cib_nodes.contains(here.id)) plan.emptied.push_back(here.cib_nodes.at(here.id));
     }
     plan.stages.push_back(
         {.steps = {
              step_for({kHere}, {.verb = Verb::stop, .flag = true, .units = kEngine}, "Stopping Motet"),
              step_for({kHere}, {.verb = Verb::retire}, "Putting the files aside",
                       "Stopped and disabled; the configuration and the CIB are put aside, and the key is deleted.")}});
+    if (here.quorate && here.ring.size() > 1) plan.stages.back().steps[0].emptied = pacemaker_names(survey, {kHere});
 }
 
 }  // namespace
@@ -213,7 +218,8 @@ bool go_one_by_one(const std::vector<Restarting>& nodes) {
     });
 }
 
-// Nodes outside the ring come first, as each that returns is one more vote while a member is away.
+// Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
+// without Pacemaker, which can take resources afterwards.
 void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan) {
     Indexes all;
     NodeIds ring;
@@ -248,7 +254,9 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
     }
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
-    std::ranges::stable_sort(order, {}, &Restarting::member);
+    std::ranges::stable_sort(order, {}, [&](const Restarting& node) {
+        return std::pair(node.member, survey[node.machine].seen.pacemaker.active);
+    });
     // A restart that has failed leaves its node without Pacemaker.
     std::optional<Advice> start;
     if (!survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker.active; }).empty())

@@ -249,6 +249,11 @@ Status Agent::start(const Order& order, const Seen& seen) {
         if (good && wanted && enable) good = systemctl("enable", unit);
         if (good && wanted) good = systemctl("start", unit);
     }
+    for (const std::string& unit : order.units.others ? units_needing_engine() : Words()) {
+        if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd")
+            continue;  // the last starts with the engine only
+        if (const Unit state = unit_state(unit); good && state.enabled && !state.active) good = systemctl("start", unit);
+    }
     return good;
 }
 
@@ -276,7 +281,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
     };
     switch (order.verb) {
         case Verb::lock: return lock(order.text);
-        case Verb::predict: return answer(pacemaker::stranded(order.names));
+        case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag));
         case Verb::forget: return answer(pacemaker::forget(order.names));
         case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? Words() : resources_);
         case Verb::reload: return reload_ring(invocation_);

@@ -83,6 +83,7 @@ struct Fields {
         plain("engine", order.units.engine);
         plain("qdevice", order.units.qdevice);
         plain("pacemaker", order.units.pacemaker);
+        plain("others", order.units.others);
         plain("node", order.node);
         plain("names", order.names);
         (*this)("contents", order.contents);

@@ -1,11 +1,14 @@
 #include "tools/motetctl/remote/own_files.h"
 
+#include <grp.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <sstream>
 
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
@@ -21,7 +24,8 @@ using change::Settings;
 
 constexpr const char* kPacemakerKey = "/etc/pacemaker/authkey";
 constexpr std::string_view kCertificates = "/etc/corosync/qdevice/net/nssdb";
-constexpr int kEditRounds = 3;  // one edit may change defaults, which the next writes out
+constexpr const char* kAccessOf = "access to ";  // and a path: the companion that says who may read that one
+constexpr int kEditRounds = 3;                   // one edit may change defaults, which the next writes out
 
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 Error failure(const std::string& path) { return Error{path + ": " + std::strerror(errno)}; }
@@ -32,6 +36,29 @@ change::Words files_in(const fs::path& folder) {
     for (const fs::directory_entry& entry : fs::directory_iterator(folder, ignored))
         if (!entry.is_directory(ignored)) out.push_back(entry.path());
     return out;
+}
+
+// "USER GROUP MODE", by name, as ids differ between machines. Empty if that is not known.
+std::string access_to(const std::string& path) {
+    struct stat file {};
+    if (stat(path.c_str(), &file) != 0) return {};
+    const passwd* user = getpwuid(file.st_uid);
+    const group* members = getgrgid(file.st_gid);
+    if (user == nullptr || members == nullptr) return {};
+    return std::string(user->pw_name) + " " + members->gr_name + " " + std::to_string(file.st_mode & 0666);
+}
+
+// Where the user or group is unknown, its program is not installed, and the file stays root's alone.
+Status give_access(const std::string& path, const std::string& access) {
+    std::string user_name, group_name;
+    mode_t mode = 0;
+    if (!(std::istringstream(access) >> user_name >> group_name >> mode)) return Done{};
+    const passwd* user = getpwnam(user_name.c_str());
+    const group* members = getgrnam(group_name.c_str());
+    if (user == nullptr || members == nullptr) return Done{};
+    if (chown(path.c_str(), user->pw_uid, members->gr_gid) != 0 || chmod(path.c_str(), mode & 0666) != 0)
+        return failure(path);
+    return Done{};
 }
 
 // A node that the list lacks can still read it.
@@ -111,7 +138,8 @@ change::Files companion_files() {
     paths.emplace_back(kPacemakerKey);
     change::Files out;
     for (const std::string& path : paths)
-        if (const Result<std::string> contents = read_file(path)) out[path] = *contents;
+        if (const Result<std::string> contents = read_file(path))
+            out.insert({{path, *contents}, {kAccessOf + path, access_to(path)}});
     return out;
 }
 
@@ -173,7 +201,9 @@ Status OwnFiles::make_room(const File& own, const Prepared& files, const change:
         std::error_code ignored;
         if (!good || !known) continue;
         fs::create_directories(fs::path(path).parent_path(), ignored);
+        undo_.emplace_back([file = path, before = access_to(path)] { return give_access(file, before); });
         good = put(path, contents, true);
+        if (good && companions.contains(kAccessOf + path)) good = give_access(path, companions.at(kAccessOf + path));
     }
     return good;
 }

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 using change::Words;
 
-constexpr std::chrono::seconds kToolLimit = 60s, kOnlineLimit = 180s, kIdleLimit = 1800s;
+constexpr std::chrono::seconds kToolLimit = 60s, kOnlineLimit = 180s, kIdleLimit = 1800s, kReturnLimit = 60s;
 constexpr int kRemovalsMax = 10;
 constexpr std::size_t kCibMax = std::size_t{32} << 20;
 
@@ -44,19 +44,31 @@ Result<std::string> tool(Words words, std::chrono::seconds limit = kToolLimit) {
 
 Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
 
-// Instances of a clone count as one.
-Words active_in(std::string_view xml) {
+// A name for each instance that runs, and another for each that is promoted. Fence devices are often banned from a node,
+// and fence without running.
+Words active_in(std::string_view xml, bool managed_only = false) {
     Words out;
-    for (const std::string_view tag : tags(xml, "resource"))
-        if (const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':'));
-            attribute(tag, "active") == "true" && attribute(tag, "failed") != "true" && std::ranges::count(out, id) == 0)
-            out.push_back(id);
+    for (const std::string_view tag : tags(xml, "resource")) {
+        if (attribute(tag, "active") != "true" || attribute(tag, "failed") == "true") continue;
+        if (attribute(tag, "resource_agent").starts_with("stonith:") ||
+            (managed_only && attribute(tag, "managed") == "false"))
+            continue;
+        const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':')),
+                          role = attribute(tag, "role");
+        out.push_back(id);
+        if (role == "Promoted" || role == "Master") out.push_back("the primary of " + id);
+    }
     return out;
 }
 
-Words without(Words all, const Words& some) {
-    std::erase_if(all, [&](const std::string& one) { return std::ranges::count(some, one) != 0; });
-    return all;
+// Those that `after` lacks altogether, or with `each` has less often.
+Words lost(const Words& before, const Words& after, bool each) {
+    Words out;
+    for (const std::string& name : before)
+        if (std::ranges::count(after, name) < (each ? std::ranges::count(before, name) : 1) &&
+            std::ranges::count(out, name) == 0)
+            out.push_back(name);
+    return out;
 }
 
 bool node_is(std::string_view xml, const std::string& name, const char* state) {
@@ -126,7 +138,7 @@ Result<Words> active() {
 }
 
 // In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
-Result<Words> stranded(const Words& nodes) {
+Result<Words> stranded(const Words& nodes, bool return_soon) {
     const Scratch scratch;
     if (scratch.path().empty()) return Error{"no temporary folder can be made"};
     const std::string outcome = scratch.path() + "/cib.xml";
@@ -135,7 +147,7 @@ Result<Words> stranded(const Words& nodes) {
     const Result<std::string> before = tool(words);
     const Result<std::string> after = before ? tool({"crm_simulate", "--xml-file=" + outcome, "--output-as=xml"}) : before;
     if (!after) return after.error();
-    return without(active_in(before->substr(0, before->find("</cluster_status>"))), active_in(*after));
+    return lost(active_in(before->substr(0, before->find("</cluster_status>")), return_soon), active_in(*after), false);
 }
 
 Status settle(bool idle, const Words& resources) {
@@ -145,10 +157,17 @@ Status settle(bool idle, const Words& resources) {
     if (!idle) return Done{};
     const auto waited =
         tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kIdleLimit.count()) + "s"}, kIdleLimit + kToolLimit);
-    const Result<Words> running = waited ? active() : waited.error();
-    if (!running) return running.error();
-    const Words missing = without(resources, *running);
-    return missing.empty() ? Status(Done{}) : Error{"these resources do not run again: " + change::joined(missing)};
+    if (!waited) return waited.error();
+    // An agent may allow a promotion only at its next monitor, while Pacemaker is idle.
+    for (const auto until = std::chrono::steady_clock::now() + kReturnLimit;; std::this_thread::sleep_for(2s)) {
+        const Result<Words> running = active();
+        if (!running) return running.error();
+        const Words missing = lost(resources, *running, true);
+        if (missing.empty()) return Done{};
+        if (std::chrono::steady_clock::now() > until)
+            return Error{"these resources do not run again, or on fewer nodes: " + change::joined(missing) +
+                         "; see crm_mon -1"};
+    }
 }
 
 Result<Words> forget(const Words& nodes) {

@@ -8,10 +8,10 @@ namespace motet::ctl::pacemaker {
 inline constexpr const char* kCibFolder = "/var/lib/pacemaker/cib";
 
 void look(change::Seen& seen);
-// The resources that run anywhere in the cluster.
+// The instances and primaries that run in the cluster, without fence devices.
 Result<change::Words> active();
-// Those of them that would run nowhere if these nodes stopped.
-Result<change::Words> stranded(const change::Words& nodes);
+// Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
+Result<change::Words> stranded(const change::Words& nodes, bool return_soon);
 // Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.
 Status settle(bool idle, const change::Words& resources);
 // The nodes that are kept, as they may still run resources.
