@@ -26,7 +26,8 @@ struct alignas(64) StatePage {
     // 0x0C0
     Word heartbeat;    // counts inputs and the rounds of the loop
     Word busy;         // 1 outside of waiting
-    std::uint64_t pad3[6];
+    Word verdict;      // a Verdict, as old as the worker's status page
+    std::uint64_t pad3[5];
     unsigned char rest[kPage - 0x100];
 };
 static_assert(sizeof(StatePage) == kPage && offsetof(StatePage, active) == 0x40 && offsetof(StatePage, heartbeat) == 0xC0);

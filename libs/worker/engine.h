@@ -13,6 +13,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/base/verdict.h"
 #include "libs/config/snapshot.h"
 #include "libs/control/messages.h"
 #include "libs/feed/feed.h"
@@ -100,6 +101,8 @@ public:
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
     virtual wire::VotesNeeded votes_needed() const { return {}; }
+    // Of the worker that serves sam.
+    virtual motet::Verdict verdict() const { return motet::Verdict::feed; }
     // Of the worker that serves cpg.
     virtual wire::Fencers fencers() const { return {}; }
     // Before on_activate(): the clients that are to read its events before membership takes the activation for done.

@@ -57,6 +57,7 @@ public:
         move_on();
         page_->busy.store(busy ? 1 : 0, std::memory_order_release);
     }
+    void set_verdict(std::uint64_t verdict) { page_->verdict.store(verdict, std::memory_order_release); }
 
 private:
     void move_on() { page_->heartbeat.store(page_->heartbeat.load(std::memory_order_relaxed) + 1, std::memory_order_release); }

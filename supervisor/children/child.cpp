@@ -101,6 +101,7 @@ WorkerState::Look WorkerState::look() const {
             .conn = at(offsetof(ring::StatePage, marker_conn)),
             .position = at(offsetof(ring::StatePage, marker_position)),
             .heartbeat = at(offsetof(ring::StatePage, heartbeat)),
+            .verdict = at(offsetof(ring::StatePage, verdict)),
             .busy = at(offsetof(ring::StatePage, busy)) != 0,
             .snapshot = at(offsetof(ring::StatePage, active)),
             .journal = at(offsetof(ring::StatePage, log_end) + (at(offsetof(ring::StatePage, active)) & 1) * sizeof(std::uint64_t))};

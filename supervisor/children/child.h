@@ -82,7 +82,7 @@ struct WorkerState {
     struct Look {
         bool resumable = false;                              // a snapshot is in force
         std::uint64_t kind = 0, conn = 0, position = 0;      // the input in hand: ring::Marker
-        std::uint64_t heartbeat = 0;
+        std::uint64_t heartbeat = 0, verdict = 0;
         bool busy = false;
         std::uint64_t snapshot = 0, journal = 0;             // number of the one in force, bytes of inputs behind it
     };

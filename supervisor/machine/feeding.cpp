@@ -1,4 +1,3 @@
-// Of motet-sam's page the first words are compared with four that are known; nothing of it is parsed.
 #include "supervisor/machine/feeding.h"
 
 #include <sys/reboot.h>
@@ -12,7 +11,6 @@
 namespace motet::supervisor {
 namespace {
 
-constexpr std::string_view kBegin = "{\"watchdog\":\"";
 constexpr Duration kRebootAgain = seconds(60);
 constexpr std::size_t kNowhere = ~std::size_t{0};
 
@@ -51,16 +49,11 @@ void Feeding::say_endless() const {
 }
 
 // What motet-sam says of the node; nothing where it has said nothing for as long as the device waits.
-std::string Feeding::verdict() const {
+std::optional<Verdict> Feeding::verdict() const {
     const std::size_t sam = find_sam(children_.plan());
     const std::optional<metrics::StatusText> page = sam == kNowhere ? std::nullopt : children_[sam].page.read();
-    if (!page || !page->text.starts_with(kBegin)) return {};
-    const Duration age = loop::monotonic_now() - Instant{page->written_ns};
-    if (device_.armed() ? age >= device_.timeout() : age >= seconds(6)) return {};
-    const std::string_view said = std::string_view(page->text).substr(kBegin.size(), 16);
-    for (const std::string_view known : {"feed", "starve", "shutdown", "reboot"})
-        if (said.starts_with(std::string(known) + "\"")) return std::string(known);
-    return {};
+    if (!page || loop::monotonic_now() - Instant{page->written_ns} >= (device_.armed() ? device_.timeout() : seconds(6))) return {};
+    return static_cast<Verdict>(children_[sam].state.look().verdict);
 }
 
 void Feeding::disarm() {
@@ -72,11 +65,11 @@ void Feeding::on_time(Instant started_at) {
     if (node_.now < device_.deadline()) return;
     // What has just begun is given the time to say that it is well.
     const bool beginning = node_.now - started_at < device_.timeout();
-    const std::string said = verdict();
-    const bool healthy = said == "feed" || (said.empty() && beginning) || children_.state().stopping();
+    const std::optional<Verdict> said = verdict();
+    const bool healthy = said == Verdict::feed || (!said && beginning) || children_.state().stopping();
     if (!healthy && !device_.starving())
         MOTET_LOG(error, "the watchdog is not fed any more: motet-sam says %s. The machine is reset after %lld s unless that changes.",
-                  said.empty() ? "nothing" : said.c_str(), static_cast<long long>(device_.timeout().ms() / 1000));
+                  said ? "starve" : "nothing", static_cast<long long>(device_.timeout().ms() / 1000));
     if (healthy && device_.starving()) MOTET_LOG(notice, "the watchdog is fed again");
     if (const Status fed = device_.feed(healthy, node_.now); !fed) MOTET_LOG(error, "%s", fed.error().text.c_str());
 }
@@ -84,16 +77,16 @@ void Feeding::on_time(Instant started_at) {
 // Only what the configuration asks for is done, whatever motet-sam says.
 bool Feeding::obey_verdict() {
     if (children_.state().stopping()) return false;
-    const std::string said = verdict();
+    const std::optional<Verdict> said = verdict();
     const config::Snapshot& configuration = node_.snapshot();
-    if (said == "reboot" && configured(configuration, "reboot") && node_.now >= reboot_due_) {
+    if (said == Verdict::reboot && configured(configuration, "reboot") && node_.now >= reboot_due_) {
         reboot_due_ = node_.now + kRebootAgain;
         MOTET_LOG(error, "a resource of the machine is beyond its limit and its recovery is reboot");
         sync();
         if (reboot(RB_AUTOBOOT) != 0)
             MOTET_LOG(error, "reboot: %s. It is tried again in %lld s; reboot this machine by hand", std::strerror(errno), static_cast<long long>(kRebootAgain.ms() / 1000));
     }
-    return said == "shutdown" && configured(configuration, "shutdown");
+    return said == Verdict::shutdown && configured(configuration, "shutdown");
 }
 
 }  // namespace motet::supervisor

@@ -1,5 +1,6 @@
 // Whether the node deserves its watchdog: what motet-sam has published last, and how long ago.
 #pragma once
+#include "libs/base/verdict.h"
 #include "supervisor/children/children.h"
 #include "supervisor/machine/watchdog.h"
 
@@ -18,7 +19,7 @@ public:
 
 private:
     void say_endless() const;
-    std::string verdict() const;
+    std::optional<Verdict> verdict() const;
 
     const Node& node_;
     const Children& children_;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "libs/base/time.h"
+#include "libs/base/verdict.h"
 
 namespace motet::sam {
 
@@ -17,8 +18,6 @@ const char* name_of(Resource resource);
 enum class Recovery : std::uint8_t { none, watchdog, shutdown, reboot };
 std::optional<Recovery> parse_recovery(std::string_view text);
 
-// What the holder of the watchdog device is told; the highest one wins.
-enum class Verdict : std::uint8_t { feed, starve, shutdown, reboot };
 const char* name_of(Verdict verdict);
 
 enum class MonitorState : std::uint8_t { stopped, running, failed };

@@ -114,7 +114,7 @@ void SamEngine::on_outside(ByteView news) {
 
 Verdict SamEngine::verdict() const { return std::max(monitors_.verdict(), core_.any_failed_for_good() ? Verdict::starve : Verdict::feed); }
 
-// The supervisor reads the first words of this text and no more (supervisor/machine/watchdog.h).
+// A supervisor of release 0.4 or before, which may start this program during an upgrade, reads the first field.
 std::string SamEngine::status_json() {
     JsonWriter json;
     core_.write_status(json.open('{').field("watchdog", name_of(verdict())));

@@ -48,7 +48,7 @@ private:
     void note(const std::string& line) override;
     void configure(const config::Snapshot& config);
     void tell_state(Resource resource, MonitorState before) const;   // what has changed, for the log
-    Verdict verdict() const;
+    Verdict verdict() const override;
 
     worker::Host& host_;
     const Files files_;
