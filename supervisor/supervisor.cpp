@@ -83,7 +83,7 @@ int Supervisor::run() {
     while (!quit_) {
         round(std::min(feeding_.deadline(), replacement_.deadline()));
         if (!quit_) feeding_.on_time(status_.started_at);
-        if (replacement_.on_time(!reloads_.busy() && !disk_.busy() && !children_.state().stopping())) give_way();
+        if (replacement_.on_time(!reloads_.busy() && !disk_.busy() && !children_.state().stopping(), reloads_.under_way())) give_way();
     }
     namesake_.stop();
     if (*quit_ == kExitOk) feeding_.disarm();   // else the machine has reason to be reset

@@ -201,6 +201,10 @@ void Reloads::answer_again() {
 }
 
 void Reloads::switch_over(std::uint64_t number) {
+    if (!prepared_ && number == taking_ && number != 0) {  // the successor of a worker asks again
+        if (!under_way()) answer(control::header_of(control::Applied{number, last_outcome_ == "done"}), last_outcome_);
+        return;
+    }
     if (!prepared_ || prepared_->number != number)
         return answer(control::header_of(control::Applied{number, 0}), "nothing was prepared under this number");
     node_.configuration = std::move(prepared_->configuration);

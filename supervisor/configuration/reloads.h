@@ -37,6 +37,7 @@ public:
     Instant deadline() const { return std::min(taking_due_, run_ ? run_->deadline() : kNever); }
     // A run of motet-config is a child that only its own supervisor can read from.
     bool busy() const { return !tasks_.empty(); }
+    bool under_way() const { return prepared_ || taking_due_ != kNever; }
 
     // These two look at the disk.
     std::optional<config::IgnoredFile> ignored_file() const;

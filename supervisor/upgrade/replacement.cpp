@@ -39,8 +39,9 @@ void Replacement::on_ready() {
                "): another format, or broken. Restart motet to use it.");
 }
 
-bool Replacement::on_time(bool quiet) {
-    if (node_.now < due_ && !(able_ && quiet)) return false;
+// A reload that outlasts the wait is taken along.
+bool Replacement::on_time(bool quiet, bool reloading) {
+    if (node_.now < due_ && !(able_ && quiet && !reloading)) return false;
     due_ = kNever;
     send_signal(probe_, SIGKILL);
     if (able_ && !quiet) refuse("a disk hangs, or the node is stopping. Mend that, then ask again");

@@ -14,7 +14,7 @@ public:
     void begin();
     void on_ready();
     // True: now is the time. `quiet`: no short-lived child runs, which only its own supervisor could wait for.
-    bool on_time(bool quiet);
+    bool on_time(bool quiet, bool reloading);
     Instant deadline() const { return due_; }
     static void refuse(const std::string& why);
 
