@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import re
 import tarfile
-import time
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -72,8 +71,6 @@ def misses_changes(site: Site) -> None:
     old = site.key(1).read_bytes()
     does(site, 3, "key", "rotate")
     checks.that("the old key is gone", old not in [path.read_bytes() for path in site.key(2).parent.iterdir()])
-    # The old key is answered for 200 ms more. A node that gets such an answer stops asking, and then nobody sees its key.
-    time.sleep(0.5)
     site.on(4)
     health(site, 4, 2, "key")
     health(site, 1, 1, "another key")

@@ -169,6 +169,7 @@ private:
     void measure();
 
     void ask(std::uint32_t peer);
+    bool greets_with(unsigned slot) const;
     void ask_soon(Peer& peer);
     void look_after(std::uint32_t peer);
     void send_ping(std::uint32_t peer, std::uint8_t link, const Path::Due& due);

@@ -197,6 +197,11 @@ void Core::measure() {
 
 // --- greetings
 
+// A node that has missed the new key would stop asking after one answer, and nobody would see that its key differs.
+bool Core::greets_with(unsigned slot) const {
+    return keys_.at(slot) != nullptr && (old_key_until_ == kNever || slot != keys_.other());
+}
+
 void Core::ask_soon(Peer& peer) {
     const Instant soon = std::max(now_, peer.asked == Instant{} ? now_ : peer.asked + kAskAgain);
     peer.pause = kAskFirst;
@@ -224,7 +229,7 @@ void Core::ask(std::uint32_t index) {
                                     .salt = sealer_.session().salt};
     // While the key is replaced the peer may have only one of the two.
     for (unsigned slot = 0; slot < sealed::Keyring::kSlots; ++slot) {
-        if (keys_.at(slot) == nullptr) continue;
+        if (!greets_with(slot)) continue;
         for (std::uint8_t n = 0; n < kLinksMax; ++n) {
             if (!peer.links[n]) continue;
             const auto bytes = sealed::encode(kProtocol, question, {.to = peer.id, .link = n}, keys_.at(slot));
@@ -243,7 +248,7 @@ void Core::on_greeting(const Arrived& arrived, bool answer) {
         return drop(Drop::unknown_sender);
     Peer& peer = *peers_[*found];
     for (unsigned slot = 0; slot < sealed::Keyring::kSlots; ++slot) {
-        if (keys_.at(slot) == nullptr) continue;
+        if (!greets_with(slot)) continue;
         const auto greeting =
             sealed::decode(kProtocol, arrived.bytes, {.to = config_.self, .link = arrived.link}, keys_.at(slot));
         if (!greeting || greeting->answer != answer || !greeting->is_of(cluster_) || greeting->from != peer.id ||
