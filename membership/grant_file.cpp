@@ -22,19 +22,24 @@ struct GrantFile::Page {
     };
     std::array<char, 40> boot_id;  // for a directory that is on a disk after all
     std::array<Entry, kNodesMax> entries;
+    std::int64_t made_ns;  // 0 in the shorter file of release 0.4
 };
 
-Result<GrantFile> GrantFile::open(const std::string& runtime_dir) {
+Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_grant) {
     const std::string path = runtime_dir + "/leases";
     const UniqueFd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
     const int failure = fd ? ::posix_fallocate(fd.get(), 0, sizeof(Page)) : errno;
-    void* mapped =
-        failure == 0 ? ::mmap(nullptr, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0) : MAP_FAILED;
+    // Where no file can be made the next process finds none either, and waits.
+    const bool none = !fd && ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+    void* mapped = failure == 0 || none ? ::mmap(nullptr, sizeof(Page), PROT_READ | PROT_WRITE,
+                                                 MAP_SHARED | (none ? MAP_ANONYMOUS : 0), fd.get(), 0)
+                                        : MAP_FAILED;
     if (mapped == MAP_FAILED)
         return error("%s: cannot be written: %s; make room in that directory, or remove what is in its place", path.c_str(),
                      std::strerror(failure != 0 ? failure : errno));
     auto* page = static_cast<Page*>(mapped);
     Page fresh{};
+    fresh.made_ns = last_grant.ns;
     std::ifstream("/proc/sys/kernel/random/boot_id").read(fresh.boot_id.data(), fresh.boot_id.size());
     if (page->boot_id != fresh.boot_id) *page = fresh;
     return GrantFile(page);
@@ -46,11 +51,12 @@ GrantFile::~GrantFile() {
     if (page_ != nullptr) ::munmap(page_, sizeof(Page));
 }
 
-// What was granted before the boot has ended one lease after it. No content of the file holds the node up for longer than
-// one lease.
+// What was granted before the file was made has ended one lease later. No content of the file holds the node up for longer
+// than one lease.
 Instant GrantFile::granted(NodeId node, Instant now, Duration longest) const {
     const auto* found = std::ranges::find(page_->entries, node, &Page::Entry::node);
-    return found == page_->entries.end() ? Instant{} + longest : std::min(Instant{found->until_ns}, now + longest);
+    if (found == page_->entries.end()) return std::min(Instant{page_->made_ns}, now) + longest;
+    return std::min(Instant{found->until_ns}, now + longest);
 }
 
 void GrantFile::store(NodeId node, Instant until) {

@@ -12,8 +12,8 @@ namespace motet {
 
 class GrantFile {
 public:
-    // Opens or creates the file.
-    static Result<GrantFile> open(const std::string& runtime_dir);
+    // Opens or creates the file. A new one takes all nodes to have got a lease at `last_grant`.
+    static Result<GrantFile> open(const std::string& runtime_dir, Instant last_grant);
     GrantFile(GrantFile&& other) noexcept;
     GrantFile& operator=(GrantFile&&) = delete;
     ~GrantFile();

@@ -148,7 +148,8 @@ Process::Ended Process::start(control::Message& message) {
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
     if (!options_.runtime_dir.empty()) {
-        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir);
+        const bool first_start = ring_file_->loaded() == 0;
+        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, first_start ? Instant{} : loop::monotonic_now());
         if (!grants) return {3, grants.error().text};
         grant_file_.emplace(std::move(*grants));
     }

@@ -121,6 +121,9 @@ void Supervisor::dispatch(const loop::Ready& ready) {
 
 void Supervisor::tick() {
     tick_due_ = node_.now + kTick;
+    const bool reachable = runtime_.renew() && clients_.listen(runtime_);
+    if (std::exchange(reachable_, reachable) && !reachable)
+        MOTET_LOG(error, "%s was removed and cannot be made again, so no new client can connect; restart motet", runtime_.path().c_str());
     clients_.on_tick();
     status_.on_tick();
     tell_manager();

@@ -67,7 +67,7 @@ private:
     Namesake namesake_;
     UniqueFd signals_;
     Instant tick_due_{}, manager_due_ = kNever;
-    bool resumed_ = false, all_ready_said_ = false;
+    bool resumed_ = false, all_ready_said_ = false, reachable_ = true;
     bool cancel_owed_ = false;  // cancel_wait_for_all, for a successor of the worker that counts votes
     std::optional<int> quit_;
 };

@@ -85,8 +85,9 @@ Clients::Clients(Node& node, Children& children, std::function<void()> before_mo
 
 Status Clients::listen(RuntimeDir& runtime) {
     for (std::size_t i = 0; i < listening_.size(); ++i) {
-        if (children_.plan()[i].socket == nullptr) continue;
-        Result<UniqueFd> socket = runtime.listen(children_.plan()[i].socket, kSocketMode);
+        const char* const name = children_.plan()[i].socket;
+        if (name == nullptr || (listening_[i] && !runtime.lacks(name))) continue;
+        Result<UniqueFd> socket = runtime.listen(name, kSocketMode);
         if (!socket) return socket.error();
         listening_[i] = std::move(*socket);
         if (Status added = node_.poller->add(listening(i), Node::tag(Part::clients, i)); !added) return added;

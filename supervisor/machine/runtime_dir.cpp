@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/base/log.h"
+
 namespace motet::supervisor {
 namespace {
 
@@ -50,6 +52,15 @@ Result<RuntimeDir> RuntimeDir::open(const std::string& path) {
             return RuntimeDir(path, std::move(lock));
     }
     return error("%s: changes too often to be locked. Is something starting motet again and again?", pid_file.c_str());
+}
+
+Status RuntimeDir::renew() {
+    if (!lacks(kPidFile)) return Done{};
+    Result<RuntimeDir> fresh = open(path_);
+    if (!fresh) return fresh.error();
+    MOTET_LOG(warning, "%s was emptied or removed, and is made again", path_.c_str());
+    lock_ = std::move(fresh->lock_);
+    return write_pid();
 }
 
 Status RuntimeDir::write_pid() {
@@ -108,6 +119,7 @@ Result<UniqueFd> RuntimeDir::bind_at(const std::string& path, mode_t mode, const
     umask(before);
     errno = why;
     if (bound != 0) return failed("bind");
+    std::erase(sockets_, path);
     sockets_.push_back(path);
     if (chmod(path.c_str(), mode) != 0) return failed("chmod");
     if (::listen(fd.get(), kListenQueue) != 0) return failed("listen");

@@ -2,6 +2,7 @@
 #pragma once
 #include <sys/types.h>
 
+#include <cerrno>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,9 @@ public:
     Result<UniqueFd> listen(const std::string& name, mode_t mode);
     // The same by its full path, wherever that is. What has the name but is no socket, or is listened on, stays and is an error.
     Result<UniqueFd> listen_at(const std::string& path, mode_t mode);
+    // After a careless clean-up. renew() makes the directory and the pid file again, if they are gone.
+    bool lacks(const std::string& name) const { return access((path_ + "/" + name).c_str(), F_OK) != 0 && errno == ENOENT; }
+    Status renew();
     // Removes sockets and pid file, in this order.
     void clean_up();
     // An empty one, to be filled by transfer().

@@ -157,6 +157,16 @@ def signals(checks, area, node):
     checks.that("reloads leave all processes alone", node.pids() == pids and node.members() == 1, (pids, node.pids()))
 
 
+def runtime_directory_removed(checks, node):
+    os.rename(node.run_dir, node.run_dir + ".gone")
+    wait_for("new sockets", lambda: node.ctl("status").returncode == 0, 10)
+    before = node.pids()["motet-membership"]
+    os.kill(before, signal.SIGKILL)
+    wait_for("a new membership", lambda: node.pids().get("motet-membership", before) != before and node.ctl("health").returncode == 0, 20)
+    names = [sorted(os.listdir(path)) for path in (node.run_dir, node.run_dir + ".gone")]
+    checks.that("a runtime directory that was removed is made again, and the log says so", names[0] == names[1] and "made again" in node.log(), names)
+
+
 def second_start(checks, node):
     started = time.monotonic()
     p = subprocess.run(node.command("--foreground"), text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=20)
@@ -292,6 +302,7 @@ def main():
         said = [node.log().count(f"{child} is ready") for child in ("motet-membership", "motet-cpg")]
         checks.that("readiness of every child is said once", said == [1, 1], node.log())
         administration(checks, node)
+        runtime_directory_removed(checks, node)
         second_start(checks, node)
         signals(checks, area, node)
         access(checks, node)

@@ -10,19 +10,19 @@ namespace motet {
 namespace {
 
 constexpr Duration kLongest = seconds(8);
-constexpr Instant kStart{seconds(100).ns}, kAfterBoot{kLongest.ns};
+constexpr Instant kStart{seconds(100).ns}, kMade{seconds(50).ns};
 
 struct GrantFileTest : testing::Test {
     void SetUp() override { ASSERT_NE(::mkdtemp(dir.data()), nullptr); }
     void TearDown() override { std::filesystem::remove_all(dir); }
-    Instant granted(NodeId node) const { return GrantFile::open(dir)->granted(node, kStart, kLongest); }
+    Instant granted(NodeId node) const { return GrantFile::open(dir, kStart)->granted(node, kStart, kLongest); }
 
     std::string dir = testing::TempDir() + "grants.XXXXXX";
 };
 
 TEST_F(GrantFileTest, TheNextProcessKnowsWhatWasGrantedAndGivenBack) {
     {
-        Result<GrantFile> file = GrantFile::open(dir);
+        Result<GrantFile> file = GrantFile::open(dir, kMade);
         file->store(2, kStart + seconds(3));
         file->store(3, kStart + seconds(3));
         file->store(3, {});
@@ -31,19 +31,35 @@ TEST_F(GrantFileTest, TheNextProcessKnowsWhatWasGrantedAndGivenBack) {
     EXPECT_EQ(granted(2), kStart + seconds(3));
     EXPECT_EQ(granted(3), Instant{});
     EXPECT_EQ(granted(4), kStart + kLongest);
-    EXPECT_EQ(granted(5), kAfterBoot);
+    EXPECT_EQ(granted(5), kMade + kLongest);
 }
 
 TEST_F(GrantFileTest, OneOfAnotherBootSaysNothing) {
-    GrantFile::open(dir)->store(2, kStart + seconds(3));
+    GrantFile::open(dir, kMade)->store(2, kStart + seconds(3));
     std::fstream(dir + "/leases", std::ios::in | std::ios::out) << "another";
-    EXPECT_EQ(granted(2), kAfterBoot);
+    EXPECT_EQ(granted(2), kStart + kLongest);
+}
+
+TEST_F(GrantFileTest, AfterItsLossOneWholeLeaseIsWaitedOut) {
+    GrantFile::open(dir, kMade)->store(2, {});
+    std::filesystem::remove(dir + "/leases");
+    EXPECT_EQ(granted(2), kStart + kLongest);
+    std::filesystem::remove_all(dir);
+    EXPECT_EQ(granted(2), kStart + kLongest);
+}
+
+TEST_F(GrantFileTest, TheShorterFileOfAnEarlierReleaseKeepsItsGrants) {
+    GrantFile::open(dir, kMade)->store(2, kStart + seconds(3));
+    std::filesystem::resize_file(dir + "/leases", 40 + 16 * kNodesMax);
+    EXPECT_EQ(granted(2), kStart + seconds(3));
+    EXPECT_EQ(granted(3), Instant{} + kLongest);
 }
 
 TEST_F(GrantFileTest, AnErrorNamesTheFile) {
-    const Result<GrantFile> file = GrantFile::open(dir + "/missing");
+    std::filesystem::create_directory(dir + "/leases");
+    const Result<GrantFile> file = GrantFile::open(dir, kMade);
     ASSERT_FALSE(file);
-    EXPECT_TRUE(file.error().text.starts_with(dir + "/missing/leases: "));
+    EXPECT_TRUE(file.error().text.starts_with(dir + "/leases: "));
 }
 
 }  // namespace
