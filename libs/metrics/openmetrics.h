@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "libs/metrics/values.h"
+#include "libs/metrics/value_reader.h"
 
 namespace motet::metrics {
 

@@ -61,21 +61,8 @@ private:
     std::uint32_t entries_ = 0, left_out_ = 0;
 };
 
-struct NamedValue {
-    std::string name;
-    ValueType type{};
-    std::string bytes;   // native order; text without NUL
-};
-struct Values {
-    std::vector<NamedValue> all;
-    std::int64_t written_ns = 0;   // of the last commit, also of an unchanged set
-    std::uint32_t pid = 0, left_out = 0;
-};
 // Changes with every set that becomes visible; 0: never written.
 std::uint64_t values_sequence(std::span<const std::uint8_t> area);
-// The whole last set. nullopt: never written, torn (a writer that died in the middle), or not what a ValueWriter writes.
-// Values whose names begin with `but` are left out, if it is not empty.
-std::optional<Values> read_values(std::span<const std::uint8_t> area, std::string_view but = {});
 
 // What a worker tells of each of its clients; shown under stats.ipcs.
 struct ConnectionValues {
@@ -93,11 +80,6 @@ static_assert(sizeof(ConnectionValues) == 80);
 inline constexpr std::size_t kConnectionValuesMax = 4096;
 // The table of all clients and how many have gone since the writer's first.
 void write_connections(std::span<std::uint8_t> area, std::span<const ConnectionValues> connections, std::uint64_t closed);
-struct Connections {
-    std::vector<ConnectionValues> all;
-    std::uint64_t closed = 0;
-};
-std::optional<Connections> read_connections(std::span<const std::uint8_t> area);
 
 // The areas of a page of kPageSize bytes; the last is the flight recorder (recorder.h).
 inline constexpr std::size_t kStatusArea = kStatusPageSize, kValuesArea = 512 * 1024, kConnectionsArea = 384 * 1024;

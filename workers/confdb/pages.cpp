@@ -8,7 +8,7 @@
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/publishers.h"
-#include "libs/metrics/values.h"
+#include "libs/metrics/value_reader.h"
 
 namespace motet::confdb {
 namespace {

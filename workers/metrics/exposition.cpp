@@ -4,7 +4,7 @@
 
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
-#include "libs/metrics/values.h"
+#include "libs/metrics/value_reader.h"
 
 namespace motet::metrics {
 

@@ -1,5 +1,5 @@
 // Values that one process publishes and others read.
-#include "libs/metrics/values.h"
+#include "libs/metrics/value_reader.h"
 
 #include <gtest/gtest.h>
 
