@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "libs/health/health.h"
+
 namespace motet::ctl {
 namespace {
 
@@ -85,7 +87,10 @@ void Top::header(Lines& out) const {
     const std::string name = text_of(supervisor, "node_name"), cluster = text_of(membership, "cluster");
     out.add("Node " + text_of(supervisor, "node", "?") + (name.empty() ? "" : " " + name) +
             (cluster.empty() ? "" : ", cluster " + cluster) + ", up " + duration(number_of(supervisor, "uptime_ms")));
-    if (!now_.problem.empty()) out.add("! " + now_.problem);
+    const health::Diagnosis found = health::diagnose(now_.status);
+    out.add(!now_.problem.empty()    ? "! " + now_.problem
+            : found.troubles.empty() ? "Health good"
+                                     : "Health " + found.line());
     if (quorum.is_null())
         out.add("Quorum unknown: motet-quorum does not run or has said nothing yet");
     else
