@@ -1,4 +1,7 @@
 // Where motetctl why gets its events: the daemon here, files, and the other nodes over ssh.
+#include <unistd.h>
+
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 #include <sstream>
@@ -44,9 +47,9 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey) return;
     std::vector<change::Reply> replies = survey->ask_each(sessions, change::Verb::events, "Asking the nodes");
-    for (std::size_t i = 1; i < replies.size(); ++i) {
+    for (std::size_t i = histories.size(); i < replies.size(); ++i) {
         const change::Machine& one = (*survey)[survey->all()[i]];
-        const std::string host = one.host.value_or(one.node.first_address());
+        const std::string host = i == 0 ? "this node" : one.host.value_or(one.node.first_address());
         if (replies[i].failure == change::Reply::Failure::older && is_host(host)) {
             const Outcome said = run_one(over_ssh(host, "--json events"), std::chrono::seconds(10));
             replies[i] = {.error = said.status == 0 ? "" : said.complaint(), .files = {{"events", said.output}}};
@@ -107,6 +110,9 @@ int run_why(const Invocation& invocation) {
         const auto body = events->find("events");
         add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
         if (given.has("all")) ask_members(histories, invocation);
+    } else if (given.has("all") && geteuid() != 0) {
+        ask_members(histories, invocation);  // the agents use sudo, here too
+        if (files.empty() && std::ranges::all_of(histories, &History::silent)) return kNothing;
     } else {
         std::fprintf(stderr, "motetctl: %s\n", events.error().text.c_str());
         if (files.empty()) return kNothing;  // otherwise the first file takes this node's place
