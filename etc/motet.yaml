@@ -194,7 +194,8 @@ quorum:
   #expected_votes_tracking: 0
   # A quorum device.
   #device:
-    # Kind of the quorum device, net for corosync-qdevice; without it this section is ignored.
+    # Kind of the quorum device, net for corosync-qdevice; without it this section is ignored. That daemon
+    # takes its keys, but for the heuristics, only when it restarts; motetctl apply sees to that.
     #model:
     # Votes of the device; by default nodes - 1 when every node has one vote. [votes]
     #votes:
@@ -208,7 +209,8 @@ quorum:
     #net:
       # Use of TLS towards the device's server. [on|off|required]
       #tls: on
-      # Address of the device's server. The configuration file alone decides about it.
+      # Address of the device's server; corosync-qdevice must restart for it. The configuration file alone
+      # decides about it.
       #host:
       # TCP port of the device's server. [1 to 65535]
       #port: 5403

@@ -97,7 +97,8 @@ Diagnosis diagnose(const Answer& answer) {
     if (!quorate) all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
 
     if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
-    for (const Json& process : {quorum, section(answer, "admin"), section(answer, "motet-admin")})
+    for (const Json& process :
+         {quorum, section(answer, "admin"), section(answer, "motet-admin"), section(answer, "motetctl")})
         for (const Json& trouble : list_of(process, "troubles"))
             if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
     for (const char* service : {"cpg", "confdb", "quorum", "sam"})

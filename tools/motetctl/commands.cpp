@@ -15,6 +15,7 @@
 #include "tools/motetctl/lock/command.h"
 #include "tools/motetctl/migrate/check.h"
 #include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
 #include "tools/motetctl/view/why.h"
@@ -42,8 +43,9 @@ int refuse_words(const Invocation& invocation) {
 
 int show(const Invocation& invocation, const char* request, Printed (*view)(const Answer&, bool json)) {
     if (!invocation.words.empty()) return refuse_words(invocation);
-    const Result<Answer> answer =
+    Result<Answer> answer =
         view == print_events ? events_here(invocation) : ask(invocation.runtime_dir, request, invocation.limit_ms);
+    if (answer && view == print_status) answer->emplace("motetctl", own_flaws(invocation, *answer));
     return answer ? print(view(*answer, invocation.json)) : complain(answer.error().text, kNoAnswer);
 }
 
@@ -59,7 +61,8 @@ int run_timing(const Invocation& invocation) {
 int run_health(const Invocation& invocation) {
     if (!invocation.words.empty()) return refuse_words(invocation), static_cast<int>(Health::unknown);
     bool barred = false;
-    const Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
+    Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
+    if (answer) answer->emplace("motetctl", own_flaws(invocation, *answer));
     barred = barred || (access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT);
     const Diagnosis found = answer ? health::diagnose(*answer)
                                    : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};

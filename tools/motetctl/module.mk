@@ -11,6 +11,9 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/wanted.cpp tools/motetctl/change/wanted.h \
 	tools/motetctl/change/node_files.cpp tools/motetctl/change/node_files.h \
 	tools/motetctl/change/services.cpp tools/motetctl/change/services.h \
+	tools/motetctl/change/soundness.cpp tools/motetctl/change/soundness.h \
+	tools/motetctl/change/device.cpp tools/motetctl/change/device.h \
+	tools/motetctl/change/by_hand.cpp tools/motetctl/change/by_hand.h \
 	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
 	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
@@ -41,6 +44,9 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/own_files.cpp tools/motetctl/remote/own_files.h \
 	tools/motetctl/remote/pacemaker.cpp tools/motetctl/remote/pacemaker.h \
+	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
+	tools/motetctl/remote/surroundings.cpp tools/motetctl/remote/surroundings.h \
+	tools/motetctl/remote/pacemaker_tools.h \
 	tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp

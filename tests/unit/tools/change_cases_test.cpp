@@ -131,6 +131,52 @@ TEST_F(ChangeCases, ANodeOfAPairIsNotLeftAloneWithAnSbdThatWouldResetIt) {
     EXPECT_EQ(run(a, {"node", "remove", b.name}).kind, Kind::done);
 }
 
+TEST_F(ChangeCases, AnArbiterIsNotSlowerThanTheWatchdog) {
+    start({&a, &b, &c});
+    a.diskless_sbd = b.diskless_sbd = c.diskless_sbd = true;
+    ASSERT_EQ(run(a, {"node", "remove", c.name}).kind, Kind::done);
+    edit(a, [](Settings& file) {
+        file.set("quorum.two_node", "");
+        file.keys.insert({{"quorum.device.model", "net"}, {"quorum.device.votes", "1"}, {"quorum.device.net.host", "q"}});
+    });
+    expect_refusal(a, {"apply"}, "--allow-fencing");
+    edit(a, [](Settings& file) { file.set("quorum.device.sync_timeout", "15000"); });
+    EXPECT_EQ(run(a, {"apply"}).kind, Kind::done);
+    EXPECT_EQ(b.loaded.get("quorum.two_node"), "0");
+    EXPECT_EQ(b.arbiter, "q");
+}
+
+TEST_F(ChangeCases, ACommandIsNotDoneIfItsNodeHasFailedAtTheEnd) {
+    start({&a, &b, &c});
+    served = [&](const Host& host, const Order& order) {
+        if (&host == &c && order.verb == Verb::restart) a.enabled = b.pacemaker = false;
+    };
+    const Verdict verdict = run(a, {"cluster", "restart"});
+    EXPECT_EQ(verdict.kind, Kind::unfinished);
+    EXPECT_TRUE(verdict.error.starts_with("n1: motet would not start at boot")) << verdict.error;
+    EXPECT_NE(verdict.error.find("n2: Pacemaker does not run"), std::string::npos) << verdict.error;
+}
+
+TEST_F(ChangeCases, TheStepsByHandAreThoseOfThePlan) {
+    start({&a, &b, &c});
+    for (Host& one : world.hosts) one.up = &one == &a;
+    EXPECT_EQ(run(a, {"node", "add", "n4"}).kind, Kind::refused);
+    EXPECT_LT(said.find("systemctl reload motet"), said.find("systemctl start motet     # on n4")) << said;
+    EXPECT_NE(said.find("systemctl enable pacemaker && systemctl start pacemaker     # on n4"), std::string::npos) << said;
+    world.host("n4").fenceable = false;
+    expect_refusal(a, {"node", "add", "n4"}, "--allow-fencing");
+}
+
+TEST(Soundness, ADeviceThatRunsElsewhereMayFenceUntilItsNodeSaysNo) {
+    Seen one, other;
+    one.fencers["new"] = {false, {"ipmi-one"}};
+    other.fencers["new"] = {false, {"ipmi-other"}};
+    EXPECT_TRUE(can_be_fenced("new", {&one}));
+    EXPECT_FALSE(can_be_fenced("new", {&one, &other}));
+    other.fencers["new"].certain = true;
+    EXPECT_TRUE(can_be_fenced("new", {&one, &other}));
+}
+
 TEST_F(ChangeCases, NothingIsMovedWhileAnEngineKeepsAFileSystemMounted) {
     start({&a, &b, &c});
     c.held_mounts = "process 7 of Motet keeps /srv/data mounted";

@@ -26,8 +26,15 @@ struct Host {
     Settings in_force = {}, loaded = {};
     std::string key = {}, mark = {}, ignored_config = {};
     const void* holder = nullptr;
-    bool primary = false;  // of a database with a replica under each Pacemaker
-    int lag = 0;           // so often Pacemaker is asked before this replica can be promoted
+    bool primary = false;                                // of a database with a replica under each Pacemaker
+    int lag = 0;                                         // so often Pacemaker is asked before this replica can be promoted
+    bool standby = false, copy = false, broken = false;  // a clone's copy runs here; its next start fails
+    bool fenceable = true;
+    std::string arbiter = {};  // that its quorum device asks
+    bool takes_resources() const { return pacemaker && !standby; }
+    void start_device() {
+        if (arbiter.empty()) arbiter = loaded.get("quorum.device.net.host");
+    }
 
     NodeId id_in(const Settings& settings) const { return settings.node_called(address).value_or(Node()).id; }
     bool boot() {
@@ -38,7 +45,10 @@ struct Host {
         }
         return running;
     }
-    void halt() { running = pacemaker = false; }
+    void halt() {
+        running = pacemaker = copy = false;
+        arbiter.clear();
+    }
 };
 
 struct Interrupted {};
@@ -47,6 +57,7 @@ struct World {
     std::vector<Host> hosts;
     unsigned keys = 0;
     int lag_after_stop = 0;
+    bool has_clone = false;
 
     explicit World(std::size_t count) {
         for (std::size_t i = 1; i <= count; ++i) hosts.push_back({"n" + std::to_string(i), "192.0.2." + std::to_string(i)});
@@ -118,20 +129,27 @@ struct World {
     }
 
     Host* successor_of(const Host& primary) {
-        const auto found =
-            std::ranges::find_if(hosts, [&](const Host& one) { return &one != &primary && one.pacemaker && one.lag == 0; });
+        const auto found = std::ranges::find_if(
+            hosts, [&](const Host& one) { return &one != &primary && one.takes_resources() && one.lag == 0; });
         return found == hosts.end() ? nullptr : &*found;
+    }
+    auto copies() const { return std::ranges::count(hosts, true, &Host::copy); }
+    Words lost_with(const Host& host) {
+        Words out;
+        if (host.copy && copies() == 1) out.emplace_back("web");
+        if (host.primary && successor_of(host) == nullptr) out.emplace_back("the primary of db");
+        return out;
     }
     Words stranded_without(const Words& names) {
         for (Host& one : hosts) one.lag = std::max(one.lag - 1, 0);
-        const auto strands = [&](const std::string& name) {
-            return host(name).primary && successor_of(host(name)) == nullptr;
-        };
-        return std::ranges::any_of(names, strands) ? Words{"the primary of db"} : Words();
+        return lost_with(host(names.at(0)));
+    }
+    void start_pacemaker(Host& host) const {
+        if (!std::exchange(host.pacemaker, true)) host.copy = has_clone && !host.standby && !host.broken;
     }
     void stop_pacemaker(Host& host) {
         if (Host* next = successor_of(host); std::exchange(host.primary, false) && next != nullptr) next->primary = true;
-        host.pacemaker = false;
+        host.pacemaker = host.copy = false;
         host.lag = lag_after_stop;
     }
 
@@ -142,6 +160,11 @@ struct World {
         seen.unfinished = host.mark;
         seen.pacemaker = {true, true, host.pacemaker};
         seen.pacemaker_tools = true;
+        seen.engine = {true, host.enabled, host.running};
+        seen.qdevice = {true, false, !host.arbiter.empty()};
+        seen.device_votes = seen.qdevice.active;
+        seen.watchdog_s = host.diskless_sbd ? 15 : 0;
+        seen.sbd = {true, host.diskless_sbd, host.diskless_sbd && host.running};
         seen.held_mounts = host.held_mounts;
         seen.diskless_sbd = host.diskless_sbd && host.running;
         seen.resources = host.disk.resources;
@@ -233,12 +256,16 @@ private:
     void judge(Host& host, const Order& order) {
         EXPECT_FALSE(host.foreign) << host.name << " belongs to another cluster";
         EXPECT_EQ(host.holder, this) << host.name;
-        const bool stops = order.verb == Verb::stop || order.verb == Verb::restart || order.verb == Verb::join;
+        const bool stops =
+            (order.verb == Verb::stop && !order.units.qdevice) || order.verb == Verb::restart || order.verb == Verb::join;
         const bool named = std::ranges::count(request_.leaving, host.name) != 0 || request_.action >= Action::start ||
                            request_.action == Action::reset || request_.restart;
         const bool member = world_.quorate(host) && world_.ring_of(host).size() > 1;
         EXPECT_TRUE(!stops || !member || named || request_.allows(Risk::stop_members))
             << host.name << " is stopped unasked";
+        if (stops && member && request_.action != Action::stop && !request_.allows(Risk::drop_resources)) {
+            EXPECT_EQ(joined(world_.lost_with(host)), "") << "ends with " << host.name;
+        }
         const bool own_resources = host.disk.resources == Words{"trial"};
         EXPECT_TRUE(order.verb != Verb::join || !own_resources || request_.allows(Risk::drop_resources)) << host.name;
         if (order.verb == Verb::write && order.contents && host.disk.file && !request_.allows(Risk::overwrite)) {
@@ -263,6 +290,10 @@ private:
             case Verb::look:
                 reply.seen = world_.look(host);
                 reply.seen.given.settings = given;
+                if (!order.names.empty() && !host.arbiter.empty()) reply.seen.device["net.host"] = host.arbiter;
+                for (const Host& one : world_.hosts)
+                    if (host.pacemaker && std::ranges::count(order.names, one.name) != 0)
+                        reply.seen.fencers[one.name].certain = one.fenceable;
                 break;
             case Verb::lock:
                 if (host.holder != nullptr) return {Reply::Failure::refused, "another change is under way"};
@@ -277,15 +308,24 @@ private:
             case Verb::write: write(host, order.contents.value_or(Contents())); break;
             case Verb::reload: reply.error = world_.reload(host); break;
             case Verb::stop:
+                if (order.units.qdevice) {
+                    host.arbiter.clear();
+                    break;
+                }
+                copies_ = world_.copies();
                 host.enabled = host.enabled && !order.flag;
                 world_.stop_pacemaker(host);
                 if (order.units.engine) host.halt();
                 break;
             case Verb::restart: host.halt(); [[fallthrough]];
             case Verb::start:
-                host.enabled = host.enabled || order.flag;
+                if (order.units.engine) host.enabled = (host.enabled || order.flag) && !order.for_now;
                 if (!host.boot()) reply.error = "it does not start";
-                host.pacemaker = host.pacemaker || order.units.pacemaker;
+                if (order.units.pacemaker) world_.start_pacemaker(host);
+                if (order.units.qdevice) host.start_device();
+                break;
+            case Verb::settle:
+                if (!order.names.empty() && world_.copies() < copies_) reply.error = "web runs on fewer nodes";
                 break;
             case Verb::retire: host.disk = {}; break;
             case Verb::undo: undo(host, order); [[fallthrough]];
@@ -305,7 +345,8 @@ private:
         if (order.contents) write(host, *order.contents);
         if (was.running) host.boot();
         host.enabled = was.enabled;
-        host.pacemaker = was.pacemaker;
+        if (was.pacemaker) world_.start_pacemaker(host);
+        if (!was.arbiter.empty()) host.start_device();
     }
 
     World& world_;
@@ -313,6 +354,7 @@ private:
     Request request_;
     std::map<Host*, Host> before_;
     std::set<Host*> stirred_;
+    std::ptrdiff_t copies_ = 0;  // before the last stop
     std::chrono::milliseconds now_{0};
 };
 

@@ -14,6 +14,9 @@ namespace motet::change {
 using ctl::NodeIds;
 using Files = std::map<std::string, std::string>;  // contents by name
 
+// With a path behind it, the name of the fetched file that holds "USER GROUP MODE" of that one.
+inline constexpr const char* kAccessOf = "access to ";
+
 struct File {
     std::string path;                  // empty: there is none
     std::optional<Settings> settings;  // without those of uidgid.d
@@ -27,6 +30,12 @@ struct File {
 
 struct Unit {
     bool installed = false, enabled = false, active = false;
+};
+
+// What the Pacemaker of one node knows about fencing another.
+struct Fencers {
+    bool certain = false;  // a device can
+    Words possible = {};   // devices that do not run here, and tell their targets only when they are asked
 };
 
 // What a machine says of itself.
@@ -49,11 +58,16 @@ struct Seen {
     int health = -1;
     Words troubles;
 
-    Unit pacemaker, qdevice, sbd;
-    bool diskless_sbd = false;  // it runs, with the watchdog alone
+    Unit engine, pacemaker, qdevice, sbd;  // release 0.4 does not tell the first
+    bool diskless_sbd = false;             // it runs, with the watchdog alone
+    unsigned watchdog_s = 0;               // of an sbd without a disk that runs or is enabled
     bool has_cib = false, pacemaker_tools = false;
     Words resources;                          // that its CIB defines
     std::map<NodeId, std::string> cib_nodes;  // their names
+    // Only for a look with names.
+    bool has_primary = false;
+    std::map<std::string, Fencers> fencers;     // empty where no device is needed
+    std::map<std::string, std::string> device;  // the settings that corosync-qdevice runs with, below quorum.device
 
     bool reached() const { return problem.empty(); }
     // It has no configuration, or that of a new package.
@@ -81,7 +95,7 @@ struct Units {
 
 // Those behind `lock` are refused unless the same connection holds the lock.
 enum class Verb : std::uint8_t {
-    look,     // `flag`: with secrets; `text`: a file that is to be read as well
+    look,     // `flag`: with secrets; `text`: a file that is to be read as well; `names`: who can fence these
     report,   // the files of this node's part of a report
     events,   // one file, as motetctl --json events prints it
     lock,     // for the command in `text`, until the connection ends
@@ -93,10 +107,14 @@ enum class Verb : std::uint8_t {
     write,    // `contents`
     join,     // stops everything, puts other configurations and the CIB aside, writes `contents` and `files`
     reload,   // the ring of this node
-    stop,     // `units`; `flag`: disables them and all that needs the engine. The device is stopped alone, and for good
-    start,    // `units`; `flag`: enables them
+    // `units`; `flag`: disables them and all that needs the engine. The device is stopped alone, and disabled unless
+    // `for_now`. Pacemaker starts nothing more on the nodes with the ids in `names`
+    stop,
+    start,    // `units`; `flag`: enables them; `for_now`: disables them
     restart,  // the engine
-    settle,  // waits until Pacemaker is online; `flag`: and idle; `names` not empty: and runs what ran before its stop here
+    // Waits until Pacemaker is online; `flag`: and idle, and runs `resources`; `names` not empty: and runs what ran before
+    // its stop here
+    settle,
     retire,  // puts every configuration and the CIB aside, and deletes the key
     forget,  // Pacemaker forgets the nodes in `names`; answers with those that it has not seen stopped
     purge,   // deletes earlier keys
@@ -113,15 +131,19 @@ struct Order {
     std::string text = {};
     Words names = {};
     Files files = {};
+    Words resources = {};
+    bool for_now = false;
 };
 
 struct Reply {
-    // refused: the agent has answered with an error; older: its motetctl does not know the request
-    enum class Failure : std::uint8_t { none, refused, ssh, older, missing } failure = Failure::none;
+    // refused: the agent has answered with an error; older: its motetctl does not know the request;
+    // sudo: ssh is denied to a command that was started by sudo
+    enum class Failure : std::uint8_t { none, refused, ssh, older, missing, sudo } failure = Failure::none;
     std::string error = {};
     Seen seen = {};
     Words names = {};
     Files files = {};
+    Words resources = {};  // of a prediction: the instances and primaries that run now and would go on
 };
 
 class Agents {

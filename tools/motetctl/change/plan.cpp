@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/node_files.h"
 #include "tools/motetctl/change/services.h"
 #include "tools/motetctl/programs.h"
@@ -11,7 +12,7 @@ namespace {
 
 bool among(const Indexes& machines, Index one) { return std::ranges::count(machines, one) != 0; }
 
-// The reloads of create, apply, node and key. In each, the nodes that stay get their files, those that leave stop, the ring
+// The reloads of create, apply, node and key. In each, the nodes that leave stop, those that stay get their files, the ring
 // reloads, and those that come start. Up to there it can be taken back; Pacemaker and the deleting of keys come after.
 class Changes {
 public:
@@ -37,14 +38,12 @@ private:
     bool joins(const Node& node, const Settings& before, const Wanted& wanted) const;
     Cast cast(const Settings& before, const Wanted& wanted) const;
     bool refuse();
-    void propose();
-    void guard(const Cast& cast);
+    void guard(const Wanted& wanted, const Cast& cast);
     void count_votes(const Settings& before, const Wanted& wanted, const Cast& cast, Stage& stage);
     void write(const Wanted& wanted, const Cast& cast, Stage& stage);
     void start(const Wanted& wanted, const Cast& cast, Stage& stage);
     void reload(const Settings& before, const Wanted& wanted);
     void restart(const Cast& cast);
-    void stop_device(const Cast& cast);
     void bring_up(const Wanted& wanted, const Cast& cast);
     void clean_up();
 
@@ -117,44 +116,13 @@ bool Changes::refuse() {
     for (const Index machine : strangers) plan_.advice.push_back({machine, {"node", "reset"}});
     if (!plan_.refusal.empty()) return true;
     if (!refuse_unreached(survey_, needed, !creates_, plan_)) return false;
-    if (std::ranges::all_of(survey_.machines,
-                            [](const Machine& one) { return one.seen.reached() || one.failure == Reply::Failure::ssh; }))
-        propose();
+    plan_.lacks_ssh = std::ranges::all_of(survey_.machines, [](const Machine& one) {
+        return one.same_as || one.seen.reached() || one.failure == Reply::Failure::ssh;
+    });
     return true;
 }
 
-// The first reload by hand, from files beside those in force.
-void Changes::propose() {
-    using ctl::quoted;
-    const Wanted& wanted = course_[0];
-    const File& file = request_.text ? survey_.here().given : survey_.here().disk;
-    const Cast who = cast(before_, wanted);
-    Words& steps = plan_.manual_steps;
-    plan_.proposed = Contents{file.text, wanted.settings, wanted.key};
-    for (const Node& node : who.gone) {
-        plan_.proposed->comments.push_back(removal_comment(node));
-        steps.push_back("motetctl node reset --stop-members     # on " + survey_[survey_.machine_of(node)].called());
-    }
-    const bool with_key = !wanted.key.empty() && !file.inline_key;
-    for (const Node& node : wanted.settings.nodes()) {
-        const Index machine = survey_.machine_of(node);
-        const bool comes = among(who.named, machine);
-        if (comes && !creates_) steps.push_back("motetctl node reset     # on " + survey_[machine].called());
-        const bool lacks_key =
-            with_key && (comes || fingerprint_of(wanted.key) != survey_[survey_.reference].seen.key_in_force);
-        for (const std::string& path : lacks_key ? Words{file.key_path, file.path} : Words{file.path})
-            steps.push_back(machine == kHere ? "cp -p " + quoted(path + ".proposed") + " " + quoted(path)
-                                             : "scp -p " + quoted(path + ".proposed") + " " +
-                                                   ctl::scp_target(node.first_address(), path));
-    }
-    if (!creates_) steps.emplace_back("systemctl reload motet     # on one node of the ring");
-    for (const Index machine : who.named)
-        steps.push_back("systemctl enable motet && systemctl restart motet     # on " + survey_[machine].called());
-    steps.push_back("rm " + quoted(file.path + ".proposed") + (with_key ? " " + quoted(file.key_path + ".proposed") : ""));
-    if (course_.size() > 1) steps.emplace_back("# then this command again");
-}
-
-void Changes::guard(const Cast& cast) {
+void Changes::guard(const Wanted& wanted, const Cast& cast) {
     for (const Index machine : cast.leaving) {
         const Machine& one = survey_[machine];
         if (!survey_.is_member(machine)) continue;
@@ -178,6 +146,11 @@ void Changes::guard(const Cast& cast) {
         if (anywhere([](const Machine& other) { return other.seen.sbd.active; }) && !one.seen.sbd.enabled)
             plan_.dangers.push_back(
                 {Risk::allow_fencing, "the cluster is fenced by sbd, which is not enabled on " + one.called()});
+        std::string name = wanted.settings.node(cast.ids.at(machine)).value_or(Node()).name;
+        if (name.empty()) name = one.seen.host_name;
+        if (!creates_ && !can_be_fenced(name, survey_.sights(kHere)))
+            plan_.dangers.push_back(
+                {Risk::allow_fencing, "no device can fence " + name + "; add it to a fence device first"});
     }
 }
 
@@ -250,12 +223,15 @@ void Changes::start(const Wanted& wanted, const Cast& cast, Stage& stage) {
             plan_.notes.push_back("The CIB of " + survey_[machine].called() + " is kept in /var/lib/pacemaker/cib.old-*.");
         in_force_[machine] = wanted.settings;
     }
+    const bool boots =
+        creates_ || anywhere([](const Machine& one) { return one.seen.engine.enabled || !one.seen.engine.installed; });
     Indexes started;
     for (const Index machine : cast.named) {
         const Seen& seen = survey_[machine].seen;
         const Units units{.engine = true, .qdevice = device && seen.qdevice.installed};
         if (among(cast.joining, machine) || !seen.running || (units.qdevice && !seen.qdevice.active)) {
-            start.orders.emplace_back(machine, Order{.verb = Verb::start, .flag = true, .units = units});
+            start.orders.emplace_back(machine,
+                                      Order{.verb = Verb::start, .flag = boots, .units = units, .for_now = !boots});
             started.push_back(machine);
         }
         start.goal.with.insert(cast.ids.at(machine));
@@ -282,8 +258,9 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
         if (who.ids.contains(machine) && !among(who.joining, machine))
             plan_.refusal =
                 survey_[machine].called() + " would become another node; run the command on one that keeps its id";
-    guard(who);
+    guard(wanted, who);
     count_votes(before, wanted, who, stage);
+    guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
     key_ = fingerprint_of(wanted.key);
 
     Indexes only_leaving = who.leaving, only_coming = who.named;
@@ -296,8 +273,8 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
         step_for(reused, {.verb = Verb::stop, .units = {.engine = true}}, "Stopping " + survey_.names(reused)));
     if (!who.joining.empty() && !creates_)
         stage.steps.push_back(step_for({survey_.reference}, {.verb = Verb::fetch}, "Fetching the keys of other programs"));
-    write(wanted, who, stage);
 
+    // While the resources move no file has changed, so a start calls the removal off.
     Step stop = step_for(who.leaving, {.verb = Verb::stop, .units = {.engine = true}},
                          "Moving the resources off " + survey_.names(who.leaving) + " and stopping it",
                          "Stopped: " + survey_.names(who.leaving) + ".");
@@ -306,8 +283,11 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
         if (survey_.is_member(machine)) stop.goal.without.insert(survey_[machine].seen.id);
     if (!stop.goal.without.empty())
         stop.goal.watched = survey_.those(who.staying, [](const Machine& one) { return one.seen.running; });
+    stage.steps.push_back(stop);
+    if (!stop.emptied.empty()) stage.steps.push_back(await_resources(survey_, who.staying));
+    write(wanted, who, stage);
     const Step reload{.doing = "Reloading", .reload = who.staying};
-    stage.steps.insert(stage.steps.end(), {stop, reload});
+    stage.steps.push_back(reload);
     start(wanted, who, stage);
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});
@@ -318,19 +298,11 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
             {.steps = {step_for(only_leaving, {.verb = Verb::stop, .flag = true, .units = {.engine = true}},
                                 "Disabling " + survey_.names(only_leaving))}});
     retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
-    if (!before.get("quorum.device.model").empty() && wanted.settings.get("quorum.device.model").empty()) stop_device(who);
+    const Indexes with_device =
+        survey_.those(who.staying, [&](const Machine& one) { return one.seen.running || !has_arbiter(wanted.settings); });
+    if (!creates_ && &wanted == course_.data()) plan_device(survey_, with_device, before, wanted.settings, plan_);
     bring_up(wanted, who);
     restart(who);
-}
-
-// Without its settings the daemon fails again and again.
-void Changes::stop_device(const Cast& cast) {
-    const Indexes machines =
-        survey_.those(cast.staying, [](const Machine& one) { return one.seen.qdevice.active || one.seen.qdevice.enabled; });
-    if (machines.empty()) return;
-    plan_.stages.push_back(
-        {.steps = {step_for(machines, {.verb = Verb::stop, .units = {.qdevice = true}}, "Stopping the quorum device",
-                            "The quorum device is stopped and disabled: " + survey_.names(machines) + ".")}});
 }
 
 void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
@@ -341,7 +313,10 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
         return unit.installed && stopped && (creates_ ? unit.active || unit.enabled : managed);
     });
     const bool enable = anywhere([](const Machine& one) { return one.seen.pacemaker.enabled; });
-    if (!starting.empty()) plan_.stages.push_back({.steps = pacemaker_steps(survey_, starting, enable)});
+    if (!starting.empty()) {
+        plan_.stages.push_back({.steps = pacemaker_steps(survey_, starting, enable)});
+        for (auto& [machine, order] : plan_.stages.back().steps[0].orders) order.for_now = !enable && !creates_;
+    }
     for (const Index machine : cast.named) {
         const Machine& one = survey_[machine];
         if (managed && !one.seen.pacemaker.installed)
@@ -353,8 +328,8 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
     const bool pair = wanted.settings.nodes().size() == 2 && wanted.settings.get("quorum.device.model").empty();
     if (pair && &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()) &&
         anywhere([](const Machine& one) { return one.seen.diskless_sbd; }))
-        plan_.notes.emplace_back(
-            "sbd has no disk, and resets a node of a pair as soon as the other is gone; give the pair an arbiter.");
+        plan_.notes.emplace_back("sbd has no disk, and resets a node of a pair as soon as the other is gone; " +
+                                 arbiter_advice(survey_) + ".");
     if (wanted.settings.get("quorum.device.net.algorithm") == "ffsplit" && wanted.settings.nodes().size() % 2 != 0 &&
         &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()))
         plan_.notes.emplace_back(
@@ -466,6 +441,7 @@ void Changes::plan() {
     }
     for (const Wanted& wanted : course_) reload(&wanted == course_.data() ? before_ : (&wanted - 1)->settings, wanted);
     clean_up();
+    plan_.proposed = files_.whole(kHere, course_[0], comments_);
 }
 
 }  // namespace
@@ -474,6 +450,29 @@ Step step_for(const Indexes& machines, const Order& order, std::string doing, st
     Step step{std::move(doing), std::move(done)};
     for (const Index machine : machines) step.orders.emplace_back(machine, order);
     return step;
+}
+
+Expected expected_after(const Plan& plan, const Machine& machine) {
+    const Seen& seen = machine.seen;
+    Expected out{{seen.running, false, seen.pacemaker.active},
+                 {seen.engine.enabled, seen.qdevice.enabled, seen.pacemaker.enabled}};
+    const auto follow = [&out](const Order& order) {
+        if (order.verb == Verb::join) out = {};
+        if (order.verb == Verb::stop && order.units.engine) out.running = {};
+        if (order.verb != Verb::stop && order.verb != Verb::start) return;
+        const bool starts = order.verb == Verb::start;
+        for (const auto unit : {&Units::engine, &Units::qdevice, &Units::pacemaker}) {
+            if (!(order.units.*unit)) continue;
+            out.running.*unit = starts;
+            if (starts && (order.flag || order.for_now)) out.enabled.*unit = order.flag;
+        }
+        if (!starts && order.units.qdevice && !order.for_now) out.enabled.qdevice = false;
+    };
+    for (const Stage& stage : plan.stages)
+        for (const Step& step : stage.steps)
+            for (const auto& [target, order] : step.orders)
+                if (target == machine.index) follow(order);
+    return out;
 }
 
 Words pacemaker_names(const Survey& survey, const Indexes& machines) {
@@ -499,7 +498,9 @@ Plan plan_for(const Survey& survey, const Request& request) {
         plan_services(survey, request, plan);
     } else {
         const Settings before = creates ? Settings() : survey.settings();
-        const Result<std::vector<Wanted>> course = wanted_by(survey, request, before);
+        Result<std::vector<Wanted>> course = wanted_by(survey, request, before);
+        plan.continues = course && survey.assumed && course->size() > 1;
+        if (plan.continues) course->resize(1);
         if (course) Changes(survey, request, before, *course, plan).plan();
         if (!course) plan.refusal = course.error().text;
     }

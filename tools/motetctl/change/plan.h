@@ -35,7 +35,8 @@ struct Step {
     Goal goal = {};
     // Its orders stop Pacemaker on these nodes, so it is asked first whether their resources find another.
     Words emptied = {};
-    bool returns = false;  // they only restart
+    bool returns = false;            // they only restart
+    bool checks_prediction = false;  // its orders wait for the resources that were to go on after the last such stop
 };
 
 // If one of its steps fails, `undo` leads back to its beginning. Without that there is only the way on.
@@ -58,12 +59,16 @@ struct Plan {
 
     std::optional<Index> pacemaker;  // a member that can tell it to forget nodes
 
-    // Where ssh fails: the files to write beside those in force, and what to do with them.
+    bool lacks_ssh = false;  // nothing else is the reason of the refusal
+    // For an assumed survey the plan ends after its first reload, which has these files.
     std::optional<Contents> proposed;
-    Words manual_steps;
+    bool continues = false;
 };
 
 Plan plan_for(const Survey& survey, const Request& request);
+
+// What runs and is enabled on a machine when the plan has been carried out.
+Expected expected_after(const Plan& plan, const Machine& machine);
 
 // The same order for each.
 Step step_for(const Indexes& machines, const Order& order, std::string doing, std::string done = "");

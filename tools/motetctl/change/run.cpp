@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libs/base/assert.h"
+#include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
@@ -16,7 +17,7 @@ using List = Console::List;
 constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s;
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
-constexpr std::size_t kMarkedCommandMax = 250;  // bytes; health shows a line of 400
+constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
 constexpr int kCritical = 2;
 
 std::string line_of(const Words& words) {
@@ -30,7 +31,7 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
     if (!seen.reached()) return seen.problem;
     if (std::ranges::any_of(goal.without, [&](NodeId id) { return seen.ring.contains(id); }))
         return "the node is still in its ring";
-    if (goal.with.empty()) return "";
+    if (goal.with.empty() && !goal.device_votes) return "";
     const std::string trouble = seen.troubles.empty() ? "" : " (" + seen.troubles.back() + ")";
     if (!seen.running) return "Motet does not run; see systemctl status motet";
     Words missing;
@@ -39,7 +40,8 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
     if (!missing.empty())
         return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
     if (goal.quorate && !seen.quorate) return "it is not quorate";
-    if (goal.device_votes && !seen.device_votes) return "its quorum device does not vote";
+    if (goal.device_votes && !seen.device_votes)
+        return "its quorum device does not vote; see corosync-qdevice-tool -s there";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
         return "it is not well" + trouble;
     return "";
@@ -54,11 +56,11 @@ public:
 private:
     Verdict end(Kind kind, std::string error, const std::vector<Advice>& advice = {}) const;
     void show() const;
-    Verdict refuse_outright();
+    Verdict leave_to_hand();
     Status resources_move(const Step& step);
     Status await_takers(const Step& step);
     void predict();
-    std::optional<Verdict> get_permission();
+    std::optional<Verdict> get_permission(bool may_ask);
     bool has_work() const;
 
     Result<std::vector<Reply>> ask(const Step& step);
@@ -67,6 +69,7 @@ private:
     Status await(const Step& step);
     Status take(const Step& step);
     Status mark(bool finished, bool undone);
+    Status look_back();
     Verdict execute();
     void tell_rest();
 
@@ -77,6 +80,8 @@ private:
     Survey now_;
     Plan plan_;
     Files fetched_;
+    Words going_on_;  // by the last prediction
+    Words flaws_;     // that the command has not caused, or was allowed to
     Indexes marked_;
     bool quiet_ = false;
 };
@@ -101,17 +106,27 @@ void Run::show() const {
     }
 }
 
-Verdict Run::refuse_outright() {
-    if (plan_.proposed && request_.dry_run) {
-        console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
-    } else if (plan_.proposed) {
-        const auto written = ask(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
-        if (!written) return end(Kind::refused, plan_.refusal + "\n" + written.error().text);
-        console_.say(List::heading,
-                     "If the addresses are right, these steps need no ssh (the files can travel in any way):");
-        for (const std::string& line : plan_.manual_steps) console_.say(List::steps, line);
+// The same plan and the same refusals, as far as this node can tell.
+Verdict Run::leave_to_hand() {
+    const std::string why = plan_.refusal;
+    const Survey assumed = assume_reached(survey_, request_);
+    plan_ = plan_for(assumed, request_);
+    if (!plan_.refusal.empty()) return end(Kind::refused, why + "\n" + plan_.refusal);
+    predict();
+    if (std::optional<Verdict> refusal = get_permission(false)) {
+        refusal->error = why + "\n" + refusal->error;
+        return *refusal;
     }
-    return end(Kind::refused, plan_.refusal, plan_.advice);
+    if (request_.dry_run) {
+        console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
+        return end(Kind::refused, why);
+    }
+    Status good = take(step_for({kHere}, {.verb = Verb::fetch}, "Reading"));
+    if (good) good = take(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
+    if (!good) return end(Kind::refused, why + "\n" + good.error().text);
+    console_.say(List::heading, "If the addresses are right, these steps need no ssh (the files can travel in any way):");
+    for (const std::string& line : steps_by_hand(assumed, request_, plan_, fetched_)) console_.say(List::steps, line);
+    return end(Kind::refused, why);
 }
 
 // A node that is about to stop is asked itself if it can be: the others may have left in an earlier stage.
@@ -124,6 +139,7 @@ Status Run::resources_move(const Step& step) {
     const auto replies =
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
     if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
+    going_on_ = replies->at(0).resources;
     if (replies->at(0).names.empty()) return Done{};
     return Error{"without " + joined(step.emptied) + " these resources " + (step.returns ? "" : "are not managed or ") +
                  "can run on no other node: " + joined(replies->at(0).names)};
@@ -152,7 +168,7 @@ void Run::predict() {
         }
 }
 
-std::optional<Verdict> Run::get_permission() {
+std::optional<Verdict> Run::get_permission(bool may_ask) {
     Words refused, asked;
     std::vector<Advice> advice;
     Request allowing = request_;
@@ -167,9 +183,8 @@ std::optional<Verdict> Run::get_permission() {
         allowing.allowed.insert(danger.risk);
         if (danger.instead && advice.empty()) advice.push_back(*danger.instead);
     }
-    const std::optional<bool> answer = asked.empty() || !only_stops || request_.dry_run
-                                           ? std::nullopt
-                                           : console_.confirm(joined(asked, "\n") + ".\nGo on?");
+    const std::optional<bool> answer =
+        asked.empty() || !only_stops || !may_ask ? std::nullopt : console_.confirm(joined(asked, "\n") + ".\nGo on?");
     if (answer == false) return end(Kind::refused, "not confirmed");
     if (answer == true) request_ = allowing;
     if (answer == true || refused.empty()) return std::nullopt;
@@ -198,6 +213,8 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
         MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
         calls.push_back({survey_[machine].host.value_or(""), order});
         if (order.verb == Verb::join) calls.back().order.files = fetched_;
+        if (step.checks_prediction) calls.back().order.resources = going_on_;
+        if (order.verb == Verb::settle && request_.allows(Risk::drop_resources)) calls.back().order.names.clear();
     }
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
@@ -265,6 +282,8 @@ Status Run::await(const Step& step) {
 }
 
 Status Run::take(const Step& step) {
+    if (step.checks_prediction && (request_.allows(Risk::drop_resources) || request_.allows(Risk::lose_quorum)))
+        return Done{};
     if (Status good = await_takers(step); !good) return good;
     const auto replies = ask(step);
     if (!replies) return replies.error();
@@ -293,7 +312,8 @@ Status Run::mark(bool finished, bool undone) {
     const std::string own =
         "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
         survey_[kHere].called() +
-        " has not finished; unless it still runs, run it there again, or remove that node if it is lost" + identity;
+        " has not finished; unless it still runs, run it there again, or remove that node if it is lost" +
+        (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") + identity;
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
     std::string earlier;
     for (const Index machine : marked_)
@@ -309,6 +329,32 @@ Status Run::mark(bool finished, bool undone) {
     }
     const auto replies = ask(step);
     return replies ? Status(Done{}) : replies.error();
+}
+
+// That an old node cannot be fenced is not the doing of a command, and is only named.
+Status Run::look_back() {
+    const Indexes own =
+        survey_.those(plan_.nodes, [&](const Machine& one) { return std::ranges::count(marked_, one.index) != 0; });
+    now_.look(agents_, plan_.nodes, "Looking at the nodes");
+    for (const Index machine : own) now_.machines[machine].ours = true;
+    now_.examine(agents_, request_);
+    Words errors;
+    for (const Index machine : own) {
+        const Machine &was = survey_[machine], &is = now_[machine];
+        if (!is.seen.reached()) {
+            errors.push_back(is.called() + ": " + is.seen.problem);
+            continue;
+        }
+        Expected expected = expected_after(plan_, was);
+        if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
+        for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
+            const bool borne = flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing));
+            (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
+        }
+        if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))
+            errors.push_back(is.called() + ": something has started it again; see journalctl -u corosync");
+    }
+    return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }
 
 Verdict Run::execute() {
@@ -338,8 +384,8 @@ Verdict Run::execute() {
         if (&stage == plan_.stages.data() && mark(false, true)) return end(Kind::undone, good.error().text);
         return end(Kind::unfinished, good.error().text + "\nThe last step was taken back.", again);
     }
-    now_.look(agents_, plan_.nodes, "Looking at the nodes");
-    Status unmarked = mark(true, false);
+    Status unmarked = look_back();
+    if (unmarked) unmarked = mark(true, false);
     if (unmarked) unmarked = take(plan_.last);
     return unmarked ? end(Kind::done, "") : end(Kind::unfinished, unmarked.error().text, again);
 }
@@ -378,6 +424,7 @@ void Run::tell_rest() {
         else if (acted && is_unwell(one) && !seen.troubles.empty())
             console_.say(List::notes, "Health of " + one.called() + ": " + seen.troubles[0]);
     }
+    for (const std::string& line : flaws_) console_.say(List::notes, "Health of " + line);
     for (const std::string& line : plan_.missed) console_.say(List::missed, line);
     for (const std::string& line : plan_.notes) console_.say(List::notes, line);
 }
@@ -392,10 +439,11 @@ Verdict Run::go() {
         plan_ = plan_for(survey_, request_);
     }
     show();
-    if (!plan_.refusal.empty()) return refuse_outright();
+    if (plan_.lacks_ssh) return leave_to_hand();
+    if (!plan_.refusal.empty()) return end(Kind::refused, plan_.refusal, plan_.advice);
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
     predict();
-    if (const std::optional<Verdict> refusal = get_permission()) return *refusal;
+    if (const std::optional<Verdict> refusal = get_permission(!request_.dry_run)) return *refusal;
     marked_ = survey_.those(survey_.all(), [&](const Machine& one) {
         const auto joins = [&](const auto& check) { return check.first == one.index; };
         return one.locked && one.seen.reached() && (one.ours || std::ranges::any_of(plan_.checks.orders, joins));
@@ -413,6 +461,7 @@ Verdict Run::go() {
 Verdict carry_out(Agents& agents, Console& console, Request request) {
     Result<Survey> survey = Survey::take(agents, request);
     if (!survey) return {Kind::refused, survey.error().text};
+    survey->examine(agents, request);
     return Run(agents, console, std::move(request), std::move(*survey)).go();
 }
 

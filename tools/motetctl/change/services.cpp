@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tools/motetctl/change/device.h"
+
 namespace motet::change {
 namespace {
 
@@ -23,8 +25,10 @@ void append(std::vector<Step>& steps, const std::vector<Step>& more) {
 std::vector<Step> stop_steps(const Survey& survey, const Indexes& machines) {
     const Indexes managed = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker.active; });
     const Indexes running = survey.those(machines, [](const Machine& one) { return one.seen.running; });
-    return {step_for(managed, {.verb = Verb::stop, .units = kPacemaker}, "Stopping the resources and Pacemaker",
-                     "Pacemaker is stopped: " + survey.names(managed) + "."),
+    Words ids;
+    for (const Index machine : managed) ids.push_back(std::to_string(survey[machine].seen.id));
+    return {step_for(managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids},
+                     "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + "."),
             step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
                      "Stopped: " + survey.names(running) + ".")};
 }
@@ -137,8 +141,9 @@ void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
         plan.advice.push_back({kHere, {"cluster", "restart"}});
         return;
     }
-    const Indexes managed =
-        survey.those(present, [](const Machine& one) { return may_run_pacemaker(one) && !one.seen.pacemaker.active; });
+    const Indexes managed = survey.those(present, [](const Machine& one) {
+        return may_run_pacemaker(one) && (!one.seen.pacemaker.active || !one.seen.unfinished.empty());
+    });
     const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.usable(); });
     const Indexes active = survey.those(present, [](const Machine& one) { return one.seen.pacemaker.active; });
     const Indexes stopped = survey.those(present, [](const Machine& one) { return !one.seen.running; });
@@ -154,6 +159,7 @@ void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
                                     " comes last",
                                 Advice{kHere, {"cluster", "restart"}}});
     plan.stages.push_back({.steps = start_steps(survey, nodes, false, managed)});
+    plan_device(survey, present, survey.settings(), survey.settings(), plan);
 }
 
 void plan_reset(const Survey& survey, Plan& plan) {
@@ -199,7 +205,23 @@ bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ri
                         (survey[index].seen.reached() ? "ssh leads to another machine than the one in the ring"
                                                       : survey[index].seen.problem));
     if (!missing.empty()) plan.refusal = joined(lines, "\n");
+    if (const Indexes denied =
+            survey.those(missing, [](const Machine& one) { return one.failure == Reply::Failure::sudo; });
+        !denied.empty())
+        plan.refusal =
+            "under sudo, ssh to " + survey.names(denied) +
+            " is denied; type the command without sudo, or after \"sudo su -\" to get steps for a site without ssh";
     return !missing.empty();
+}
+
+Step await_resources(const Survey& survey, const Indexes& staying) {
+    Indexes able = survey.those(staying, [&](const Machine& one) {
+        return survey.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
+    });
+    able.resize(std::min<std::size_t>(able.size(), 1));
+    Step step = step_for(able, {.verb = Verb::settle, .flag = true}, "Waiting for the resources");
+    step.checks_prediction = true;
+    return step;
 }
 
 std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable) {
@@ -219,7 +241,8 @@ bool go_one_by_one(const std::vector<Restarting>& nodes) {
 }
 
 // Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
-// without Pacemaker, which can take resources afterwards.
+// without Pacemaker, which can take resources afterwards. Primaries come last: they move once, and only when the replicas
+// are back.
 void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan) {
     Indexes all;
     NodeIds ring;
@@ -255,7 +278,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
     std::ranges::stable_sort(order, {}, [&](const Restarting& node) {
-        return std::pair(node.member, survey[node.machine].seen.pacemaker.active);
+        return std::tuple(node.member, survey[node.machine].seen.pacemaker.active, survey[node.machine].seen.has_primary);
     });
     // A restart that has failed leaves its node without Pacemaker.
     std::optional<Advice> start;
@@ -289,7 +312,10 @@ void plan_services(const Survey& survey, const Request& request, Plan& plan) {
     } else if (request.action == Action::start) {
         plan_start(survey, present, plan);
     } else if (request.action == Action::restart) {
-        if (!refuse_other_files(survey, present, plan)) plan_restarts(survey, request, nodes_of(survey, present), plan);
+        if (refuse_other_files(survey, present, plan)) return;
+        const Indexes running = survey.those(present, [](const Machine& one) { return one.seen.running; });
+        plan_device(survey, running, survey.settings(), survey.settings(), plan);
+        plan_restarts(survey, request, nodes_of(survey, present), plan);
     } else {
         if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
             plan.dangers.push_back(
@@ -316,7 +342,8 @@ void guard_pair_under_sbd(const Survey& survey, Plan& plan) {
     if (std::ranges::any_of(survey.machines, distrusts) && std::ranges::any_of(plan.stages, stops_one))
         plan.dangers.push_back({Risk::allow_fencing,
                                 "sbd has no disk, and would reset the node of this pair that keeps running; run motetctl "
-                                "cluster stop first, or give the pair an arbiter"});
+                                "cluster stop first, or " +
+                                    arbiter_advice(survey)});
 }
 
 // Whichever node stops, Pacemaker may move a file system to or from the one that holds it.

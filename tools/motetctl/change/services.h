@@ -33,6 +33,9 @@ bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ri
 // not finished.
 bool keeps_pacemaker(const Machine& one);
 
+// One of them sees that the resources of a node that has stopped run elsewhere.
+Step await_resources(const Survey& survey, const Indexes& staying);
+
 // Starts Pacemaker there and sees it online.
 std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable);
 

@@ -155,6 +155,35 @@ void Survey::look(Agents& agents, const Indexes& which, const std::string& waiti
     }
 }
 
+void Survey::examine(Agents& agents, const Request& request) {
+    std::set<std::string> names;
+    for (const config::NewNode& node : request.coming) names.insert(node.name);
+    for (const Machine& one : machines) {
+        names.insert(one.node.name.empty() ? one.seen.host_name : one.node.name);
+        if (one.seen.cib_nodes.contains(one.seen.id)) names.insert(one.seen.cib_nodes.at(one.seen.id));
+    }
+    names.erase("");
+    const Indexes asked = those(all(), [](const Machine& one) {
+        return one.seen.reached() && one.ours && (one.seen.pacemaker.active || has_arbiter(one.seen.loaded));
+    });
+    std::vector<Agents::Call> calls;
+    for (const Index index : asked)
+        calls.push_back({machines[index].host.value_or(""), {.names = {names.begin(), names.end()}}});
+    const std::vector<Reply> replies = agents.ask(calls, "Asking Pacemaker and the quorum device");
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+        machines[asked[i]].seen.fencers = replies[i].seen.fencers;
+        machines[asked[i]].seen.device = replies[i].seen.device;
+        machines[asked[i]].seen.has_primary = replies[i].seen.has_primary;
+    }
+}
+
+Sights Survey::sights(Index with) const {
+    Sights out;
+    for (const Index index : all())
+        if (index == with || machines[index].usable()) out.push_back(&machines[index].seen);
+    return out;
+}
+
 std::vector<Reply> Survey::ask_each(Agents& agents, Verb verb, const std::string& waiting) const {
     const auto is_asked = [](const Machine& one) { return one.host && !one.stranger(); };
     std::vector<Agents::Call> calls;

@@ -4,6 +4,7 @@
 
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/change/request.h"
+#include "tools/motetctl/change/soundness.h"
 
 namespace motet::change {
 
@@ -35,6 +36,7 @@ public:
     std::vector<Machine> machines;
     // Whose configuration is the cluster's: a quorate node, else that with the highest version.
     Index reference = kHere;
+    bool assumed = false;  // some machines were not seen; see by_hand.h
 
     const Machine& operator[](Index index) const { return machines.at(index); }
     const Seen& here() const { return machines.at(kHere).seen; }
@@ -53,6 +55,10 @@ public:
     std::string names(const Indexes& which) const;
 
     void look(Agents& agents, const Indexes& which, const std::string& waiting);
+    // Adds what takes longer to learn: who can be fenced, where primaries run, and which arbiter is asked.
+    void examine(Agents& agents, const Request& request);
+    // The nodes of the cluster whose word on fencing counts, and this one.
+    Sights sights(Index with) const;
     // A reply for each of all(), without touching the machines of other clusters.
     std::vector<Reply> ask_each(Agents& agents, Verb verb, const std::string& waiting) const;
 

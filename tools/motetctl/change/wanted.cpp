@@ -270,7 +270,15 @@ const File& source_of(const Survey& survey, const Request& request) {
 }
 
 Result<std::vector<Wanted>> wanted_by(const Survey& survey, const Request& request, const Settings& before) {
-    return Course(survey, request, before).run();
+    Result<std::vector<Wanted>> course = Course(survey, request, before).run();
+    if (!course ||
+        std::ranges::none_of(survey.machines, [](const Machine& one) { return one.ours && one.seen.sbd.active; }))
+        return course;
+    // sbd does not notice that the key is deleted, and would go on distrusting a node that is alone.
+    for (Wanted& wanted : *course)
+        if (before.get("quorum.two_node") == "1" && wanted.settings.get("quorum.two_node").empty())
+            wanted.settings.set("quorum.two_node", "0");
+    return course;
 }
 
 std::vector<Node> leaving_between(const Survey& survey, const Settings& before, const Wanted& after) {

@@ -24,6 +24,7 @@
 #include "tools/motetctl/remote/messages.h"
 #include "tools/motetctl/remote/own_files.h"
 #include "tools/motetctl/remote/pacemaker.h"
+#include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl {
@@ -33,6 +34,7 @@ using namespace change;
 
 constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
 constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
+constexpr std::chrono::seconds kExamineLimit{20};
 constexpr const char* kMark = "/change.unfinished";
 
 Status reload_ring(const Invocation& invocation) {
@@ -59,6 +61,12 @@ File read_at_rest(const std::string& text, const std::string& path, bool as_pair
     const std::string word = node_at_rest();
     const std::optional<Node> named = file.settings && !word.empty() ? file.settings->node_called(word) : std::nullopt;
     return named ? read_configuration(text, path, named->id, as_pair) : file;
+}
+
+bool lacks_certificates(const Seen& seen) {
+    std::error_code ignored;
+    return seen.disk.settings && seen.disk.settings->get("quorum.device.net.tls") != "off" &&
+           !std::filesystem::exists(kCertificates, ignored);
 }
 
 class Agent {
@@ -151,7 +159,10 @@ Status Agent::look(Seen& seen) {
             for (Settings* settings : {&seen.loaded, &seen.in_force}) settings->set(key, seen.disk.settings->get(key));
     if (const Result<std::string> mark = read_file(state_dir_ + kMark)) seen.unfinished = *mark;
     pacemaker::look(seen);
+    seen.engine = unit_state(kEngineUnit);
     seen.qdevice = unit_state(kDeviceUnit);
+    if (!good && geteuid() != 0)
+        return Error{good.error().text + " A change needs root, or a user whom sudo lets run motetctl without a password."};
     return good;
 }
 
@@ -219,14 +230,14 @@ Status Agent::write(const Order& order, const Seen& seen) {
 
 void Agent::remember_units(const Seen& seen) {
     if (!units_.empty()) return;
-    units_.emplace_back(kEngineUnit, Unit{true, unit_state(kEngineUnit).enabled, seen.running});
+    units_.emplace_back(kEngineUnit, Unit{true, seen.engine.enabled, seen.running});
     for (const std::string& unit : units_needing_engine()) units_.emplace_back(unit, unit_state(unit));
 }
 
 // Disabled first, so that a machine which boots half way stays quiet.
 Status Agent::stop(const Order& order, const Seen& seen) {
     if (order.units.qdevice) {
-        const Status disabled = systemctl("disable", kDeviceUnit);
+        const Status disabled = order.for_now ? Done{} : systemctl("disable", kDeviceUnit);
         return disabled ? systemctl("stop", kDeviceUnit) : disabled;
     }
     remember_units(seen);
@@ -234,11 +245,13 @@ Status Agent::stop(const Order& order, const Seen& seen) {
         if (Status good = order.flag ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
     if (order.units.engine) return systemctl("stop", kEngineUnit);
     if (const Result<Words> active = pacemaker::active()) resources_ = *active;
+    if (order.names.size() > 1) pacemaker::stand_by(order.names);
     return systemctl("stop", kPacemakerUnit);
 }
 
 Status Agent::start(const Order& order, const Seen& seen) {
     if (order.units.engine) remember_units(seen);
+    if (order.units.pacemaker && seen.pacemaker.active) pacemaker::end_standby();
     Status good = Done{};
     for (const auto& [wanted, unit] : {std::pair(order.units.engine, kEngineUnit),
                                        {order.units.qdevice, kDeviceUnit},
@@ -246,8 +259,12 @@ Status Agent::start(const Order& order, const Seen& seen) {
         // A node that boots into the cluster needs its device's vote then, too.
         const bool enable =
             order.flag || (wanted && std::string_view(unit) == kDeviceUnit && unit_state(kEngineUnit).enabled);
-        if (good && wanted && enable) good = systemctl("enable", unit);
-        if (good && wanted) good = systemctl("start", unit);
+        if (!good || !wanted) continue;
+        if (enable || order.for_now) good = systemctl(order.for_now ? "disable" : "enable", unit);
+        if (std::string_view(unit) == kDeviceUnit) (void)systemctl("reset-failed", unit);  // of its limit of starts
+        if (good) good = systemctl("start", unit);
+        if (!good && std::string_view(unit) == kDeviceUnit && lacks_certificates(seen))
+            good = Error{"corosync-qdevice does not start without certificates; see corosync-qdevice-net-certutil(8)"};
     }
     for (const std::string& unit : order.units.others ? units_needing_engine() : Words()) {
         if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd")
@@ -281,9 +298,9 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
     };
     switch (order.verb) {
         case Verb::lock: return lock(order.text);
-        case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag));
+        case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag, reply.resources));
         case Verb::forget: return answer(pacemaker::forget(order.names));
-        case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? Words() : resources_);
+        case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? order.resources : resources_);
         case Verb::reload: return reload_ring(invocation_);
         case Verb::fetch: reply.files = companion_files(); return Done{};
         case Verb::commit:
@@ -314,6 +331,8 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
             seen.given =
                 read_configuration(order.text, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
                                    seen.loaded.nodes().size() == 2);
+        if (!order.names.empty()) examine(seen, order.names, kExamineLimit);
+        seen.has_primary = !order.names.empty() && seen.pacemaker.active && pacemaker::runs_primary(seen.id);
         const bool secrets = order.flag && lock_;
         if (secrets) known_text_ = text_;
         for (File* file : {&seen.disk, &seen.given})

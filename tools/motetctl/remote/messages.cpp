@@ -43,10 +43,16 @@ struct Fields {
         if (reading && json.contains(name)) value.emplace();
         if (value) (*this)(name, *value);
     }
-    void operator()(const char* name, Files& files) {
+    template <class T>
+    void operator()(const char* name, std::map<std::string, T>& values) {
         if (!json.contains(name)) json[name] = Json::object();
-        for (const auto& item : json[name].items()) files[item.key()];
-        for (auto& [key, contents] : files) Fields{json[name], reading}(key.c_str(), contents);
+        for (const auto& item : json[name].items()) values[item.key()];
+        for (auto& [key, value] : values) Fields{json[name], reading}(key.c_str(), value);
+    }
+    void operator()(const char* name, Fencers& fencers) {
+        Fields in{json[name], reading};
+        in.plain("certain", fencers.certain);
+        in.plain("possible", fencers.possible);
     }
     void operator()(const char* name, Unit& unit) {
         Fields in{json[name], reading};
@@ -86,6 +92,8 @@ struct Fields {
         plain("others", order.units.others);
         plain("node", order.node);
         plain("names", order.names);
+        plain("resources", order.resources);
+        plain("for_now", order.for_now);
         (*this)("contents", order.contents);
         (*this)("text", order.text);
         (*this)("files", order.files);
@@ -107,6 +115,7 @@ struct Fields {
                                          {"device", &seen.device_votes},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
+                                         {"primary", &seen.has_primary},
                                          {"diskless_sbd", &seen.diskless_sbd},
                                          {"pacemaker_tools", &seen.pacemaker_tools}})
             plain(name, *flag);
@@ -122,6 +131,10 @@ struct Fields {
         (*this)("in_force", seen.in_force);
         if (reading) seen.loaded = seen.in_force;
         if (!reading || json.contains("loaded")) (*this)("loaded", seen.loaded);
+        plain("watchdog_s", seen.watchdog_s);
+        plain("device_settings", seen.device);
+        (*this)("fencers", seen.fencers);
+        (*this)("engine_unit", seen.engine);
         (*this)("pacemaker_unit", seen.pacemaker);
         (*this)("qdevice_unit", seen.qdevice);
         (*this)("sbd_unit", seen.sbd);
@@ -129,6 +142,7 @@ struct Fields {
     void reply(Reply& reply) {
         if (reading || !reply.error.empty()) plain("error", reply.error);
         plain("names", reply.names);
+        plain("going_on", reply.resources);
         (*this)("files", reply.files);
         seen(reply.seen);
     }

@@ -20,12 +20,11 @@ namespace {
 
 namespace fs = std::filesystem;
 using change::File;
+using change::kAccessOf;
 using change::Settings;
 
 constexpr const char* kPacemakerKey = "/etc/pacemaker/authkey";
-constexpr std::string_view kCertificates = "/etc/corosync/qdevice/net/nssdb";
-constexpr const char* kAccessOf = "access to ";  // and a path: the companion that says who may read that one
-constexpr int kEditRounds = 3;                   // one edit may change defaults, which the next writes out
+constexpr int kEditRounds = 3;  // one edit may change defaults, which the next writes out
 
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 Error failure(const std::string& path) { return Error{path + ": " + std::strerror(errno)}; }

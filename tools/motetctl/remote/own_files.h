@@ -8,6 +8,8 @@
 
 namespace motet::ctl {
 
+inline constexpr std::string_view kCertificates = "/etc/corosync/qdevice/net/nssdb";
+
 // What `text` says if it stands at `path`. `was_pair`: a two_node that is left beside other nodes can be mended.
 change::File read_configuration(const std::string& text, const std::string& path, NodeId node, bool was_pair);
 

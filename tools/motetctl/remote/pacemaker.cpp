@@ -3,11 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
 #include <thread>
 
 #include "tools/motetctl/files.h"
-#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/fencing.h"
+#include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl::pacemaker {
@@ -16,33 +16,15 @@ namespace {
 using namespace std::chrono_literals;
 using change::Words;
 
-constexpr std::chrono::seconds kToolLimit = 60s, kOnlineLimit = 180s, kIdleLimit = 1800s, kReturnLimit = 60s;
+constexpr std::chrono::seconds kOnlineLimit = 180s, kIdleLimit = 1800s, kReturnLimit = 60s, kBriefLimit = 10s;
 constexpr int kRemovalsMax = 10;
 constexpr std::size_t kCibMax = std::size_t{32} << 20;
 
-// Pacemaker writes its XML in one way: a blank behind the name, double quotes, and ">" escaped in values.
-std::vector<std::string_view> tags(std::string_view xml, const std::string& name) {
-    std::vector<std::string_view> out;
-    for (std::size_t at = 0; (at = xml.find("<" + name + " ", at)) != std::string_view::npos; ++at)
-        out.push_back(xml.substr(at, xml.find('>', at) - at));
-    return out;
-}
-
-std::string attribute(std::string_view tag, const std::string& name) {
-    const std::size_t at = tag.find(" " + name + "=\"");
-    if (at == std::string_view::npos) return "";
-    tag.remove_prefix(at + name.size() + 3);
-    return std::string(tag.substr(0, tag.find('"')));
-}
-
-Result<std::string> tool(Words words, std::chrono::seconds limit = kToolLimit) {
-    const std::string name = words[0];
-    words[0] = "/usr/sbin/" + name;
-    const Outcome done = run_one({words}, limit);
-    return done.status == 0 ? Result<std::string>(done.output) : Error{name + ": " + done.complaint()};
-}
-
 Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
+
+bool is_promoted(std::string_view tag) {
+    return attribute(tag, "role") == "Promoted" || attribute(tag, "role") == "Master";
+}
 
 // A name for each instance that runs, and another for each that is promoted. Fence devices are often banned from a node,
 // and fence without running.
@@ -53,10 +35,9 @@ Words active_in(std::string_view xml, bool managed_only = false) {
         if (attribute(tag, "resource_agent").starts_with("stonith:") ||
             (managed_only && attribute(tag, "managed") == "false"))
             continue;
-        const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':')),
-                          role = attribute(tag, "role");
+        const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':'));
         out.push_back(id);
-        if (role == "Promoted" || role == "Master") out.push_back("the primary of " + id);
+        if (is_promoted(tag)) out.push_back("the primary of " + id);
     }
     return out;
 }
@@ -85,17 +66,6 @@ bool is_online() {
            xml->find("<current_dc present=\"true\"") != std::string::npos;
 }
 
-bool sbd_has_disk() {
-    const std::string name = "SBD_DEVICE=";
-    for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
-        const Result<std::string> text = read_file(path);
-        std::istringstream lines(text ? *text : "");
-        for (std::string line; std::getline(lines >> std::ws, line);)
-            if (line.starts_with(name) && line.find('/') != std::string::npos) return true;
-    }
-    return false;
-}
-
 // By the controller's own list, "ID NAME STATE" a line. The answer also shows that it has read what it was sent before.
 Result<bool> controller_knows(const std::string& node) {
     const Result<std::string> list = tool({"crm_node", "--list"});
@@ -117,12 +87,17 @@ Status remove_node(const std::string& node) {
 
 }  // namespace
 
+Result<std::string> stored_cib() { return read_file(std::string(kCibFolder) + "/cib.xml", kCibMax); }
+
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
-    seen.sbd = unit_state("sbd");
-    seen.diskless_sbd = seen.sbd.active && !sbd_has_disk();
+    look_at_sbd(seen);
     seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
-    const Result<std::string> cib = read_file(std::string(kCibFolder) + "/cib.xml", kCibMax);
+    look_at_cib(seen);
+}
+
+void look_at_cib(change::Seen& seen) {
+    const Result<std::string> cib = stored_cib();
     seen.has_cib = static_cast<bool>(cib);
     if (!cib) return;
     for (const char* kind : {"primitive", "bundle"})
@@ -132,13 +107,22 @@ void look(change::Seen& seen) {
             seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
 }
 
+bool runs_primary(NodeId node) {
+    const Result<std::string> xml = tool({"crm_mon", "--output-as=xml"}, kBriefLimit);
+    return xml && std::ranges::any_of(tags(*xml, "resource"), [&](std::string_view tag) {
+               const std::string_view rest =
+                   std::string_view(*xml).substr(static_cast<std::size_t>(tag.data() - xml->data()) + tag.size());
+               return is_promoted(tag) && attribute(rest, "id") == std::to_string(node);
+           });
+}
+
 Result<Words> active() {
     const Result<std::string> xml = status();
     return xml ? Result<Words>(active_in(*xml)) : xml.error();
 }
 
 // In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
-Result<Words> stranded(const Words& nodes, bool return_soon) {
+Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     const Scratch scratch;
     if (scratch.path().empty()) return Error{"no temporary folder can be made"};
     const std::string outcome = scratch.path() + "/cib.xml";
@@ -147,7 +131,31 @@ Result<Words> stranded(const Words& nodes, bool return_soon) {
     const Result<std::string> before = tool(words);
     const Result<std::string> after = before ? tool({"crm_simulate", "--xml-file=" + outcome, "--output-as=xml"}) : before;
     if (!after) return after.error();
-    return lost(active_in(before->substr(0, before->find("</cluster_status>")), return_soon), active_in(*after), false);
+    const Words now = active_in(before->substr(0, before->find("</cluster_status>")), return_soon),
+                then = active_in(*after);
+    for (const std::string& name : then)
+        if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
+    return lost(now, then, false);
+}
+
+// In one update, and in the status, which ends with the cluster. If that fails the nodes still stop in order.
+void stand_by(const Words& ids) {
+    std::string xml = "<status>";
+    for (const std::string& word : ids) {
+        const std::string id = std::to_string(std::strtoul(word.c_str(), nullptr, 10));
+        for (const char* part :
+             {"<node_state id='", "'><transient_attributes id='", "'><instance_attributes id='motetctl-stop-",
+              "' score='INFINITY'><nvpair name='standby' value='on' id='motetctl-standby-"})
+            xml.append(part).append(id);
+        xml += "'/></instance_attributes></transient_attributes></node_state>";
+    }
+    (void)tool({"cibadmin", "--modify", "--scope=status", "--xml-text=" + xml + "</status>"}, kBriefLimit);
+}
+
+void end_standby() {
+    (void)tool(
+        {"cibadmin", "--delete-all", "--force", "--xpath=//status//instance_attributes[starts-with(@id,'motetctl-stop-')]"},
+        kBriefLimit);
 }
 
 Status settle(bool idle, const Words& resources) {

@@ -7,11 +7,19 @@ namespace motet::ctl::pacemaker {
 
 inline constexpr const char* kCibFolder = "/var/lib/pacemaker/cib";
 
+Result<std::string> stored_cib();
 void look(change::Seen& seen);
+// The part of that which runs no program.
+void look_at_cib(change::Seen& seen);
+bool runs_primary(NodeId node);
 // The instances and primaries that run in the cluster, without fence devices.
 Result<change::Words> active();
 // Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
-Result<change::Words> stranded(const change::Words& nodes, bool return_soon);
+Result<change::Words> stranded(const change::Words& nodes, bool return_soon, change::Words& going_on);
+// For nodes that stop together: the last to ask for its shutdown would get the resources of the others.
+void stand_by(const change::Words& ids);
+// After such a stop was interrupted.
+void end_standby();
 // Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.
 Status settle(bool idle, const change::Words& resources);
 // The nodes that are kept, as they may still run resources.

@@ -1,6 +1,7 @@
 #include "tools/motetctl/remote/sessions.h"
 
 #include <poll.h>
+#include <pwd.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -35,15 +36,25 @@ bool could_prompt(const std::string& error) {
     return error.find("Permission denied") != std::string::npos || error.find("Host key verification") != std::string::npos;
 }
 
+// Who has started this command by sudo; else null.
+const passwd* sudo_user() {
+    const char* const name = geteuid() == 0 ? secure_getenv("SUDO_USER") : nullptr;
+    const passwd* const user = name == nullptr ? nullptr : getpwnam(name);
+    return user != nullptr && user->pw_uid != 0 ? user : nullptr;
+}
+
 }  // namespace
 
 std::chrono::milliseconds Sessions::now() {
     return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-void Sessions::open(const std::string& host, bool may_prompt) {
+void Sessions::open(const std::string& host, Login login) {
     Session& session = sessions_[host] = Session();
-    Program program = over_ssh(host, lasting_ ? "agent session" : "agent", may_prompt);
+    Program program = over_ssh(host, lasting_ ? "agent session" : "agent", login == Login::with_prompt);
+    if (const passwd* user = login == Login::as_sudo_user ? sudo_user() : nullptr)
+        program.words.insert(program.words.begin(), {"setpriv", "--reuid=" + std::to_string(user->pw_uid),
+                                                     "--regid=" + std::to_string(user->pw_gid), "--init-groups"});
     if (host.empty()) program = {{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "agent"}};
     std::array<int, 2> ends{-1, -1};
     session.errors = UniqueFd(memfd_create("errors", MFD_CLOEXEC));
@@ -114,13 +125,13 @@ void Sessions::tick(const std::string& waiting) {
             (void)send(session.socket.get(), "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiting, bool may_prompt) {
+void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiting, Login login) {
     for (const Call& call : calls) {
-        if (!lasting_ || may_prompt || !sessions_.contains(call.host)) open(call.host, may_prompt);
+        if (!lasting_ || login != Login::plain || !sessions_.contains(call.host)) open(call.host, login);
         sessions_[call.host].unsent = line_of(call.order);
         sessions_[call.host].reply.reset();
     }
-    for (const auto began = now();; tick(may_prompt ? "" : waiting)) {
+    for (const auto began = now();; tick(login == Login::with_prompt ? "" : waiting)) {
         std::vector<pollfd> ready;
         std::vector<const Call*> open;
         for (const Call& call : calls) {
@@ -142,14 +153,15 @@ void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiti
 
 // On a terminal ssh may ask about a host key or for a password, one machine at a time.
 std::vector<Reply> Sessions::ask(const std::vector<Call>& calls, const std::string& waiting) {
-    exchange(calls, waiting, false);
+    exchange(calls, waiting, Login::plain);
     std::vector<Reply> replies;
     for (const Call& call : calls) {
-        if (const Session& first = sessions_[call.host]; !first.reply && !first.has_answered &&
-                                                         could_prompt(first.ended.error) && isatty(STDIN_FILENO) != 0 &&
-                                                         isatty(STDERR_FILENO) != 0)
-            exchange({call}, waiting, true);
         Session& session = sessions_[call.host];
+        const auto denied = [&] { return !session.reply && !session.has_answered && could_prompt(session.ended.error); };
+        if (denied() && sudo_user() != nullptr) exchange({call}, waiting, Login::as_sudo_user);
+        if (denied() && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0)
+            exchange({call}, waiting, Login::with_prompt);
+        if (denied() && sudo_user() != nullptr) session.ended.failure = Reply::Failure::sudo;
         session.has_answered = session.has_answered || session.reply;
         replies.push_back(session.reply.value_or(session.ended));
     }

@@ -22,6 +22,9 @@ public:
     bool wait_for_input(int fd, std::chrono::milliseconds limit);
 
 private:
+    // How ssh is run, in the order in which it is tried.
+    enum class Login : std::uint8_t { plain, as_sudo_user, with_prompt };
+
     struct Session {
         pid_t pid = 0;
         UniqueFd socket, errors;
@@ -31,10 +34,10 @@ private:
         bool has_answered = false;
     };
 
-    void open(const std::string& host, bool may_prompt);
+    void open(const std::string& host, Login login);
     void close(const std::string& host, const std::string& why);
     void transfer(const std::string& host, short events);
-    void exchange(const std::vector<Call>& calls, const std::string& waiting, bool may_prompt);
+    void exchange(const std::vector<Call>& calls, const std::string& waiting, Login login);
     void tick(const std::string& waiting);
 
     Invocation invocation_;

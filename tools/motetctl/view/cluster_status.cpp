@@ -13,21 +13,29 @@ using change::Machine;
 using change::Seen;
 using change::Words;
 
-std::string health_of(const Machine& one) {
+std::string health_of(const Machine& one, bool flawed) {
     constexpr std::array kNames{"good", "warning", "critical"};
     if (!one.seen.reached()) return "not reached";
     if (one.stranger()) return "other cluster";
     if (!one.seen.running) return "stopped";
-    const auto health = static_cast<std::size_t>(one.seen.health);
+    const auto health = static_cast<std::size_t>(flawed && one.seen.unused() ? 2
+                                                 : flawed                    ? std::max(one.seen.health, 1)
+                                                                             : one.seen.health);
     return health < kNames.size() ? kNames.at(health) : "unknown";
 }
 
-Json row_of(const change::Node& node, const Machine& one) {
+Json row_of(const change::Node& node, const change::Survey& survey) {
+    const Machine& one = survey[survey.machine_of(node)];
     const Seen& seen = one.seen;
-    Json row{{"id", node.id}, {"name", node.name.empty() ? node.first_address() : node.name}, {"health", health_of(one)}};
+    const auto flaws =
+        seen.reached() && !one.stranger() ? flaws_of(seen, survey.sights(one.index)) : std::vector<change::Flaw>();
+    Json row{{"id", node.id},
+             {"name", node.name.empty() ? node.first_address() : node.name},
+             {"health", health_of(one, !flaws.empty())}};
     Words troubles = seen.reached() ? seen.troubles : Words{seen.problem};
     if (!seen.running && !seen.unfinished.empty())
         troubles.push_back(seen.unfinished.substr(0, seen.unfinished.find('\n')));
+    for (const change::Flaw& flaw : flaws) troubles.push_back(flaw.text);
     row["troubles"] = troubles;
     if (!seen.reached() || one.stranger()) return row;
     row["release"] = seen.release.empty() ? "0.3" : seen.release;  // the first with an agent does not tell
@@ -39,13 +47,19 @@ Json row_of(const change::Node& node, const Machine& one) {
     row["quorate"] = seen.quorate;
     row["pacemaker"] = seen.pacemaker.active;
     row["restart_needed_for"] = seen.waiting;
+    Words boot;
+    if (seen.engine.enabled || seen.pacemaker.enabled) boot.emplace_back("motet");  // the second requires the first
+    if (seen.qdevice.enabled && has_arbiter(survey.settings())) boot.emplace_back("qdevice");
+    if (seen.pacemaker.enabled) boot.emplace_back("pacemaker");
+    if (seen.engine.installed) row["at_boot"] = boot;
     return row;
 }
 
 Words cells_of(const Json& row) {
     if (!row.contains("release"))
-        return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-"};
+        return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-", "-"};
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
+    const Words boot = row.value("at_boot", Words{"-"});
     const std::string key = text_of(row, "key_fingerprint");
     return {text_of(row, "name"),
             text_of(row, "id"),
@@ -54,25 +68,27 @@ Words cells_of(const Json& row) {
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? "runs" : "-",
             text_of(row, "health"),
-            row["restart_needed_for"].empty() ? "-" : "needed"};
+            row["restart_needed_for"].empty() ? "-" : "needed",
+            boot.empty() ? "nothing" : change::joined(boot, ",")};
 }
 
 }  // namespace
 
 int run_cluster_status(const Invocation& invocation) {
     Sessions sessions(invocation, false);
-    const Result<change::Survey> survey = change::Survey::take(sessions, {});
+    Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey || survey->settings().nodes().empty()) {
         const std::string why = survey ? survey->here().problem + survey->here().disk.fault : survey.error().text;
         std::fprintf(stderr, "motetctl cluster status: %s\n",
                      why.empty() ? "this machine has no configuration" : printable_lines(why).c_str());
         return 1;
     }
+    survey->examine(sessions, {});
     Json rows = Json::array();
-    std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "RESTART"}};
+    std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "RESTART", "BOOT"}};
     std::string below;
     for (const change::Node& node : survey->settings().nodes()) {
-        rows.push_back(row_of(node, (*survey)[survey->machine_of(node)]));
+        rows.push_back(row_of(node, *survey));
         table.push_back(cells_of(rows.back()));
         for (const Json& trouble : rows.back()["troubles"])
             below += table.back()[0] + ": " + printable(trouble.get<std::string>()) + "\n";

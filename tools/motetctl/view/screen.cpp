@@ -9,6 +9,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/view/top.h"
 
 namespace motet::ctl {
@@ -17,7 +18,8 @@ namespace {
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
 constexpr std::size_t kWidth = 80;  // where the output is no terminal
 constexpr double kIntervalMin = 0.2, kIntervalMax = 3600;
-constexpr int kFirstRatesMs = 500;  // --once: between its two samples
+constexpr int kFirstRatesMs = 500;     // --once: between its two samples
+constexpr int kFlawsEveryMs = 10'000;  // they come from other programs
 constexpr const char* kKeys = "o overview  m members  s services  g groups  e events  p pause  q quit";
 constexpr const char* kHelp =
     "Usage: motetctl top [--once] [--interval SECONDS]\n"
@@ -45,6 +47,13 @@ Sample look(const Invocation& invocation) {
         *answer = std::move(*got);
     }
     sample.at_ms = now_ms();
+    static Section flaws;
+    static std::int64_t flaws_due_ms = 0;
+    if (sample.problem.empty() && sample.at_ms >= flaws_due_ms) {
+        flaws = own_flaws(invocation, sample.status);
+        flaws_due_ms = now_ms() + kFlawsEveryMs;
+    }
+    sample.status["motetctl"] = flaws;
     return sample;
 }
 

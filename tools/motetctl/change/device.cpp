@@ -1,0 +1,106 @@
+#include "tools/motetctl/change/device.h"
+
+#include <algorithm>
+
+namespace motet::change {
+namespace {
+
+constexpr Units kDevice{.qdevice = true};
+constexpr std::uint64_t kUsualSyncMs = 30'000;
+
+// The engine reads the votes, and the daemon reads the heuristics again at a reload.
+bool is_read_at_start(const std::string& key) {
+    return key.starts_with("quorum.device.") && key != "quorum.device.votes" &&
+           !key.starts_with("quorum.device.heuristics.");
+}
+
+// The shortest one; 0: there is none.
+std::uint64_t watchdog_s(const Survey& survey) {
+    unsigned least = 0;
+    for (const Machine& one : survey.machines)
+        if (one.ours && one.seen.watchdog_s != 0 && (least == 0 || one.seen.watchdog_s < least))
+            least = one.seen.watchdog_s;
+    return least;
+}
+
+std::string times_for(std::uint64_t watchdog) {
+    return "quorum.device.sync_timeout and timeout of at most " + std::to_string(watchdog * 1000);
+}
+
+// Without its settings the daemon fails again and again.
+void retire_device(const Survey& survey, const Indexes& machines, Plan& plan) {
+    const Indexes used =
+        survey.those(machines, [](const Machine& one) { return one.seen.qdevice.active || one.seen.qdevice.enabled; });
+    if (used.empty()) return;
+    plan.stages.push_back({.steps = {step_for(used, {.verb = Verb::stop, .units = kDevice}, "Stopping the quorum device",
+                                              "The quorum device is stopped and disabled: " + survey.names(used) + ".")}});
+}
+
+void count_without_device(const Survey& survey, const Indexes& running, const Settings& after, Plan& plan) {
+    const ctl::QuorumRule rule = ctl::rule_of(after.snapshot());
+    NodeIds present, missed;
+    for (const Node& node : after.nodes()) {
+        const Index machine = survey.machine_of(node);
+        if (std::ranges::count(running, machine) != 0 && (survey.is_member(machine) || !survey[machine].seen.running))
+            present.insert(node.id);
+        if (!survey[machine].seen.reached()) missed.insert(node.id);
+    }
+    if (survey.quorate() && rule.votes_of(present, false) < rule.needed)
+        plan.dangers.push_back(
+            {Risk::lose_quorum, "restarting the quorum device would cost quorum: " + rule.count(present, false)});
+    else if (!missed.empty() && rule.votes_of(missed, true) >= rule.needed)
+        plan.dangers.push_back(
+            {Risk::lose_quorum, "the nodes that were not reached could be quorate by the old arbiter beside the others"});
+}
+
+}  // namespace
+
+// All stop before any starts: two nodes that ask different arbiters can both get a vote.
+void plan_device(const Survey& survey, const Indexes& machines, const Settings& before, const Settings& after, Plan& plan) {
+    const auto is_marked = [](const Machine& one) { return !one.seen.unfinished.empty(); };
+    if (!has_arbiter(after)) {
+        if (has_arbiter(before)) retire_device(survey, machines, plan);
+        return;
+    }
+    const bool renewed =
+        std::ranges::any_of(differing_keys(before, after), is_read_at_start) ||
+        !survey.those(machines, [&](const Machine& one) { return !stale_device_keys(one.seen, after).empty(); }).empty();
+    // An interrupted command may have left it stopped.
+    const Indexes wanted =
+        survey.those(machines, [&](const Machine& one) { return renewed || (is_marked(one) && !one.seen.qdevice.active); });
+    const Indexes starting = survey.those(wanted, [](const Machine& one) { return one.seen.qdevice.installed; });
+    if (starting.empty()) return;
+    if (renewed && has_arbiter(before)) count_without_device(survey, machines, after, plan);
+    Step start =
+        step_for(starting, {.verb = Verb::start, .units = kDevice}, "Waiting for the arbiter's vote",
+                 "The quorum device asks " + after.get("quorum.device.net.host") + ": " + survey.names(starting) + ".");
+    start.goal = {.watched = survey.those(
+                      starting, [&](const Machine& one) { return survey.quorate() && survey.is_member(one.index); }),
+                  .device_votes = true};
+    const Step stop = step_for(renewed ? starting : Indexes(), {.verb = Verb::stop, .units = kDevice, .for_now = true},
+                               "Stopping the quorum device");
+    plan.stages.push_back({.steps = {stop, start}});
+}
+
+void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,
+                          Plan& plan) {
+    const std::uint64_t watchdog = watchdog_s(survey);
+    const auto distrust = [&](const Settings& file) -> std::string {
+        if (!file.get("quorum.device.model").empty() &&
+            file.snapshot().number_or("quorum.device.sync_timeout", kUsualSyncMs) / 1000 > watchdog)
+            return "the quorum device may take longer than SBD_WATCHDOG_TIMEOUT; write a " + times_for(watchdog);
+        return file.get("quorum.two_node") == "1" && members == 1 && before.nodes().size() > 1
+                   ? "two_node is set while one node is away; start that node first"
+                   : "";
+    };
+    if (watchdog != 0 && !distrust(after).empty() && distrust(after) != distrust(before))
+        plan.dangers.push_back({Risk::allow_fencing, "sbd has no disk, and would reset every node, as " + distrust(after)});
+}
+
+std::string arbiter_advice(const Survey& survey) {
+    const std::uint64_t watchdog = watchdog_s(survey);
+    return "give the pair an arbiter, with a " +
+           (watchdog == 0 ? "quorum.device.sync_timeout below SBD_WATCHDOG_TIMEOUT" : times_for(watchdog));
+}
+
+}  // namespace motet::change

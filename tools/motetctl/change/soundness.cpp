@@ -1,0 +1,80 @@
+#include "tools/motetctl/change/soundness.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace motet::change {
+namespace {
+
+using Kind = Flaw::Kind;
+
+void add_of_units(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
+    if (expected.running.engine && !node.running)
+        out.push_back({Kind::stopped, "Motet does not run; see systemctl status motet"});
+    if (expected.running.pacemaker && !node.pacemaker.active)
+        out.push_back({Kind::stopped, "Pacemaker does not run; see systemctl status pacemaker"});
+    for (const auto& [wanted, unit, name] : {std::tuple(expected.enabled.engine, node.engine, "motet"),
+                                             {expected.enabled.pacemaker, node.pacemaker, "pacemaker"},
+                                             {expected.enabled.qdevice, node.qdevice, "corosync-qdevice"}})
+        if (wanted && unit.installed && !unit.enabled)
+            out.push_back({Kind::disabled, std::string(name) + " would not start at boot; run systemctl enable " + name});
+}
+
+void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
+    for (const std::string& key : stale_device_keys(node, node.loaded))
+        out.push_back({Kind::device, "corosync-qdevice still runs with quorum.device." + key + " " + node.device.at(key) +
+                                         "; run motetctl apply, and restart no node before that"});
+    if (expected.running.qdevice && !node.qdevice.active && !node.device_votes)
+        out.push_back({Kind::device, node.qdevice.installed
+                                         ? "the quorum device does not run; see systemctl status corosync-qdevice"
+                                         : "the file names an arbiter; install corosync-qdevice and set it up"});
+}
+
+}  // namespace
+
+std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected) {
+    if (cluster.size() > 1 && node.unused())
+        return {{Kind::files, "it does not have the cluster's files; run motetctl apply"}};
+    std::vector<Flaw> out;
+    add_of_units(node, expected, out);
+    if (!node.running) return out;
+    if (const auto name = node.cib_nodes.find(node.id);
+        name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
+        out.push_back({Kind::fencing, "no device can fence " + name->second +
+                                          ", so its resources would not fail over; add it to a fence device"});
+    if (has_arbiter(node.loaded)) add_of_device(node, expected, out);
+    return out;
+}
+
+bool can_be_fenced(const std::string& name, const Sights& cluster) {
+    std::optional<Words> left;
+    for (const Seen* one : cluster) {
+        const auto found = one->fencers.find(name);
+        if (found == one->fencers.end()) continue;
+        const Fencers& fencers = found->second;
+        if (fencers.certain) return true;
+        if (!left) left = fencers.possible;
+        std::erase_if(*left, [&](const std::string& device) { return std::ranges::count(fencers.possible, device) == 0; });
+    }
+    return !left || !left->empty();
+}
+
+bool has_arbiter(const Settings& settings) { return settings.get("quorum.device.model") == "net"; }
+
+Words stale_device_keys(const Seen& node, const Settings& settings) {
+    Words out;
+    for (const auto& [key, usual] : {std::pair("net.host", ""),
+                                     {"net.port", "5403"},
+                                     {"net.algorithm", "ffsplit"},
+                                     {"net.tie_breaker", "lowest"},
+                                     {"net.tls", "on"},
+                                     {"timeout", "10000"},
+                                     {"sync_timeout", "30000"}}) {
+        const std::string written = settings.get(std::string("quorum.device.") + key);
+        const auto running = node.device.find(key);
+        if (running != node.device.end() && running->second != (written.empty() ? usual : written)) out.emplace_back(key);
+    }
+    return out;
+}
+
+}  // namespace motet::change

@@ -1,0 +1,30 @@
+// What a sound node is: for the end of a command, for cluster status and for Health. Pure.
+#pragma once
+#include "tools/motetctl/change/agents.h"
+
+namespace motet::change {
+
+// Whether a unit runs or is enabled is the administrator's choice, so only a command expects anything of that.
+struct Expected {
+    Units running = {}, enabled = {};
+};
+
+struct Flaw {
+    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, device } kind;
+    std::string text;
+};
+
+using Sights = std::vector<const Seen*>;
+
+// `cluster`: all of its nodes that were looked at, this one too.
+std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected = {});
+
+// False only if Pacemaker would need to, and no device is left that might.
+bool can_be_fenced(const std::string& name, const Sights& cluster);
+
+// Whether corosync-qdevice serves this configuration.
+bool has_arbiter(const Settings& settings);
+// The keys of which the device that runs there has another value than `settings`.
+Words stale_device_keys(const Seen& node, const Settings& settings);
+
+}  // namespace motet::change

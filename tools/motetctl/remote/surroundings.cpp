@@ -1,0 +1,74 @@
+#include "tools/motetctl/remote/surroundings.h"
+
+#include <sstream>
+
+#include "libs/config/changes.h"
+#include "libs/health/health.h"
+#include "tools/motetctl/change/soundness.h"
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/fencing.h"
+#include "tools/motetctl/remote/pacemaker.h"
+
+namespace motet::ctl {
+namespace {
+
+constexpr std::chrono::seconds kHealthLimit{2};  // for each other program
+using Texts = std::map<std::string, std::string>;
+
+// A line or a word that is not known here is left out. "HB interval" comes twice; the second is derived.
+Texts device_settings(std::chrono::seconds limit) {
+    std::istringstream lines(run_one({{"/usr/sbin/corosync-qdevice-tool", "-s", "-v"}}, limit).output);
+    const Texts keys{{"Algorithm", "net.algorithm"},
+                     {"Tie-breaker", "net.tie_breaker"},
+                     {"TLS", "net.tls"},
+                     {"HB interval", "timeout"},
+                     {"Sync HB interval", "sync_timeout"}};
+    const Texts words{{"Fifty-Fifty split", "ffsplit"},
+                      {"LMS", "lms"},
+                      {"Node with lowest node ID", "lowest"},
+                      {"Node with highest node ID", "highest"},
+                      {"Supported", "on"},
+                      {"Unsupported", "off"},
+                      {"Required", "required"}};
+    Texts out;
+    for (std::string line; std::getline(lines, line);) {
+        const std::string label = line.substr(0, line.find(':')), value = line.substr(line.rfind('\t') + 1);
+        if (label == "QNetd host") {
+            out["net.host"] = value.substr(0, value.rfind(':'));
+            out["net.port"] = value.substr(value.rfind(':') + 1);
+        }
+        if (!keys.contains(label)) continue;
+        if (words.contains(value)) out.emplace(keys.at(label), words.at(value));
+        if (value.ends_with("ms")) out.emplace(keys.at(label), value.substr(0, value.size() - 2));
+        if (value.starts_with("Node with node ID ")) out.emplace(keys.at(label), value.substr(value.rfind(' ') + 1));
+    }
+    return out;
+}
+
+}  // namespace
+
+void examine(change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit) {
+    if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
+    if (const Result<std::string> cib = pacemaker::stored_cib()) seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
+}
+
+// The other programs of a machine use the node in the usual directory. One that hangs would hold their answers up.
+Section own_flaws(const Invocation& invocation, const Answer& status) {
+    if (invocation.runtime_dir != MOTET_RUNDIR || health::diagnose(status).health == health::Health::critical) return {};
+    Result<Answer> answer = ask(invocation.runtime_dir, "configuration", invocation.limit_ms);
+    const auto snapshot = answer ? config::Snapshot::decode(as_bytes((*answer)["snapshot"].body)) : answer.error();
+    if (!snapshot) return {};
+    change::Seen seen;
+    seen.running = true;
+    seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
+    seen.loaded = change::Settings::of(config::as_written(*snapshot));
+    pacemaker::look_at_cib(seen);
+    examine(seen, seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
+            kHealthLimit);
+    change::Words troubles;
+    for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back(flaw.text);
+    return {dumped({{"troubles", troubles}}), 0};
+}
+
+}  // namespace motet::ctl

@@ -1,0 +1,15 @@
+// What only motetctl can learn of a node, as no process of Motet may ask Pacemaker, systemd or the quorum device.
+#pragma once
+#include "tools/motetctl/change/agents.h"
+#include "tools/motetctl/invocation.h"
+#include "tools/motetctl/request.h"
+
+namespace motet::ctl {
+
+// Fills in `fencers` for these nodes, and `device`.
+void examine(change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit);
+
+// This node's flaws as the section "motetctl" of its status, for Health. What this user may not see is no flaw.
+Section own_flaws(const Invocation& invocation, const Answer& status);
+
+}  // namespace motet::ctl
