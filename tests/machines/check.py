@@ -13,6 +13,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
   day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
+  database  the same under PostgreSQL with PAF and a client that writes
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
   tools     packages are exchanged under running programs; Ansible and Puppet manage a pair; the way back from there
 Not by default, as it takes a compiler that changes every day:
@@ -33,6 +34,7 @@ from pathlib import Path
 
 import automation
 import cluster_tools
+import database
 import day_two
 import fencing
 import package
@@ -48,6 +50,7 @@ HOME = Path(os.environ.get("MACHINES_DIR", "/var/tmp"))
 FIRST_RELEASE = "397fc09"
 SECOND_RELEASE = "355fe9d"
 RELEASE_BEFORE = "596c320"
+LAST_RELEASE = "3b21c64"
 SUITES = ("bookworm", "trixie")
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
@@ -70,6 +73,7 @@ FRESH_BOOKWORM = """
     openssh-server sudo libmicrohttpd12 librdmacm1 libyaml-cpp0.7
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils|-resource-agents)? +resource-agents +libcrmcluster29
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
+    postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
 ON_FRESH = {"package", "pcs", "crmsh", "day_two"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
@@ -400,7 +404,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,fencing,tools")
+    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,database,fencing,tools")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -419,10 +423,10 @@ def main() -> int:
     os.environ.setdefault("MACHINES", "motet-check")
     directory = HOME / "motet-machines"
     directory.mkdir(parents=True, exist_ok=True)
-    if unknown := set(steps) - {"tutorial", "migrate", "cluster", "back", "upgrade", "fencing", "tools", "releases", "units", *ON_FRESH}:
+    if unknown := set(steps) - {*parser.get_default("only").split(","), "releases", "units"}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
-    if set(steps) <= {"tutorial", "fencing", "tools"}:
+    if set(steps) <= {"tutorial", "database", "fencing", "tools"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
@@ -458,6 +462,8 @@ def main() -> int:
             if old := last[suite]:
                 day_two.upgrade(checks, fresh, packages[suite], old)
                 tool("down", *day_two.NODES[:3], day_two.IMAGE)
+        if "database" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
+            database.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"], old)
 
     def fenced_cluster() -> None:
         if "fencing" in steps:
