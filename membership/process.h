@@ -1,4 +1,4 @@
-// The membership process: drain, step, apply. Everything it decides is decided in membership/node; here are the sockets,
+// The membership process: drain, step, apply. Everything it decides is decided in membership/node and membership/leases; here are the sockets,
 // rings, clock and files around it.
 #pragma once
 #include <deque>
@@ -14,7 +14,8 @@
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
 #include "membership/yield_policy.h"
-#include "membership/grant_file.h"
+#include "membership/leases/grant_file.h"
+#include "membership/leases/lifecycle.h"
 #include "membership/heard.h"
 #include "membership/link.h"
 #include "membership/lookups.h"
@@ -22,6 +23,7 @@
 #include "membership/settings.h"
 #include "membership/status.h"
 #include "membership/status_values.h"
+#include "membership/step_watchdog.h"
 #include "membership/watched_lines.h"
 
 namespace motet {
@@ -30,7 +32,7 @@ namespace motet {
 inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagLink = 16;
 Result<config::Snapshot> read_snapshot(int fd);
 
-class Process final : public node::Transport {
+class Process final : public node::Transport, public node::Lifecycle::Host {
 public:
     struct Options {
         std::string state_dir;
@@ -49,6 +51,9 @@ public:
     Ended run();
 
 private:
+    static constexpr std::size_t kSubmitBatch = 128;       // submissions of one worker per round
+    static constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
+
     void multicast(ByteView frame) override { transport_->multicast(frame); }
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
@@ -64,15 +69,17 @@ private:
     Ended wait_for_start();
     void go();
     bool round();
-    void send_the_rest();
+    bool turn();
+    void before_start() override;
+    bool all_submitted() override;
     bool publish();
     void wake_workers();
     void yield();
     bool unpublished() const;
     transport::Received receive();
     void handle(std::span<const loop::Ready> ready);
-    void withdraw_quorum(Duration most);
-    void read_quorum_state();
+    void await_quorum_worker();
+    void read_quorum_state() override;
     wire::Fencers fencers();
     bool ends_for_fencer();
     void follow_disk();
@@ -105,6 +112,7 @@ private:
     void log_events();
     void publish_status();
     void write_pages();
+    void log_end();
     void dump();
 
     Options options_;
@@ -117,6 +125,7 @@ private:
     std::vector<NodeId> unexplained_;   // have left the ring, and have not said why
     Instant explain_until_;
     std::unique_ptr<node::Node> node_;
+    std::unique_ptr<node::Lifecycle> lifecycle_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order
     std::unique_ptr<metrics::StatusWriter> status_;
@@ -135,11 +144,9 @@ private:
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.
     std::deque<control::Header> owed_;
     std::string status_text_;
-    Instant now_, status_due_, pages_due_{}, pages_at_{}, owed_due_{}, throttled_since_{}, watched_at_{};
-    node::Node::Awaited watched_;           // the step of a synchronisation that is waited for, and how long already
-    Duration watched_for_{}, watched_idle_{};
-    std::uint64_t watched_cursor_ = 0;
-    bool throttling_ = false, listening_ = true, socket_ready_ = true, started_ = false, ready_sent_ = false, go_ = false, stop_ = false,
+    Instant now_, status_due_, pages_due_{}, pages_at_{}, owed_due_{}, throttled_since_{};
+    StepWatchdog step_watchdog_;
+    bool throttling_ = false, listening_ = true, socket_ready_ = true, ready_sent_ = false, go_ = false, stop_ = false,
          store_failed_ = false, orphaned_ = false;     // orphaned: the supervisor has ended
     const char* misled_ = nullptr;          // the program for whose sake the node ends
     Instant disk_behind_since_ = kNever;    // too far for the ring that is being formed

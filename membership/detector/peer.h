@@ -7,8 +7,8 @@
 
 #include "libs/base/ids.h"
 #include "libs/wire/heartbeat.h"
-#include "membership/detector/lease.h"
 #include "membership/detector/link_monitor.h"
+#include "membership/leases/lease.h"
 
 namespace motet::detector {
 

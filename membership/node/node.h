@@ -190,6 +190,7 @@ private:
     bool depart(wire::Departure reason, std::string detail = {});
     void detect_failures();
     void follow_totem();
+    // leases/held_steps.cpp
     void hold_step(std::uint32_t service, sync::Round round);
     Instant held_until() const;
     std::uint32_t held_by() const;

@@ -86,7 +86,7 @@ void World::dispatch(Event event) {
     switch (event.kind) {
     case Event::Kind::frame: {
         SimNode& n = at(event.node);
-        if (!n.alive() || n.booting_ || (event.generation != 0 && event.generation != n.generation_)) return;
+        if (!n.alive() || n.booting() || (event.generation != 0 && event.generation != n.generation_)) return;
         if (!n.paused_ && processors_.empty()) return handle_frame(n, *event.frame);
         if (n.inbox_.size() < plan_.socket_frames) n.inbox_.push_back(event.frame);
         else ++history_.figures.overflow;
@@ -134,10 +134,8 @@ void World::dispatch(Event event) {
     }
     case Event::Kind::boot: {
         SimNode& n = at(event.node);
-        if (!n.alive() || !n.booting_ || event.generation != n.generation_) return;
-        n.withdrawing_ = true;
-        n.node_->on_quorum_state(n.quorum_->state(), queue_.now());
-        n.node_->withdraw(queue_.now());
+        if (!n.alive() || !n.booting() || event.generation != n.generation_) return;
+        n.lifecycle_->start(queue_.now(), plan_.timeout());
         settle(n);
         return;
     }
@@ -155,9 +153,8 @@ void World::dispatch(Event event) {
         if (!n.alive() || event.generation != n.generation_) return;
         if (n.stopping_) {
             trace("node %u leaves the ring and stops", n.id_);
-            n.node_->withdraw(queue_.now());
-            n.node_->leave(queue_.now());
-            stop(n);
+            n.lifecycle_->stop(queue_.now());
+            settle(n);
         } else resume(n);
         return;
     }

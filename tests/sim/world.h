@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "membership/node/node.h"
+#include "membership/leases/lifecycle.h"
 #include "membership/totem/pieces.h"
 #include "tests/sim/client.h"
 #include "tests/sim/history.h"
@@ -26,7 +26,7 @@ namespace motet::sim {
 class World;
 
 // One machine. Its disk (the ring sequence and the file) survives a crash, nothing else does.
-class SimNode final : public node::Transport, public node::Service {
+class SimNode final : public node::Transport, public node::Service, public node::Lifecycle::Host {
 public:
     SimNode(World& world, NodeId id, std::uint64_t seed) : world_(world), id_(id), keys_delay_(seed, 100 + id) {}
 
@@ -42,6 +42,10 @@ private:
     void loop_back(ByteView frame) override;
     bool store_ring_sequence(std::uint64_t seq) override;
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
+    void read_quorum_state() override;
+    void before_start() override {}
+    bool all_submitted() override { return worker_->drained(); }
+    bool booting() const { return alive() && lifecycle_->phase() < node::Lifecycle::Phase::running; }
     void sync_started() override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
               std::span<const NodeId> continuing) override;
@@ -58,6 +62,7 @@ private:
     World& world_;
     NodeId id_;
     std::unique_ptr<node::Node> node_;
+    std::unique_ptr<node::Lifecycle> lifecycle_;
     std::unique_ptr<Worker> worker_;
     std::unique_ptr<QuorumWorker> quorum_;
     std::unique_ptr<Keys> keys_;
@@ -71,8 +76,7 @@ private:
     File on_disk_, in_force_;
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
-    bool booting_ = false;      // the membership process is there and has not begun
-    bool withdrawing_ = false;  // it begins when the quorum worker has confirmed that there is no quorum
+    bool restarts_ = false;     // it was started while it stopped
     std::uint32_t worker_delay_us_ = 0, starved_us_ = 0;
     Prng keys_delay_;
     std::deque<Frame> inbox_;

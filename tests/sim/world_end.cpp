@@ -87,7 +87,7 @@ void World::reload_outdated() {
     reloaded_at_ = queue_.now();
     std::set<std::uint64_t> asked;
     for (const auto& n : nodes_) {
-        if (!n->alive() || n->booting_ || n->stopping_ || !n->keys_->outdated() || !n->keys_->idle()) continue;
+        if (!n->alive() || n->booting() || n->stopping_ || !n->keys_->outdated() || !n->keys_->idle()) continue;
         if (!asked.insert(n->node_->totem().ring().seq).second) continue;
         n->keys_->reload();
         settle(*n);

@@ -16,7 +16,7 @@ void World::take_file(SimNode& n) {
 
 // A reload is decided by the whole ring, and reaches each member in its place among the deliveries.
 void World::reload(SimNode& asked) {
-    if (!asked.alive() || asked.booting_) return;
+    if (!asked.alive() || asked.booting()) return;
     const std::span<const NodeId> ring = asked.node_->totem().members();
     for (const NodeId member : std::vector(ring.begin(), ring.end())) reload_alone(at(member));
 }
@@ -35,7 +35,7 @@ void World::disturb(Duration lasting) {
     promises_.available({}, queue_.now());
 }
 
-bool World::runs(const SimNode& n) { return n.alive() && !n.paused_ && !n.booting_ && !n.stopping_; }
+bool World::runs(const SimNode& n) { return n.alive() && !n.paused_ && !n.booting() && !n.stopping_; }
 
 // Whether each of these nodes reaches each other one, and no further node is heard by some of them.
 bool World::is_island(const std::vector<NodeId>& nodes) {

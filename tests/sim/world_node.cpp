@@ -57,6 +57,8 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this)) world_.network_.send(id_, to, frame, false);
 }
 
+void SimNode::read_quorum_state() { node_->on_quorum_state(quorum_->state(), world_.queue_.now()); }
+
 void SimNode::loop_back(ByteView bytes) { world_.network_.send_self(id_, generation_, make_frame(bytes)); }
 
 bool SimNode::store_ring_sequence(std::uint64_t seq) {
@@ -159,14 +161,19 @@ std::string World::describe_frame(ByteView bytes) {
 
 void World::settle(SimNode& n) {
     if (!n.alive()) return;
-    if (!n.booting_) {
+    if (!n.booting()) {
         if (n.worker_) n.worker_->submit_to(*n.node_, &n, queue_.now());
         n.keys_->submit_all(queue_.now());
     }
-    if (n.quorum_ && (!n.booting_ || n.withdrawing_)) n.quorum_->submit_to(*n.node_, queue_.now());
-    if (n.withdrawing_ && n.node_->withdrawn()) {
-        n.booting_ = n.withdrawing_ = false;
-        n.node_->start(queue_.now());
+    using Phase = node::Lifecycle::Phase;
+    if (n.quorum_ && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
+    n.lifecycle_->advance(queue_.now());
+    if (n.lifecycle_->phase() == Phase::ended) {
+        const bool again = n.restarts_;
+        stop(n);
+        disturb();
+        if (again) start(n);
+        return;
     }
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled) ++history_.figures.stepped_aside;
@@ -188,7 +195,7 @@ void World::settle(SimNode& n) {
         if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
         trace("node %u: %s", n.id_, totem::name(state));
     }
-    const Instant due = n.node_->deadline();
+    const Instant due = std::min(n.node_->deadline(), n.lifecycle_->deadline());
     if (due != n.timer_at_) {
         n.timer_at_ = due;
         ++n.timer_generation_;
@@ -228,7 +235,7 @@ void World::schedule_quorum(SimNode& n) {
 bool World::holds(const Step& step) {
     if (step.when_node == 0 || step.when_node > plan_.nodes) return false;
     SimNode& n = at(step.when_node);
-    if (!n.alive() || n.booting_) return false;
+    if (!n.alive() || n.booting()) return false;
     const totem::State state = n.node_->totem().state();
     switch (step.when) {
     case When::always: return true;
@@ -287,6 +294,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     n.inbox_.clear();
     auto made = std::make_unique<node::Node>(config, n.disk_, n);
     made->limit_frames(plan_.netmtu, Network::kPacket);
+    n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, n);
     return made;
 }
 
@@ -297,10 +305,11 @@ void World::attach(SimNode& n) {
 }
 
 void World::start(SimNode& n) {
+    n.restarts_ = n.stopping_;
     if (n.alive()) return;
     trace("node %u starts", n.id_);
     ++n.worker_generation_;
-    n.paused_ = n.stopping_ = n.booting_ = n.worker_scheduled_ = n.keys_scheduled_ = n.ready_ = n.transitional_ = false;
+    n.paused_ = n.stopping_ = n.worker_scheduled_ = n.keys_scheduled_ = n.ready_ = n.transitional_ = false;
     take_file(n);
     n.node_ = make_node(n);
     observer_.node_reset(n.id_);
@@ -309,8 +318,7 @@ void World::start(SimNode& n) {
     n.quorum_at_ = kNever;
     n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_);
     attach(n);
-    n.booting_ = n.withdrawing_ = true;
-    n.node_->withdraw(queue_.now());
+    n.lifecycle_->start(queue_.now(), {});
     settle(n);
 }
 
@@ -331,7 +339,7 @@ void World::stop(SimNode& n) {
     ++n.generation_;
     ++n.timer_generation_;
     ++n.worker_generation_;
-    n.paused_ = n.hangs_ = n.stopping_ = n.booting_ = false;
+    n.paused_ = n.hangs_ = n.stopping_ = n.restarts_ = false;
 }
 
 void World::resume(SimNode& n) {
@@ -352,7 +360,7 @@ void World::resume(SimNode& n) {
 
 // The worker and its clients go on; the other nodes see a member that ends and comes back.
 void World::replace_membership(SimNode& n, Duration gap) {
-    if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) return;
+    if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) return;
     collect_events(n);
     n.node_ = make_node(n);
     observer_.membership_reset(n.id_);
@@ -365,8 +373,6 @@ void World::replace_membership(SimNode& n, Duration gap) {
     n.keys_->transport_replaced();
     n.keys_scheduled_ = false;
     attach(n);
-    n.booting_ = true;
-    n.withdrawing_ = false;
     queue_.at(queue_.now() + gap, {Event::Kind::boot, n.id_, n.generation_, nullptr});
     settle(n);
 }
@@ -376,7 +382,7 @@ bool World::understands(const SimNode& to, const SimNode& from) {
     if (!to.alive() || !from.keys_ || to.keys_->accepts(from.keys_->sends())) return true;
     ++history_.figures.refused_frames;
     const totem::Totem &a = to.node_->totem(), &b = from.node_->totem();
-    const bool together = !to.booting_ && a.state() == totem::State::operational && b.state() == totem::State::operational && a.ring() == b.ring();
+    const bool together = !to.booting() && a.state() == totem::State::operational && b.state() == totem::State::operational && a.ring() == b.ring();
     // Two rings that have decided on two keys cannot stay together.
     const bool same = to.keys_->in_force() == from.keys_->in_force();
     if (together && same && to.keys_->changed_in() == a.ring().seq && from.keys_->changed_in() == a.ring().seq)
@@ -386,7 +392,7 @@ bool World::understands(const SimNode& to, const SimNode& from) {
 }
 
 void World::replace_worker(SimNode& n) {
-    if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) return;
+    if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) return;
     trace("node %u: the cpg worker is replaced", n.id_);
     for (Client& c : clients_) {
         if (c.node() != n.id_) continue;
@@ -430,7 +436,7 @@ void World::take_step(const Step& step) {
         break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
-        if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
+        if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
         n.stopping_ = true;
         n.node_->detach(n.quorum_.get());
         n.quorum_.reset();
@@ -448,7 +454,7 @@ void World::take_step(const Step& step) {
     }
     case Act::pause: case Act::hang: {
         SimNode& n = at(step.node);
-        if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
+        if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
         n.paused_ = true;
         n.hangs_ = step.act == Act::hang;
         if (!n.hangs_) promises_.stands_still(n.id_, true);
@@ -482,7 +488,7 @@ void World::take_step(const Step& step) {
         for (const auto& each : nodes_)
             if (each->alive()) each->keys_->replace_file(key_);
         SimNode& n = at(step.node);
-        if (!n.alive() || n.paused_ || n.stopping_ || n.booting_) break;
+        if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
         n.keys_->reload();
         settle(n);
         break;

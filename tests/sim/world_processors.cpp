@@ -28,7 +28,7 @@ void World::run_processor(std::uint32_t number) {
         const Frame frame = std::move(n.inbox_.front());
         n.inbox_.pop_front();
         handle_frame(n, *frame);
-    } else if (n.alive() && !n.paused_ && !n.booting_ && n.node_->deadline() <= queue_.now()) {
+    } else if (n.alive() && !n.paused_ && !n.booting() && n.node_->deadline() <= queue_.now()) {
         handle_time(n);
     }
     const std::uint64_t frames = network_.frames() - sent_before + (receives ? 1 : 0);

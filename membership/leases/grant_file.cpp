@@ -1,4 +1,4 @@
-#include "membership/grant_file.h"
+#include "membership/leases/grant_file.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -1,0 +1,180 @@
+// What the membership process tells of itself: log lines, events and its status pages.
+#include <unistd.h>
+#include <algorithm>
+#include <cstdio>
+#include <ctime>
+#include <utility>
+#include "libs/base/log.h"
+#include "membership/process.h"
+
+namespace motet {
+namespace {
+
+constexpr Duration kStatusEvery = milliseconds(250);
+// While only counters change, the pages of many links are written less often: so long for each link, and at most.
+constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
+constexpr Duration kReasonMax = seconds(1);  // after a node has left, for its heartbeat that says why
+
+std::string list(std::span<const NodeId> nodes) {
+    std::string out;
+    for (const NodeId n : nodes) out += (out.empty() ? "" : " ") + std::to_string(n);
+    return out.empty() ? "none" : out;
+}
+
+std::string hexadecimal(unsigned long long value) {
+    char text[20];
+    std::snprintf(text, sizeof text, "%llx", value);
+    return text;
+}
+
+}  // namespace
+
+// The kernel gave us the processor too late, or somebody stopped us: others may have counted us out meanwhile.
+void Process::note_late_wakeup() {
+    if (expected_ != Instant{} && now_ > expected_) late_.count(now_ - expected_);
+    if (expected_ != Instant{} && now_ - expected_ > settings_.token * 4 / 5) {
+        timespec t{};
+        clock_gettime(CLOCK_REALTIME, &t);
+        if (late_.note(now_, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
+            WatchedLines::on_late_wakeup(late_.last());
+            MOTET_LOG(warning,
+                      "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer "
+                      "totem.token",
+                      static_cast<long long>(late_.last().ms()), static_cast<long long>(settings_.token.ms()));
+        }
+    }
+    expected_ = now_;
+}
+
+// For the administrator's list of events; as a log line it may be lost.
+void Process::tell_event(const std::string& text, const EventFields& fields) {
+    metrics::record_text(text);
+    control::send_line(control::Type::event, 0, text, fields);
+}
+
+// An orderly stop has lines of its own.
+void Process::tell_departure(NodeId node, wire::Departure departure, const std::string& detail) {
+    if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now_))) return;
+    const std::string reason = wire::reason_of(departure) + (detail.empty() ? "" : "; " + detail);
+    const std::string text =
+        (node == settings_.self().id ? "this node" : "node " + std::to_string(node)) + " leaves the ring: " + reason;
+    MOTET_LOG(warning, "%s", text.c_str());
+    tell_event(text, EventFields(EventKind::view).number("stepped_aside", node).text("reason", reason));
+}
+
+// The heartbeat with a node's reason can come after the ring that has formed without it.
+void Process::tell_departures() {
+    const detector::Peers& peers = node_->heartbeats().peers();
+    std::erase_if(unexplained_, [&](NodeId id) {
+        const auto peer = peers.find(id);
+        if (peer == peers.end() || now_ > explain_until_) return true;
+        const detector::Report& report = peer->second.report;
+        if (report.departure == wire::Departure::none && report.departed_at <= formed_at_) return false;
+        tell_departure(id, report.last_departure, {});
+        return true;
+    });
+}
+
+void Process::log_events() {
+    watched_lines_.look_at_token(node_->totem(), settings_, now_);
+    tell_departures();
+    if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
+        MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
+    }
+    if (const node::Node::Departed departed = node_->take_departure(); departed.reason != wire::Departure::none)
+        tell_departure(settings_.self().id, departed.reason, departed.detail);
+    for (const node::Event& e : node_->take_events()) {
+        members_.note(e);
+        watched_lines_.on_event(e, heard_.leave_recent(now_));
+        const auto seq = static_cast<unsigned long long>(e.ring.seq);
+        switch (e.kind) {
+            case node::Event::Kind::transitional:
+                if (!e.left.empty()) {
+                    MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
+                    unexplained_ = e.left;
+                    explain_until_ = now_ + kReasonMax;
+                    tell_departures();
+                    tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_),
+                               EventFields(EventKind::view)
+                                   .numbers("left", e.left)
+                                   .numbers("silent_ms", heard_.silent_ms(e.left, now_))
+                                   .flag("announced", heard_.leave_recent(now_)));
+                }
+                break;
+            case node::Event::Kind::regular: {
+                formed_at_ = now_;
+                const std::string ring = std::to_string(e.ring.rep) + "." + hexadecimal(seq);
+                MOTET_LOG(notice, "ring %u.%llx: members: %s; joined: %s", e.ring.rep, seq, list(e.members).c_str(),
+                          list(e.joined).c_str());
+                tell_event("ring " + ring + ": " + std::to_string(e.members.size()) + " members: " + list(e.members) +
+                               "; joined: " + list(e.joined),
+                           EventFields(EventKind::view)
+                               .text("ring", ring)
+                               .numbers("members", e.members)
+                               .numbers("joined", e.joined));
+                break;
+            }
+            case node::Event::Kind::synchronised:
+                MOTET_LOG(info, "ring %u.%llx: synchronised", e.ring.rep, seq);
+                if (!ready_sent_) tell({.type = static_cast<std::uint32_t>(control::Type::ready)});
+                ready_sent_ = true;
+                break;
+        }
+        status_due_ = pages_due_ = now_;
+    }
+}
+
+void Process::limit_frames() {
+    const std::size_t most = transport_->frame_max();
+    node_->limit_frames(most != 0 ? most : SIZE_MAX, transport_->packet_max());
+}
+
+void Process::publish_status() {
+    status_due_ = now_ + kStatusEvery;
+    follow_disk();
+    if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls))
+        transport_->stalled();
+    for (const auto& [id, peer] : node_->heartbeats().peers())
+        if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
+    transport_->on_time(now_);
+    if (transport_->take_reopened()) ask_for_buffers();
+    ask_for_addresses();
+    limit_frames();
+    const std::span<const transport::LinkState> links = transport_->links();
+    watched_lines_.look_at_links(links);
+    const bool news = node_->totem().state() != totem::State::operational ||
+                      std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });
+    if (news || now_ >= pages_due_) write_pages();
+    status_->publish(status_text_, now_.ns);  // also if it is the same: the supervisor sees by it that this process runs
+}
+
+void Process::write_pages() {
+    pages_at_ = now_;
+    pages_due_ = now_ + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_->links().size()), kPagesEveryMax);
+    status_text_ = status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_);
+    values_->begin();
+    status_values_.write(*values_, settings_, *node_, *transport_, now_);
+    late_.write(*values_);
+    values_->u32("stats.worker.membership.troubles",
+                 (not_in_force_.empty() ? 0U : 1U) + (node_->totem().state() == totem::State::operational ? 0U : 1U));
+    values_->u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
+    values_->commit(now_.ns);
+}
+
+void Process::log_end() {
+    if (!node_->totem().all_sent())
+        MOTET_LOG(warning, "node %u leaves without having sent all its messages: the ring does not turn",
+                  settings_.self().id);
+    MOTET_LOG(notice, "node %u has left ring %u.%llx", settings_.self().id, node_->totem().ring().rep,
+              static_cast<unsigned long long>(node_->totem().ring().seq));
+}
+
+void Process::dump() {
+    MOTET_LOG(notice, "totem: %s", node_->totem().describe().c_str());
+    MOTET_LOG(notice, "synchronisation: %s", node_->sync().describe().c_str());
+    for (const auto& [number, link] : links_)
+        MOTET_LOG(notice, "link of %s: %llu delivered, %zu bytes of backlog", link->name(),
+                  static_cast<unsigned long long>(link->delivered()), link->backlog());
+}
+
+}  // namespace motet
