@@ -33,6 +33,7 @@ struct Config {
     std::uint32_t netmtu = 1500;            // bytes; frame body is netmtu - 90
     bool cancel_token_hold_on_retransmit = false;
     bool block_unlisted = true;             // drop frames whose system_from is not in `nodes`
+    std::uint32_t first_seq = 0;            // every ring begins behind it; not 0 only in tests of the wrap
     std::uint64_t random_seed = 1;          // for send_join only
 };
 

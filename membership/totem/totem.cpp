@@ -238,7 +238,7 @@ std::size_t Core::room(Stream stream) const {
 bool Core::backlog_critical() const { return normal_queue_.used() >= queue_bytes_ / 4 * 3; }
 
 Totem::Totem(const Config& config, std::uint64_t stored_ring_sequence)
-    : core_(std::make_unique<Core>(config, stored_ring_sequence)) {}
+    : core_(std::make_unique<Core>(config, stored_ring_sequence, config.first_seq)) {}
 Totem::~Totem() = default;
 void Totem::start(Instant now, Output& out) { core_->start(now, out); }
 void Totem::on_frame(ByteView frame, Instant now, Output& out) { core_->on_frame(frame, now, out); }

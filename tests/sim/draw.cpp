@@ -307,6 +307,7 @@ private:
 Plan draw_plan(std::uint64_t seed) {
     if (seed % 50 == 0) return draw_load(seed);
     if (seed % 4 == 3) return draw_operation(seed);
+    if (seed % 8 == 1 || seed % 8 == 4) return draw_sites(seed);
     return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw();
 }
 

@@ -1,49 +1,24 @@
 // Draws the plans that test Availability: the default times, and what happens to clusters in ordinary operation. Files
 // change by reload and by restart, nodes miss a change, machines pause, links lose a little.
-#include <algorithm>
-#include <numeric>
-
-#include "tests/sim/plan.h"
-#include "tests/sim/prng.h"
+#include "tests/sim/story.h"
 
 namespace motet::sim {
 namespace {
 
-using Ids = std::vector<NodeId>;
-
-Ids up_to(std::uint32_t last) {
-    Ids nodes(last);
-    std::iota(nodes.begin(), nodes.end(), 1);
-    return nodes;
-}
-
-class Operation {
+class Operation : Story {
 public:
-    explicit Operation(std::uint64_t seed) : chance_(seed, 7) { plan_.seed = seed; }
+    explicit Operation(std::uint64_t seed) : Story(seed, 7) {}
 
     Plan draw() {
-        plan_.clients_per_node = 1;
-        plan_.token_ms = chance_.percent(50) ? 3000 : 1000;
-        plan_.stay_alone_ms = 30'000;
-        plan_.link.delay_us = number(50, 500);
-        plan_.worker_delay_us = chance_.percent(30) ? 3000 : 40;
-        timeout_us_ = plan_.timeout().us();
-        using Story = void (Operation::*)();
-        static constexpr Story kStories[] = {&Operation::pauses,           &Operation::light_loss,
-                                             &Operation::frames_held_up,   &Operation::rolling_restart,
-                                             &Operation::visitor,          &Operation::missed_change,
-                                             &Operation::granter_restarts, &Operation::split_during_count,
-                                             &Operation::any_history,      &Operation::any_history,
-                                             &Operation::one_of_two_links, &Operation::bad_link_beside_a_tie};
+        using Kind = void (Operation::*)();
+        static constexpr Kind kStories[] = {&Operation::pauses,           &Operation::light_loss,
+                                            &Operation::frames_held_up,   &Operation::rolling_restart,
+                                            &Operation::visitor,          &Operation::missed_change,
+                                            &Operation::granter_restarts, &Operation::split_during_count,
+                                            &Operation::any_history,      &Operation::any_history,
+                                            &Operation::one_of_two_links, &Operation::bad_link_beside_a_tie};
         (this->*kStories[chance_.below(std::size(kStories))])();
-        plan_.end_us = now_us_ + 3 * timeout_us_;
-        for (const NodeId node : up_to(plan_.nodes)) {
-            Step& join = add(Act::join, node);
-            join.at_us = 500'000;
-            join.client = join.a = 1;
-        }
-        std::ranges::stable_sort(plan_.steps, {}, &Step::at_us);
-        return std::move(plan_);
+        return finish();
     }
 
 private:
@@ -286,71 +261,6 @@ private:
                 for (const NodeId each : up_to(plan_.nodes)) add(Act::start, each);
         }
     }
-
-    std::uint32_t file(File file) {
-        plan_.files.push_back(std::move(file));
-        return static_cast<std::uint32_t>(plan_.files.size());
-    }
-    // Only these nodes run at first.
-    void boot(const Ids& nodes, std::uint32_t file) {
-        plan_.late = up_to(plan_.nodes);
-        now_us_ = 0;
-        for (const NodeId node : nodes) start(node, file);
-        now_us_ = kStandsUs;
-    }
-    void start(NodeId node, std::uint32_t file) {
-        add(Act::give, node).a = file;
-        add(Act::start, node);
-    }
-    void restart(NodeId node, std::uint32_t file) {
-        add(Act::leave_ring, node);
-        pass(number(30'000, 2'000'000));
-        start(node, file);
-        pass(number(1'000'000, 2'000'000));
-    }
-    void send(NodeId node, unsigned times, std::int64_t every_us) {
-        for (; times > 0; --times, pass(every_us)) {
-            Step& step = add(Act::multicast, node);
-            step.client = step.b = 1;
-            step.a = 1024;
-        }
-    }
-    void keep(Ids nodes, std::int64_t from_us) {
-        plan_.keep = std::move(nodes);
-        plan_.keep_from_us = from_us;
-    }
-    Step& add(Act act, NodeId node = 0) {
-        Step& step = plan_.steps.emplace_back();
-        step.at_us = now_us_;
-        step.act = act;
-        step.node = node;
-        return step;
-    }
-    void pass(std::int64_t us) { now_us_ += us; }
-
-    std::uint32_t number(std::uint32_t least, std::uint32_t most) {
-        return static_cast<std::uint32_t>(chance_.between(least, most));
-    }
-    Ids shuffled(Ids nodes) {
-        for (std::size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[chance_.below(i)]);
-        return nodes;
-    }
-    Ids some(std::uint32_t of, std::uint32_t count) {
-        Ids nodes = shuffled(up_to(of));
-        nodes.resize(count);
-        std::ranges::sort(nodes);
-        return nodes;
-    }
-    static Ids without(Ids nodes, const Ids& others) {
-        std::erase_if(nodes, [&](NodeId node) { return std::ranges::count(others, node) != 0; });
-        return nodes;
-    }
-
-    static constexpr std::int64_t kStandsUs = 2'000'000;  // by then the first ring stands
-
-    Prng chance_;
-    Plan plan_;
-    std::int64_t now_us_ = kStandsUs, timeout_us_ = 0;
 };
 
 }  // namespace

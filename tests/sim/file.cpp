@@ -16,6 +16,8 @@ constexpr FileKey kFileKeys[] = {{"version", &File::version},
                                  {"two-node", &File::two_node},
                                  {"wait-for-all", &File::wait_for_all},
                                  {"tie-breaker", &File::tie_breaker},
+                                 {"last-man", &File::last_man},
+                                 {"device", &File::device},
                                  {"by-list", &File::by_list}};
 
 bool read_number(const std::string& word, std::uint32_t& out) {
@@ -35,6 +37,7 @@ std::uint32_t File::votes_of(const std::vector<NodeId>& some) const {
 }
 
 bool File::is_quorum(const std::vector<NodeId>& some) const {
+    if (device != 0 && some.size() * 2 == nodes.size()) return std::ranges::count(some, 1) != 0;
     return two_node != 0 ? votes_of(some) > 0 : votes_of(some) * 2 > votes_of(nodes);
 }
 
@@ -45,6 +48,14 @@ config::Snapshot File::snapshot() const {
     if (two_node != 0) out.set("quorum.two_node", "1");
     if (wait_for_all != 0) out.set("quorum.wait_for_all", "1");
     if (tie_breaker != 0) out.set("quorum.auto_tie_breaker", "1");
+    if (last_man != 0) {
+        out.set("quorum.last_man_standing", "1");
+        out.set("quorum.last_man_standing_window", std::to_string(last_man));
+    }
+    if (device != 0) {
+        out.set("quorum.device.model", "net");
+        out.set("quorum.device.votes", std::to_string(device));
+    }
     for (std::size_t i = 0; i < nodes.size(); ++i) {
         const std::string node = "nodelist.node." + std::to_string(i);
         out.set(node + ".nodeid", std::to_string(nodes[i]));

@@ -15,12 +15,14 @@ struct File {
     NodeId heavy = 0;           // the node that has `heavy_votes`; all others have one
     std::uint32_t heavy_votes = 2;
     std::uint32_t two_node = 0, wait_for_all = 0, tie_breaker = 0, by_list = 0;
+    std::uint32_t last_man = 0;  // the window of last_man_standing, in milliseconds
+    std::uint32_t device = 0;    // its votes
 
     bool lists(NodeId node) const;
     std::uint32_t votes_of(const std::vector<NodeId>& some) const;
-    // Whatever went before: a tie is none.
+    // Whatever went before: a tie is none, unless a device decides it.
     bool is_quorum(const std::vector<NodeId>& some) const;
-    bool waits_for_all() const { return wait_for_all != 0 || two_node != 0; }
+    bool waits_for_all() const { return wait_for_all != 0 || two_node != 0 || last_man != 0; }
     config::Snapshot snapshot() const;
 };
 

@@ -97,6 +97,7 @@ struct NodeHistory {
     RingId last_announced;
     std::set<NodeId> last_members;             // of last_announced
     std::uint64_t highest_seq = 0, highest_client_seq = 0;
+    std::set<RingId, RingOrder> ever_formed;
 };
 
 struct Violation {

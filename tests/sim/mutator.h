@@ -38,6 +38,8 @@ public:
     virtual void leases(wire::LeaseTable&) {}
     // What arrives instead of a heartbeat.
     virtual void heartbeat(wire::Heartbeat&) {}
+    // A new membership process that does not wait out what its predecessors have granted.
+    virtual bool forgets_grants() { return false; }
     // A node that uses a new key, and only that, before the others have it.
     virtual bool switches_at_once(NodeId) { return false; }
 };

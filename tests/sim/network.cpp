@@ -48,6 +48,7 @@ void Network::arrive(NodeId from, NodeId to, const Frame& frame, Instant sent) {
         if (when < l.last) when = l.last;
         l.last = when;
     }
+    if (const std::uint32_t us = link(from, to).jitter_us; us != 0) when = when + microseconds(static_cast<std::int64_t>(chance_.below(us)));
     queue_.at(when, {Event::Kind::frame, to, 0, frame});
 }
 
@@ -86,6 +87,11 @@ void Network::set_lag(NodeId from, NodeId to, std::uint32_t us) {
         if (to == 0 || to == n) link(from, n).lag_us = us;
 }
 
+void Network::set_jitter(NodeId from, NodeId to, std::uint32_t us) {
+    for (NodeId n = 1; n <= nodes_; ++n)
+        if (to == 0 || to == n) link(from, n).jitter_us = us;
+}
+
 void Network::set_deaf(NodeId node, bool deaf) {
     if (node <= nodes_) deaf_[node] = deaf;
 }
@@ -103,7 +109,7 @@ void Network::heal() {
     if (two_links_) two_links_->heal(queue_.now());
     deaf_.assign(deaf_.size(), false);
     for (auto& c : component_) c = 0;
-    for (Link& l : links_) l.cut = false, l.loss = l.mtu = l.lag_us = 0;
+    for (Link& l : links_) l.cut = false, l.loss = l.mtu = l.lag_us = l.jitter_us = 0;
     profile_.duplicate = profile_.reorder = profile_.mbit = 0;
 }
 

@@ -28,6 +28,7 @@ public:
     void set_deaf(NodeId node, bool deaf);
     void set_mtu(NodeId from, NodeId to, std::uint32_t bytes);          // to 0: all; 0 bytes: no limit
     void set_lag(NodeId from, NodeId to, std::uint32_t us);             // to 0: all
+    void set_jitter(NodeId from, NodeId to, std::uint32_t us);          // to 0: all
     void heal();    // also takes loss, duplication and reordering away
     bool is_dead(NodeId from, NodeId to);
     // Frames of every kind pass, but for at most so many in a million.
@@ -38,7 +39,7 @@ public:
 private:
     struct Link {
         bool cut = false;
-        std::uint32_t loss = 0, mtu = 0, lag_us = 0;
+        std::uint32_t loss = 0, mtu = 0, lag_us = 0, jitter_us = 0;
         Instant last{};
         Instant port_free{};    // a queue for each sender, since only the holder of the token sends much
     };

@@ -51,7 +51,7 @@ void Observer::node_event(NodeId node, const node::Event& event) {
         break;
     case node::Event::Kind::regular:
         ++h_.figures.rings;
-        if (event.ring.seq <= n.highest_seq)
+        if (event.ring.seq <= n.highest_seq || !n.ever_formed.insert(event.ring).second)
             h_.violate("C1", "node %u forms ring %s after one with sequence %llu", node, text(event.ring).c_str(),
                        static_cast<unsigned long long>(n.highest_seq));
         n.highest_seq = event.ring.seq;

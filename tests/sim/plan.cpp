@@ -15,7 +15,7 @@ struct Word {
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
-                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
+                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
 
@@ -59,7 +59,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"window", &Plan::window}, {"max-messages", &Plan::max_messages}, {"miss-count", &Plan::miss_count},
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
-                                 {"settles", &Plan::settles}};
+                                 {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
+                                 {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -113,7 +114,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::cut: case Act::mend:
         if (!next(node) || !next(other)) return false;
         break;
-    case Act::loss: case Act::mtu: case Act::lag:
+    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter:
         if (!next(node) || !next(other) || !next(s.a)) return false;
         break;
     case Act::link_loss:
@@ -225,7 +226,8 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
 
 File Plan::file(std::size_t number) const {
     if (number != 0) return files[number - 1];
-    File first{.nodes = {}, .heavy = heavy, .tie_breaker = tie_breaker, .by_list = files.empty() ? by_list : files[0].by_list};
+    File first{.nodes = {}, .heavy = heavy, .two_node = two_node, .wait_for_all = wait_for_all, .tie_breaker = tie_breaker,
+               .by_list = files.empty() ? by_list : files[0].by_list, .last_man = last_man, .device = device};
     for (NodeId id = 1; id <= nodes; ++id) first.nodes.push_back(id);
     return first;
 }
@@ -250,7 +252,7 @@ std::string to_text(const Step& s) {
     case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
-    case Act::loss: case Act::mtu: case Act::lag: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
+    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
     case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;

@@ -37,12 +37,30 @@ void Promises::available(std::vector<NodeId> nodes, Instant now) {
 
 void Promises::judge_order(Instant now) {
     if (!plan_.files.empty()) return judge_parts(now);
+    if (plan_.two_node != 0) return;
+    if (plan_.device != 0 || plan_.disk_ms != 0) return judge_overlap(now);
     for (NodeId id = 1; id < nodes_.size() && !disordered_; ++id) {
         const Node& node = nodes_[id];
         if (!node.notice.quorate || node.still || node.notice.ring.seq > node.excluded_by.seq) continue;
         history_.violate("Order", "at %lld ms node %u reads 'quorate' for ring %s, and ring %s without it is quorate",
                          ms(now), id, text(node.notice.ring).c_str(), text(node.excluded_by).c_str());
         disordered_ = true;
+    }
+}
+
+// A device can give quorum to an older ring, and a boot can lose sequences. Only a merge lets two nodes differ for a
+// moment.
+void Promises::judge_overlap(Instant now) {
+    for (NodeId out = 1; out < nodes_.size(); ++out) {
+        for (NodeId in = 1; in < nodes_.size() && !disordered_; ++in) {
+            const Notice &left_out = nodes_[out].notice, &ring = nodes_[in].notice;
+            if (!left_out.quorate || !ring.quorate || nodes_[out].still || nodes_[in].still || among(ring.members, out))
+                continue;
+            if (left_out.ring.seq > ring.ring.seq && among(left_out.members, in)) continue;
+            history_.violate("Order", "at %lld ms node %u reads 'quorate' for ring %s, and node %u for ring %s without it",
+                             ms(now), out, text(left_out.ring).c_str(), in, text(ring.ring).c_str());
+            disordered_ = true;
+        }
     }
 }
 
@@ -70,9 +88,21 @@ void Promises::ring_left(NodeId node, Instant now) {
     if (among(steady_, node)) history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
 }
 
+void Promises::stepped_aside(NodeId node, Instant now) {
+    const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
+    if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
+        return;
+    std::vector<NodeId> gone;
+    for (NodeId id = 1; id < nodes_.size(); ++id)
+        if (nodes_[id].left_by_choice == ring) gone.push_back(id);
+    if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all())
+        history_.violate("Availability", "%zu nodes step aside from ring %s at %lld ms, and the rest is no quorum",
+                         gone.size(), text(ring).c_str(), ms(now));
+}
+
 void Promises::delivered(NodeId node, RingId ring, const std::vector<NodeId>& members) {
     const Notice& notice = nodes_[node].notice;
-    if (!plan_.files.empty()) return;
+    if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device != 0) return;
     if (!notice.quorate || notice.ring.seq >= ring.seq || plan_.votes_of(members) * 2 >= plan_.votes_in_all()) return;
     history_.violate("Order", "node %u gets a message of ring %s, a minority, and still reads 'quorate' for ring %s", node,
                      text(ring).c_str(), text(notice.ring).c_str());

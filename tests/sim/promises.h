@@ -32,6 +32,7 @@ public:
     // Totem has entered a ring, or has left it to form another one.
     void ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now);
     void ring_left(NodeId node, Instant now);
+    void stepped_aside(NodeId node, Instant now);
     // A client gets a message of this ring.
     void delivered(NodeId node, RingId ring, const std::vector<NodeId>& members);
     // To be called before time moves on to `now`.
@@ -43,10 +44,12 @@ private:
     struct Node {
         Notice notice;
         bool still = false;
+        RingId left_by_choice;
         RingId excluded_by;  // the last quorate ring without this node
     };
 
     void judge_order(Instant now);
+    void judge_overlap(Instant now);
     void judge_parts(Instant now);
     void find_steady_ring();
     bool kept(NodeId node, Instant now) const;

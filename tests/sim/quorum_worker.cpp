@@ -10,7 +10,8 @@ namespace motet::sim {
 namespace {
 
 namespace client = wire::quorum_client;
-constexpr quorum::ConnId kClient = 1;
+constexpr quorum::ConnId kClient = 1, kDeviceClient = 2;
+constexpr client::DeviceName kDeviceName{"Qdevice"};
 
 config::Snapshot with_times(const File& file, const Plan& plan) {
     config::Snapshot snapshot = file.snapshot();
@@ -31,10 +32,12 @@ ByteView bytes_of(const T& value) {
 
 }  // namespace
 
-QuorumWorker::QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Mutator* mutator)
+QuorumWorker::QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Arbiter& arbiter,
+                           Mutator* mutator)
     : self_(self),
       plan_(plan),
       promises_(promises),
+      arbiter_(arbiter),
       mutator_(mutator),
       core_(settings_of(self, file), quorum::own_file(with_times(file, plan))) {}
 
@@ -54,6 +57,7 @@ void QuorumWorker::work(unsigned deliveries, Instant now) {
     }
     core_.on_time(now, *this);
     if (core_.synchronised() && !std::exchange(subscribed_, true)) subscribe();
+    if (poll_due_ <= now) poll_device();
     state_ = core_.state();
 }
 
@@ -63,6 +67,26 @@ void QuorumWorker::subscribe() {
     core_.on_request(kClient, client::Request::open, 1, bytes_of(client::OpenRequest{}), *this);
     core_.on_request(kClient, client::Request::track_start, 2, bytes_of(client::TrackRequest{.flags = kTrackChanges}),
                      *this);
+    if (plan_.device == 0) return;
+    core_.on_connect(kDeviceClient);
+    core_.on_request(kDeviceClient, client::Request::open, 1, bytes_of(client::OpenRequest{client::Interface::votequorum}),
+                     *this);
+    core_.on_request(kDeviceClient, client::Request::track_start, 2, bytes_of(client::TrackRequest{.flags = kTrackChanges}),
+                     *this);
+    core_.on_request(kDeviceClient, client::Request::device_register, 3, bytes_of(kDeviceName), *this);
+}
+
+void QuorumWorker::poll_device() {
+    poll_due_ = now_ + milliseconds(100);
+    if (!core_.votes().device_registered() || device_ring_ != core_.votes().ring()) return;
+    const std::optional<bool> vote = arbiter_.ask(self_, device_ring_, device_members_);
+    if (!vote) return;
+    client::PollRequest poll;
+    poll.name = kDeviceName;
+    poll.vote = *vote ? 1 : 0;
+    poll.ring_rep = device_ring_.rep;
+    poll.ring_seq = device_ring_.seq;
+    core_.on_request(kDeviceClient, client::Request::device_poll, 4, bytes_of(poll), *this);
 }
 
 void QuorumWorker::submit_to(node::Node& node, Instant now) {
@@ -128,6 +152,11 @@ void QuorumWorker::sync_done(std::uint32_t service, quorum::Round round) {
 }
 
 void QuorumWorker::event(quorum::ConnId, client::Event type, std::span<const ByteView> pieces) {
+    if (type == client::Event::vote_nodelist) {
+        device_ring_ = core_.votes().ring();
+        device_members_.assign(core_.votes().members().begin(), core_.votes().members().end());
+        poll_due_ = now_ + milliseconds(1);
+    }
     if (type != client::Event::quorum) return;
     client::RingEvent event;
     std::memcpy(&event, pieces[0].data(), sizeof event);

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "membership/node/node.h"
+#include "tests/sim/arbiter.h"
 #include "tests/sim/mutator.h"
 #include "tests/sim/promises.h"
 #include "workers/quorum/core.h"
@@ -14,10 +15,10 @@ class QuorumWorker final : public node::Service, private quorum::Output {
 public:
     static constexpr ServiceSet kServices = service_set(sync::kQuorum) | service_set(sync::kVotequorum);
 
-    QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Mutator* mutator);
+    QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Arbiter& arbiter, Mutator* mutator);
 
     // When work() has something to do.
-    Instant due(Instant now) const { return inputs_.empty() ? std::max(now, core_.deadline()) : now; }
+    Instant due(Instant now) const { return inputs_.empty() ? std::max(now, std::min(core_.deadline(), poll_due_)) : now; }
     // One round of the worker: at most so many deliveries.
     void work(unsigned deliveries, Instant now);
     // What the worker has to say reaches the membership process.
@@ -51,10 +52,12 @@ private:
     void note_quorum(bool, const std::string&) override {}
 
     void subscribe();
+    void poll_device();
 
     NodeId self_;
     const Plan& plan_;
     Promises& promises_;
+    Arbiter& arbiter_;
     Mutator* mutator_;
     quorum::Core core_;
     struct Input {
@@ -65,7 +68,9 @@ private:
     std::deque<Input> inputs_;
     std::deque<std::function<void(node::Node&, Instant)>> outputs_;
     wire::QuorumState state_, told_;  // as the clients can read it; as membership has read it
-    Instant now_;
+    Instant now_, poll_due_ = kNever;
+    RingId device_ring_;  // as the quorum device has heard of it
+    std::vector<NodeId> device_members_;
     std::size_t members_ = 0;
     bool subscribed_ = false;
 };

@@ -11,6 +11,7 @@
 #include "membership/leases/lifecycle.h"
 #include "membership/totem/pieces.h"
 #include "tests/sim/client.h"
+#include "tests/sim/disk.h"
 #include "tests/sim/history.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/mutator.h"
@@ -41,6 +42,7 @@ private:
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override;
     bool store_ring_sequence(std::uint64_t seq) override;
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override;
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void read_quorum_state() override;
     void before_start() override {}
@@ -73,6 +75,8 @@ private:
     bool runnable_ = false;     // it has a processor, or waits for one
     bool hangs_ = false;        // paused, but the quorum worker runs
     std::map<NodeId, Instant> granted_;
+    bool grants_lost_ = false;
+    std::optional<SlowDisk> slow_disk_;
     File on_disk_, in_force_;
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
@@ -166,6 +170,7 @@ private:
     Network network_;
     Observer observer_;
     Promises promises_;
+    Arbiter arbiter_;
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<Processor> processors_;

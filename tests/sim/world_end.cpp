@@ -134,7 +134,7 @@ bool World::converged(std::string* why) {
                        return !each.second.member || (good && each.second.held.unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
-        } else if (n->in_force_.is_quorum(live) && !n->quorum_->quorate()) {
+        } else if (n->in_force_.is_quorum(live) && (!n->in_force_.waits_for_all() || live.size() == plan_.nodes) && !n->quorum_->quorate()) {
             *why = name + " is not quorate";
         } else {
             ring = core.totem().ring();

@@ -26,9 +26,10 @@ void SimNode::multicast(ByteView bytes) {
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated() || mcast->system_from != id_) return;
     auto& seqs = held_[mcast->ring];
-    if (mcast->seq < seqs.size() && seqs[mcast->seq]) return;
-    if (seqs.size() <= mcast->seq) seqs.resize(mcast->seq + 64);
-    seqs[mcast->seq] = true;
+    const std::uint32_t nth = mcast->seq - world_.plan_.first_seq;
+    if (nth < seqs.size() && seqs[nth]) return;
+    if (seqs.size() <= nth) seqs.resize(nth + 64);
+    seqs[nth] = true;
     // Which messages begin in this frame (white box, for SAFE).
     const ByteView body = mcast->body;
     for (std::size_t i = 0; i + kContentHeader <= body.size(); ++i) {
@@ -41,7 +42,7 @@ void SimNode::multicast(ByteView bytes) {
         if (head[0] != kContentMagic || head[1] >= world_.history_.messages.size()) continue;
         Message& m = world_.history_.messages[head[1]];
         m.frame_ring = mcast->ring;
-        m.frame_seq = mcast->seq;
+        m.frame_seq = nth;
     }
 }
 
@@ -63,9 +64,12 @@ void SimNode::loop_back(ByteView bytes) { world_.network_.send_self(id_, generat
 
 bool SimNode::store_ring_sequence(std::uint64_t seq) {
     if (disk_fails_) return false;
+    if (slow_disk_) return slow_disk_->at(world_.queue_.now()).enter(seq);
     disk_ = seq;
     return true;
 }
+
+std::uint64_t SimNode::choose_ring_sequence(std::uint64_t least) { return slow_disk_ ? slow_disk_->at(world_.queue_.now()).choose(least) : least; }
 
 // A frame counts as held if the node stores it in the state it is in.
 void SimNode::note_held(ByteView bytes) {
@@ -79,8 +83,9 @@ void SimNode::note_held(ByteView bytes) {
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated()) return;
     auto& seqs = held_[mcast->ring];
-    if (seqs.size() <= mcast->seq) seqs.resize(mcast->seq + 64);
-    seqs[mcast->seq] = true;
+    const std::uint32_t nth = mcast->seq - world_.plan_.first_seq;
+    if (seqs.size() <= nth) seqs.resize(nth + 64);
+    seqs[nth] = true;
 }
 
 bool SimNode::holds(RingId ring, std::uint32_t seq) const {
@@ -165,6 +170,7 @@ void World::settle(SimNode& n) {
         if (n.worker_) n.worker_->submit_to(*n.node_, &n, queue_.now());
         n.keys_->submit_all(queue_.now());
     }
+    if (n.slow_disk_) n.slow_disk_->at(queue_.now());
     using Phase = node::Lifecycle::Phase;
     if (n.quorum_ && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
     n.lifecycle_->advance(queue_.now());
@@ -177,6 +183,7 @@ void World::settle(SimNode& n) {
     }
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled) ++history_.figures.stepped_aside;
+        if (reason == wire::Departure::bad_links) promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
@@ -269,10 +276,11 @@ node::Config World::node_config(const SimNode& n) const {
     t.adaptive_window = plan_.window == totem::Config{}.window_size;
     t.quick_requests = plan_.miss_count == totem::Config{}.miss_count_const;
     t.quick_rest = plan_.seed % 2 == 1;     // both ways of resting the token
+    t.first_seq = plan_.first_seq;
     t.netmtu = plan_.netmtu;
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
     t.random_seed = plan_.seed * 64 + n.id_;
-    config.expected_votes = file.votes_of(file.nodes);
+    config.expected_votes = file.votes_of(file.nodes) + file.device;
     for (const NodeId id : file.nodes) config.votes_of[id] = file.votes_of({id});
     config.votequorum = file.by_list == 0;
     config.stay_alone = plan_.stay_alone();
@@ -286,13 +294,18 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     node::Config config = node_config(n);
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
-    config.granted = n.granted_;
+    if (n.slow_disk_ && !n.grants_lost_) n.slow_disk_->flush();
+    if (n.slow_disk_ && n.grants_lost_) history_.nodes[n.id_].highest_seq = history_.nodes[n.id_].highest_client_seq = 0;
+    if (std::exchange(n.grants_lost_, false))
+        for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + detector::GrantedLease::longest(plan_.timeout());
+    if (mutator_ == nullptr || !mutator_->forgets_grants()) config.granted = n.granted_;
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;
     n.own_next_ = 0;
     n.inbox_.clear();
-    auto made = std::make_unique<node::Node>(config, n.disk_, n);
+    if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));
+    auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
     made->limit_frames(plan_.netmtu, Network::kPacket);
     n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, n);
     return made;
@@ -314,7 +327,7 @@ void World::start(SimNode& n) {
     n.node_ = make_node(n);
     observer_.node_reset(n.id_);
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
-    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, plan_, promises_, mutator_);
+    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, plan_, promises_, arbiter_, mutator_);
     n.quorum_at_ = kNever;
     n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_);
     attach(n);
@@ -334,6 +347,7 @@ void World::stop(SimNode& n) {
     n.worker_.reset();
     n.keys_.reset();
     n.quorum_.reset();
+    arbiter_.forget(n.id_);
     promises_.notified(n.id_, {}, queue_.now());
     n.inbox_.clear();
     ++n.generation_;
@@ -430,9 +444,7 @@ void World::take_step(const Step& step) {
     case Act::start: start(at(step.node)); break;
     case Act::crash:
         stop(at(step.node));
-        // Either the machine boots now, and knows only that it granted nothing later, or just the processes were killed.
-        if (plan_.seed / 4 % 2 == 0)
-            for (NodeId id = 1; id <= plan_.nodes; ++id) at(step.node).granted_[id] = queue_.now() + detector::GrantedLease::longest(plan_.timeout());
+        at(step.node).grants_lost_ = plan_.seed / 4 % 2 == 0;   // the machine boots, or else just the processes were killed
         break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
@@ -479,6 +491,7 @@ void World::take_step(const Step& step) {
     case Act::starve: at(step.node).starved_us_ = static_cast<std::uint32_t>(step.a); break;
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
     case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
+    case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;
     case Act::replace_membership: replace_membership(at(step.node), microseconds(static_cast<std::int64_t>(step.a))); break;
