@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "libs/base/ids.h"
-#include "libs/base/quorum_settings.h"
+#include "libs/quorum/settings.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::quorum {

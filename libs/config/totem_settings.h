@@ -9,7 +9,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
-#include "libs/base/voting_rule.h"
+#include "libs/quorum/voting_rule.h"
 #include "libs/config/key_file.h"
 #include "libs/config/snapshot.h"
 

@@ -1,7 +1,7 @@
 // The voting rule of a configuration; others find it in TotemSettings::rule.
 #pragma once
-#include "libs/base/voting_rule.h"
 #include "libs/config/totem_settings.h"
+#include "libs/quorum/voting_rule.h"
 
 namespace motet::config {
 

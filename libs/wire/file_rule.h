@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "libs/base/bytes.h"
-#include "libs/base/voting_rule.h"
+#include "libs/quorum/voting_rule.h"
 
 namespace motet::wire {
 

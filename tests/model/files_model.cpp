@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/votes.h"
 
 namespace {
 

@@ -7,7 +7,7 @@
 #include "tests/sim/arbiter.h"
 #include "tests/sim/mutator.h"
 #include "tests/sim/promises.h"
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::sim {
 

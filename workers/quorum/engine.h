@@ -3,7 +3,7 @@
 #include "libs/control/control.h"
 #include "libs/metrics/values.h"
 #include "libs/worker/engine.h"
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::quorum {
 

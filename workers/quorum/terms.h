@@ -1,7 +1,7 @@
 // What this node states about its configuration when it meets others.
 #pragma once
 #include "libs/config/snapshot.h"
-#include "workers/quorum/core_terms.h"
+#include "workers/quorum/core/files.h"
 
 namespace motet::quorum {
 

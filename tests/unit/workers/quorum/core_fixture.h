@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "libs/wire/service.h"
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::quorum::test {
 

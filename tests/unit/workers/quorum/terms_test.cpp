@@ -88,7 +88,7 @@ TEST(Terms, ACutStatementIsNone) {
 
 TEST(VotingRule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
     const auto satisfied = [](NodeId nodes, const Keys& more, const Nodes& some, bool device = false) {
-        return own_file(file_of(nodes, more)).rule.satisfied_by(some, device);
+        return quorum::satisfies(own_file(file_of(nodes, more)).rule, some, device);
     };
     EXPECT_TRUE(satisfied(5, {}, {1, 2, 5}));
     EXPECT_FALSE(satisfied(5, {}, {1, 2, 6}));

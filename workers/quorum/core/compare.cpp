@@ -1,7 +1,7 @@
 // The comparison of files (core_terms.h) carried into the count.
 #include <algorithm>
 
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::quorum {
 

@@ -1,7 +1,7 @@
 // The quorum device of this node: a client that registers, polls, and whose vote counts as long as it polls.
 #include <algorithm>
 
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/votes.h"
 
 namespace motet::quorum {
 

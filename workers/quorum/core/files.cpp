@@ -1,4 +1,4 @@
-#include "workers/quorum/core_terms.h"
+#include "workers/quorum/core/files.h"
 
 #include <algorithm>
 #include <string_view>
@@ -188,7 +188,7 @@ void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t member
     const VotingRule& rule = other.file.rule;
     if (own_.rule.nodes.empty() || rule.nodes.empty() || rule == own_.rule) return;
     if (members != 0 && !wire::QuorateRing{own_, members}.yields_to(other)) return;
-    if (unsatisfied(present) != nullptr || rule.satisfied_by(present.nodes, present.device)) return;
+    if (unsatisfied(present) != nullptr || satisfies(rule, present.nodes, present.device)) return;
     put_in_force(other.file);
     heard_ = other.file;
 }
@@ -200,7 +200,7 @@ void Comparison::retire(Present present) {
     std::vector<const FileRule*> held{&own_};
     for (const auto& [node, peer] : peers_) held.push_back(&peer.said.file);
     const auto replaced = [&](const FileRule& file) {
-        return file.rule.satisfied_by(present.nodes, present.device) &&
+        return satisfies(file.rule, present.nodes, present.device) &&
                (!file.rule.shrinks || file.rule.votes_of(present.nodes) == file.rule.node_votes()) &&
                std::ranges::none_of(held, [&](const FileRule* each) { return each->rule == file.rule; }) &&
                std::ranges::any_of(held, [&](const FileRule* each) {
@@ -220,9 +220,16 @@ bool Comparison::reconcile() {
 
 const FileRule* Comparison::unsatisfied(Present present) const {
     const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
-        return file.rule != own_.rule && !file.rule.satisfied_by(present.nodes, present.device);
+        return file.rule != own_.rule && !satisfies(file.rule, present.nodes, present.device);
     });
     return found == in_force_.end() ? nullptr : &*found;
+}
+
+std::vector<const VotingRule*> Comparison::other_rules() const {
+    std::vector<const VotingRule*> out;
+    for (const FileRule& file : in_force_)
+        if (file.rule != own_.rule) out.push_back(&file.rule);
+    return out;
 }
 
 const FileRule* Comparison::held_by_nobody() const {

@@ -1,7 +1,7 @@
 // The decision as bytes: what a worker that takes over has to know, and nothing a reader has to trust.
 #include <algorithm>
 
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/votes.h"
 
 namespace motet::quorum {
 

@@ -1,5 +1,5 @@
 // The count: who is here, how many votes that takes, and whether it is enough.
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/votes.h"
 
 #include <algorithm>
 #include <utility>
@@ -147,9 +147,11 @@ void Votes::set_wait(bool on) {
 }
 
 void Votes::decide(std::uint32_t total, Effects& out) {
+    const Decision decision = by_members();
     if (waits_for_all() && wait_status_) {
         // All that were configured, not all that are left of a cluster that shrank: what shrank may still be alive.
         if (total < std::max(us().expected_votes, floor_)) {
+            MOTET_ASSERT(decision.why == Reason::waits_for_all);
             quorate_ = false;
             us().flags &= ~wire_vq::kQuorate;
             if (!counting_) tie_allowed_ = false;
@@ -158,6 +160,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
         set_wait(false);
     }
     bool ok = quorum_ <= total;
+    MOTET_ASSERT(decision.why != Reason::waits_for_all && ok == (decision.why == Reason::enough_votes));
     if (ok) {
         low_ = high_ = settings_.self;
         for (const Voter& v : voters_) {
@@ -167,6 +170,7 @@ void Votes::decide(std::uint32_t total, Effects& out) {
         }
     }
     ok = !withheld_ && (ok || (settings_.breaks_ties() && breaks_tie(total)) || device_master_wins());
+    MOTET_ASSERT(ok == (decision.quorate() && !withheld_));
     const bool changed = ok != quorate_;
     quorate_ = ok;
     if (!ok && !counting_) tie_allowed_ = false;   // who has lost quorum does not get it back by a tie, whatever is reloaded

@@ -13,8 +13,8 @@
 #include "libs/base/time.h"
 #include "libs/wire/client_quorum.h"
 #include "libs/wire/leases.h"
-#include "workers/quorum/core_terms.h"
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/files.h"
+#include "workers/quorum/core/votes.h"
 
 namespace motet::quorum {
 
@@ -142,7 +142,12 @@ private:
     void decide_by_list();
     // core_leases.cpp
     std::vector<NodeId> holders() const;
-    bool leases_suffice() const { return suffice(holders(), leases_.pending); }
+    Decision by_leases() const;
+    bool leases_suffice() const {
+        const bool old = suffice(holders(), leases_.pending);
+        MOTET_ASSERT(!leased() || (old == by_leases().quorate() && (!old || std::min(by_leases().until, own_lease_ends()) == quorate_until(kNever - timeout_))));
+        return old;
+    }
     bool suffice(const std::vector<NodeId>& nodes, std::span<const wire::LeaseTable::Entry> pending) const;
     Instant quorate_until(Instant now) const;
     Instant own_lease_ends() const;

@@ -1,7 +1,7 @@
 // One ring after the other, and what nodes tell each other about their votes.
 #include <algorithm>
 
-#include "workers/quorum/core_votes.h"
+#include "workers/quorum/core/votes.h"
 
 namespace motet::quorum {
 
@@ -78,6 +78,7 @@ bool Votes::companions_carry() const {
 }
 
 void Votes::lose_reduced_quorum() {
+    MOTET_ASSERT(!quorate_ || settled_.empty() || companions_carry() == lowered_quorum_goes_on());
     if (!quorate_ || settled_.empty() || companions_carry()) return;
     quorate_ = false;
     us().flags &= ~wire_vq::kQuorate;

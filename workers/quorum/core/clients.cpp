@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::quorum {
 

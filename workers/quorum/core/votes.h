@@ -10,12 +10,13 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/base/assert.h"
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
-#include "libs/base/voting_rule.h"
+#include "libs/quorum/decide.h"
 #include "libs/wire/votequorum.h"
-#include "libs/base/quorum_settings.h"
+#include "libs/quorum/settings.h"
 
 namespace motet::quorum {
 
@@ -107,6 +108,9 @@ public:
     // Whether these nodes alone carry the decision that was counted last. `granting`: they, and the new members that grant leases.
     bool carried_by(std::span<const NodeId> nodes, std::span<const NodeId> granting) const;
 
+    // Until when these leases carry the quorum that was counted last.
+    Decision by_leases(std::vector<Vote> leases, std::vector<const VotingRule*> binding) const;
+
     // A service message of this or another node, from its header on. False: it made no sense and was dropped.
     // `instead`: the sender has another file, and what it says of votes gives way to this rule.
     bool message(NodeId from, ByteView body, bool foreign_order, Effects& out, const VotingRule* instead = nullptr);
@@ -182,6 +186,14 @@ private:
     void decide(std::uint32_t total, Effects& out);
     bool breaks_tie(std::uint32_t total) const;
     bool wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const;
+    // questions.cpp
+    Decision by_members() const;
+    bool lowered_quorum_goes_on() const;
+    NodeId preferred(NodeId lowest, NodeId highest) const;
+    bool may_tie() const;
+    std::uint32_t votes_of(NodeId id) const;
+    std::vector<Vote> with_device(std::vector<Vote> votes) const;
+
     bool device_master_wins() const;
     void note_decision(Effects& out) const;
     void set_wait(bool on);

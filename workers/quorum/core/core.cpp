@@ -1,5 +1,5 @@
 // Rings, steps and messages; what the votes ask for is carried out.
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 #include <algorithm>
 #include <utility>

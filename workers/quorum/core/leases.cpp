@@ -2,7 +2,7 @@
 // watches that by its own clock, so a membership process that hangs cannot leave "quorate" standing.
 #include <algorithm>
 
-#include "workers/quorum/core.h"
+#include "workers/quorum/core/core.h"
 
 namespace motet::quorum {
 
@@ -59,6 +59,20 @@ bool Core::suffice(const std::vector<NodeId>& nodes, std::span<const wire::Lease
     std::erase_if(held, [&](NodeId member) { return std::ranges::count(nodes, member) == 0; });
     return held.size() == settled_.size() ||
            (settings_.provider == Provider::majority && held.size() * 2 > settings_.listed);
+}
+
+Decision Core::by_leases() const {
+    if (settings_.provider == Provider::none) return decide({}, {}, {});
+    std::vector<Vote> leases;
+    for (const auto* entries : {&leases_.entries, &leases_.pending})
+        for (const wire::LeaseTable::Entry& entry : *entries)
+            if (entry.node != kDeviceVoter && std::ranges::count(leases, entry.node, &Vote::voter) == 0)
+                leases.push_back({entry.node, std::ranges::count(settled_, entry.node) != 0 ? 1U : 0U, entry.until,
+                                  entries == &leases_.pending});
+    if (settings_.provider == Provider::votequorum) return votes_.by_leases(std::move(leases), comparison_.other_rules());
+    const std::uint64_t needed = settings_.provider == Provider::all ? settled_.size() : settings_.needed(settings_.listed);
+    return decide({.needed = needed, .self = settings_.self, .binding = comparison_.other_rules()}, {settled_},
+                  std::move(leases));
 }
 
 // If no further lease is granted.

@@ -38,14 +38,6 @@ struct VotingRule {
         for (const Node& node : nodes) sum += node.votes;
         return sum;
     }
-    // Whether these nodes are a quorum, or hold so many votes that all others together are none.
-    bool satisfied_by(std::span<const NodeId> some, bool with_device) const {
-        const std::uint64_t here = votes_of(some) + (with_device ? device_votes : 0), all = node_votes() + device_votes;
-        if (here >= needed) return true;
-        // A tie goes by the last quorate ring, which only the holders of the file know.
-        if (here * 2 == all && tie_breaker != 0) return false;
-        return here != 0 && here + needed > all;
-    }
 };
 
 }  // namespace motet

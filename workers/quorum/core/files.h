@@ -14,6 +14,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/quorum/decide.h"
 #include "libs/wire/terms.h"
 
 namespace motet::quorum {
@@ -69,6 +70,7 @@ public:
 
     // The first file in force, other than the own, that these votes do not satisfy.
     const FileRule* unsatisfied(Present present) const;
+    std::vector<const VotingRule*> other_rules() const;
     // The first file in force that no member has.
     const FileRule* held_by_nobody() const;
     // Whether a member has another rule: then its votes are those that this node's file gives it.
