@@ -72,7 +72,7 @@ private:
             if (wanted) run(machine, (enable ? "systemctl enable " + unit + " && " : "") + "systemctl start " + unit);
         };
         one(order.units.engine, false, "motet");
-        one(order.units.qdevice, seen.engine.enabled, "corosync-qdevice");
+        one(order.units.qdevice, seen.engine.enabled || seen.pacemaker.enabled, "corosync-qdevice");
         one(order.units.pacemaker, seen.pacemaker.enabled, "pacemaker");
     }
 
@@ -81,7 +81,8 @@ private:
         if (order.units.qdevice)
             run(machine, order.for_now ? "systemctl stop corosync-qdevice" : "systemctl disable --now corosync-qdevice");
         else if (!order.flag)
-            run(machine, order.units.engine ? "systemctl stop motet" : "systemctl stop pacemaker");
+            run(machine, order.units.engine ? "systemctl stop motet" : "systemctl stop pacemaker",
+                order.names.size() > 1 ? ", at the same moment as on the others, or the resources move" : "");
     }
 
     void add(Index machine, const Order& order) {

@@ -65,9 +65,9 @@ void plan_device(const Survey& survey, const Indexes& machines, const Settings& 
     const bool renewed =
         std::ranges::any_of(differing_keys(before, after), is_read_at_start) ||
         !survey.those(machines, [&](const Machine& one) { return !stale_device_keys(one.seen, after).empty(); }).empty();
-    // An interrupted command may have left it stopped.
+    // An interrupted command may have left it stopped, or without its vote.
     const Indexes wanted =
-        survey.those(machines, [&](const Machine& one) { return renewed || (is_marked(one) && !one.seen.qdevice.active); });
+        survey.those(machines, [&](const Machine& one) { return renewed || (is_marked(one) && !one.seen.device_votes); });
     const Indexes starting = survey.those(wanted, [](const Machine& one) { return one.seen.qdevice.installed; });
     if (starting.empty()) return;
     if (renewed && has_arbiter(before)) count_without_device(survey, machines, after, plan);

@@ -504,7 +504,7 @@ Plan plan_for(const Survey& survey, const Request& request) {
         if (course) Changes(survey, request, before, *course, plan).plan();
         if (!course) plan.refusal = course.error().text;
     }
-    guard_pair_under_sbd(survey, plan);
+    guard_stops_under_sbd(survey, plan);
     guard_held_mounts(survey, plan);
     return plan;
 }

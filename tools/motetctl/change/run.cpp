@@ -80,8 +80,9 @@ private:
     Survey now_;
     Plan plan_;
     Files fetched_;
-    Words going_on_;  // by the last prediction
-    Words flaws_;     // that the command has not caused, or was allowed to
+    Words going_on_, stranded_;      // by the last prediction
+    std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
+    Words flaws_;                    // that the command has not caused, or was allowed to
     Indexes marked_;
     bool quiet_ = false;
 };
@@ -138,6 +139,7 @@ Status Run::resources_move(const Step& step) {
     const Order order{.verb = Verb::predict, .flag = step.returns, .names = step.emptied};
     const auto replies =
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
+    stranded_ = replies ? replies->at(0).names : Words();
     if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
     going_on_ = replies->at(0).resources;
     if (replies->at(0).names.empty()) return Done{};
@@ -145,10 +147,15 @@ Status Run::resources_move(const Step& step) {
                  "can run on no other node: " + joined(replies->at(0).names)};
 }
 
+// --drop-resources is for what the refusal has named: one pinned resource must not cost a primary its replica.
 Status Run::await_takers(const Step& step) {
-    if (step.emptied.empty() || request_.allows(Risk::drop_resources)) return Done{};
+    if (step.emptied.empty() || (request_.allows(Risk::drop_resources) && (!foreseen_ || !step.returns))) return Done{};
+    const auto is_allowed = [this](const std::string& name) {
+        return foreseen_ && std::ranges::count(*foreseen_, name) != 0;
+    };
     for (const auto until = agents_.now() + kCatchUpLimit;;) {
         Status good = resources_move(step);
+        if (!stranded_.empty() && std::ranges::all_of(stranded_, is_allowed)) return Done{};
         if (good || agents_.now() > until) return good;
         agents_.pause(kCatchUpPause, "Waiting, as " + good.error().text);
     }
@@ -160,12 +167,21 @@ void Run::predict() {
         return each.second.verb == Verb::start && each.second.units.pacemaker &&
                pacemaker_names(survey_, {each.first}).empty();
     };
+    Words all;
+    bool outdated = false, told = true;
     for (const Stage& stage : plan_.stages)
         for (const Step& step : stage.steps) {
-            if (std::ranges::any_of(step.orders, adds_pacemaker)) return;
-            if (const Status good = step.emptied.empty() ? Done{} : resources_move(step); !good)
-                plan_.dangers.push_back({Risk::drop_resources, good.error().text});
+            outdated = outdated || std::ranges::any_of(step.orders, adds_pacemaker);
+            if (step.emptied.empty()) continue;
+            if (outdated)
+                return console_.say(List::notes, "Whether the resources can leave " + joined(step.emptied) +
+                                                     " is checked only when Pacemaker runs on the other nodes.");
+            const Status good = resources_move(step);
+            if (!good) plan_.dangers.push_back({Risk::drop_resources, good.error().text});
+            told = told && (good || !stranded_.empty());
+            all.insert(all.end(), stranded_.begin(), stranded_.end());
         }
+    if (told) foreseen_ = all;
 }
 
 std::optional<Verdict> Run::get_permission(bool may_ask) {

@@ -54,7 +54,8 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, false));
     // Last, as they may need quorum, or pull Pacemaker in.
-    const Indexes were_down = survey.those(started, [all](const Machine& one) { return all || !one.seen.running; });
+    const Indexes were_down = survey.those(
+        start.goal.watched, [all](const Machine& one) { return all || !one.seen.running || !one.seen.unfinished.empty(); });
     steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting what needs Motet"));
     return steps;
 }
@@ -324,8 +325,8 @@ void plan_services(const Survey& survey, const Request& request, Plan& plan) {
     }
 }
 
-// Without a disk sbd does not trust the quorum that two_node gives to one node.
-void guard_pair_under_sbd(const Survey& survey, Plan& plan) {
+// Without a disk sbd resets a node that lacks quorum, and does not trust the quorum that two_node gives to one node.
+void guard_stops_under_sbd(const Survey& survey, Plan& plan) {
     const auto distrusts = [](const Machine& one) {
         return one.ours && one.seen.diskless_sbd && one.seen.ring.size() == 2 &&
                one.seen.in_force.get("quorum.two_node") == "1";
@@ -344,6 +345,9 @@ void guard_pair_under_sbd(const Survey& survey, Plan& plan) {
                                 "sbd has no disk, and would reset the node of this pair that keeps running; run motetctl "
                                 "cluster stop first, or " +
                                     arbiter_advice(survey)});
+    if (std::ranges::any_of(survey.machines, [](const Machine& one) { return one.ours && one.seen.diskless_sbd; }) &&
+        std::ranges::count(plan.dangers, Risk::lose_quorum, &Danger::risk) != 0)
+        plan.dangers.push_back({Risk::allow_fencing, "sbd has no disk, and would reset the nodes that lose quorum"});
 }
 
 // Whichever node stops, Pacemaker may move a file system to or from the one that holds it.

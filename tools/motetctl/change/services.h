@@ -21,8 +21,8 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
 // cluster start, stop and restart; node reset.
 void plan_services(const Survey& survey, const Request& request, Plan& plan);
 
-// Names the danger if the plan stops one member of a pair whose sbd would then reset the other.
-void guard_pair_under_sbd(const Survey& survey, Plan& plan);
+// Names the danger if the plan stops a member and sbd would then reset others.
+void guard_stops_under_sbd(const Survey& survey, Plan& plan);
 // Refuses a plan that stops anything while an engine keeps a file system mounted.
 void guard_held_mounts(const Survey& survey, Plan& plan);
 

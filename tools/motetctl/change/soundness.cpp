@@ -47,12 +47,14 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expect
 }
 
 bool can_be_fenced(const std::string& name, const Sights& cluster) {
-    std::optional<Words> left;
+    std::optional<Words> left;  // the devices that may run on a node which was not asked
+    std::size_t asked = 0;
     for (const Seen* one : cluster) {
         const auto found = one->fencers.find(name);
         if (found == one->fencers.end()) continue;
         const Fencers& fencers = found->second;
         if (fencers.certain) return true;
+        if (++asked == one->loaded.nodes().size()) return false;
         if (!left) left = fencers.possible;
         std::erase_if(*left, [&](const std::string& device) { return std::ranges::count(fencers.possible, device) == 0; });
     }

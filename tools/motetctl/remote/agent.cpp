@@ -257,8 +257,8 @@ Status Agent::start(const Order& order, const Seen& seen) {
                                        {order.units.qdevice, kDeviceUnit},
                                        {order.units.pacemaker, kPacemakerUnit}}) {
         // A node that boots into the cluster needs its device's vote then, too.
-        const bool enable =
-            order.flag || (wanted && std::string_view(unit) == kDeviceUnit && unit_state(kEngineUnit).enabled);
+        const bool enable = order.flag || (wanted && std::string_view(unit) == kDeviceUnit &&
+                                           (unit_state(kEngineUnit).enabled || seen.pacemaker.enabled));
         if (!good || !wanted) continue;
         if (enable || order.for_now) good = systemctl(order.for_now ? "disable" : "enable", unit);
         if (std::string_view(unit) == kDeviceUnit) (void)systemctl("reset-failed", unit);  // of its limit of starts

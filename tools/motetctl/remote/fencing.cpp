@@ -51,6 +51,8 @@ bool needs_devices(std::string_view cib) {
     const std::string_view options = cib.substr(0, cib.find("</crm_config>"));
     for (const std::string& value : values_of(options, {"stonith-enabled", "fencing-enabled"}))
         if (has({"false", "no", "n", "off", "0"}, value)) return false;
+    // That agent limits the watchdog to the nodes of its list.
+    if (cib.find("type=\"fence_watchdog\"") != std::string_view::npos) return true;
     for (const std::string& value : values_of(options, {"stonith-watchdog-timeout", "fencing-watchdog-timeout"}))
         if (std::strtol(value.c_str(), nullptr, 10) != 0) return false;
     return !tags(cib, "primitive").empty();
@@ -76,7 +78,9 @@ std::vector<Device> devices_in(std::string_view cib) {
         const Words check = values_of(body, {"pcmk_host_check"});
         const Words targets =
             check.empty() || has(check, "static-list") ? values_of(body, {"pcmk_host_list", "pcmk_host_map"}) : Words();
-        out.push_back({attribute(tag, "id"), targets, targets.empty() && attribute(tag, "type").ends_with("sbd")});
+        const std::string type = attribute(tag, "type");
+        out.push_back(
+            {attribute(tag, "id"), targets, targets.empty() && (type.ends_with("sbd") || type == "fence_watchdog")});
     }
     return out;
 }
@@ -113,17 +117,21 @@ std::map<std::string, change::Fencers> fencers_of(const Words& nodes, std::strin
     const auto until = std::chrono::steady_clock::now() + limit;
     const std::vector<Device> devices = devices_in(cib);
     std::map<std::string, change::Fencers> out;
-    for (const std::string& node : needs_devices(cib) ? nodes : Words()) {
+    if (nodes.empty() || !needs_devices(cib)) return out;
+    const Result<Words> here = ask_fencer("--list-registered", until);
+    for (const std::string& node : here ? nodes : Words()) {
         change::Fencers fencers;
-        fencers.certain =
-            std::ranges::any_of(devices, [&](const Device& one) { return one.serves_all || has(one.targets, node); });
-        if (!fencers.certain) {
-            const Result<Words> here = ask_fencer("--list-registered", until),
-                                able = here ? ask_fencer("--list=" + node, until) : here;
+        bool ask = false;
+        for (const Device& one : devices) {
+            const bool lists = one.serves_all || has(one.targets, node), registered = has(*here, one.id);
+            fencers.certain = fencers.certain || (lists && registered);
+            ask = ask || (registered && one.targets.empty());
+            if (!registered && (lists || one.targets.empty())) fencers.possible.push_back(one.id);
+        }
+        if (!fencers.certain && (ask || fencers.possible.empty())) {
+            const Result<Words> able = ask_fencer("--list=" + node, until);
             if (!able) continue;
             fencers.certain = !able->empty();
-            for (const Device& one : devices)
-                if (one.targets.empty() && !has(*here, one.id)) fencers.possible.push_back(one.id);
         }
         out[node] = fencers;
     }

@@ -26,6 +26,15 @@ bool is_promoted(std::string_view tag) {
     return attribute(tag, "role") == "Promoted" || attribute(tag, "role") == "Master";
 }
 
+// The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
+std::string name_of(std::string_view xml, std::string_view tag, const std::string& id) {
+    const std::string_view before = xml.substr(0, static_cast<std::size_t>(tag.data() - xml.data()));
+    const std::size_t opened = before.rfind("<bundle ");
+    if (opened == std::string_view::npos || before.find("</bundle>", opened) != std::string_view::npos) return id;
+    const std::string bundle = attribute(before.substr(opened), "id");
+    return id.starts_with(bundle + "-") ? bundle : id;
+}
+
 // A name for each instance that runs, and another for each that is promoted. Fence devices are often banned from a node,
 // and fence without running.
 Words active_in(std::string_view xml, bool managed_only = false) {
@@ -36,7 +45,7 @@ Words active_in(std::string_view xml, bool managed_only = false) {
             (managed_only && attribute(tag, "managed") == "false"))
             continue;
         const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':'));
-        out.push_back(id);
+        out.push_back(name_of(xml, tag, id));
         if (is_promoted(tag)) out.push_back("the primary of " + id);
     }
     return out;
