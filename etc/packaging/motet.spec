@@ -93,9 +93,16 @@ if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconf
     cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
 fi
 # Earlier releases keep a copy of the host's mounts.
-[ "$1" -lt 2 ] || %{_libexecdir}/motet/motet-mounts "$(systemctl show --property=MainPID --value motet.service 2>/dev/null)" || :
-# An engine that runs is replaced under its process id: ring, services and clients stay.
-[ "$1" -lt 2 ] || systemctl kill --kill-who=main --signal=USR2 motet.service >/dev/null 2>&1 || :
+[ "$1" -lt 2 ] || %{_libexecdir}/motet/motet-mounts "$(systemctl show --property=MainPID --value motet.service 2>/dev/null)" || held=1
+# An engine that runs is replaced under its process id: ring, services and clients stay. Membership of 0.1 and 0.2 has no leases,
+# which a message tells, and must not stay.
+renew="kill --kill-who=main --signal=USR2"
+for child in $(grep -ls "^PPid:[[:space:]]*$(systemctl show --property=MainPID --value motet.service 2>/dev/null)\$" /proc/[0-9]*/status); do
+    program=$(dirname "$child")/exe
+    case $(readlink "$program") in */motet-membership*) grep -qs 'stays alone' "$program" || renew="--no-block try-restart" ;; esac
+done
+[ -z "$held" ] || renew="kill --kill-who=main --signal=USR2"
+[ "$1" -lt 2 ] || systemctl $renew motet.service >/dev/null 2>&1 || :
 
 %preun
 if [ "$1" = 0 ]; then

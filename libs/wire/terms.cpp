@@ -36,7 +36,7 @@ void write_files(Writer& out, const std::vector<FileRule>& files) {
 
 bool read_files(Reader& in, std::vector<FileRule>& files) {
     const std::uint32_t count = in.u32();
-    if (count > kFilesInForceMax) return false;
+    if (count > kBindingFilesMax) return false;
     files.resize(count);
     return std::ranges::all_of(files, [&](FileRule& file) { return read_file_rule(in, file); }) && in.ok();
 }
@@ -47,7 +47,7 @@ void write_statement(Writer& out, const Statement& statement) {
     out.u8(0);  // release 0.3 does not count the votes of a node that says 1 here
     write_terms(out, statement.terms);
     write_file_rule(out, statement.file);
-    write_files(out, statement.in_force);
+    write_files(out, statement.binding);
     out.u32(statement.members);
     out.u64(statement.counted_ring);
     out.u8(statement.heard ? 1 : 0);
@@ -64,7 +64,7 @@ bool read_statement_head(Reader& in, Statement& statement) {
 bool read_statement(Reader& in, Statement& statement) {
     if (!read_statement_head(in, statement)) return false;
     if (in.remaining() == 0) return true;
-    if (!read_file_rule(in, statement.file) || !read_files(in, statement.in_force)) return false;
+    if (!read_file_rule(in, statement.file) || !read_files(in, statement.binding)) return false;
     statement.members = in.u32();
     statement.counted_ring = in.u64();
     return in.u8() == 0 ? in.ok() : read_file_rule(in, statement.heard.emplace());

@@ -13,7 +13,7 @@
 namespace motet::wire {
 
 inline constexpr std::size_t kTermsTextMax = 8192;  // bytes of each of the two texts
-inline constexpr std::size_t kFilesInForceMax = 8;
+inline constexpr std::size_t kBindingFilesMax = 8;
 
 // The settings that must be equal on all nodes, as lines "key=value".
 struct Terms {
@@ -29,7 +29,7 @@ struct Statement {
     Terms terms;
     // The rest is empty in a statement of release 0.3.
     FileRule file;                   // the sender's own
-    std::vector<FileRule> in_force;  // in the ring that it comes from
+    std::vector<FileRule> binding;   // in the ring that it comes from
     std::uint32_t members = 0;       // of that ring
     std::uint64_t counted_ring = 0;  // its sequence; 0 if the sender has sent votes for another ring since
     std::optional<FileRule> heard;   // of a quorate ring outside; it is in force for all members from here on

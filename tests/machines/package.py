@@ -87,21 +87,16 @@ def first_installation(checks: Checks, packages: Path) -> None:
 
 
 def upgrade(checks: Checks, packages: Path, before: Path) -> None:
-    """From the release before, whose unit was motet.service and whose starter file hid corosync.conf."""
+    """From 0.2, whose unit was motet.service and whose starter file hid corosync.conf."""
     install(NODE, before)
     run(NODE, "systemctl disable -q motet; mkdir /etc/corosync")
     write_corosync_conf()
     pid = engine_pid(NODE)
     said = install(NODE, packages)
-    checks.that("an upgrade keeps the engine's process", engine_pid(NODE) == pid and "restarted" not in said, said)
-    checks.that("and a disabled unit disabled", said_by("systemctl is-enabled corosync") == "disabled")
-    checks.soon("the workers are replaced", lambda: said_by("motetctl status").count("after an upgrade") == 4, 30, evidence(NODE))
-    status = said_by("motetctl status")
-    checks.that("status tells of no death and no changed file", "signal 9" not in status and "changed in the file" not in status, status)
-    checks.that("and names the file that was hidden", "takes the place of" in status, status)
+    checks.that("a membership without leases is restarted", engine_pid(NODE) not in ("0", pid) and "is restarted" in said, said)
+    checks.that("a disabled unit stays disabled", said_by("systemctl is-enabled corosync") == "disabled")
     checks.that("one process is called corosync", len(said_by("pgrep -x corosync").split()) == 1)
-    run(NODE, "systemctl restart motet")
-    checks.that("which a restart reads", "cluster real" in said_by("motetctl status"), evidence(NODE)())
+    checks.that("the file that was hidden is read", "cluster real" in said_by("motetctl status"), evidence(NODE)())
     checks.that("no process is left of the old unit", len(said_by("pgrep -x motet").split()) == 1 and not succeeds(NODE, f"kill -0 {pid}"))
 
 

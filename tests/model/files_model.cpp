@@ -100,7 +100,7 @@ public:
                  {node.ring, node.at_work, node.core.votes().expected_votes(), node.core.votes().quorum()})
                 out.u32(number);
             out.u8(node.core.quorate() ? 1 : 0);
-            wire::write_files(out, node.core.files_in_force());
+            wire::write_files(out, node.core.binding_files());
             key.append(as_text(bytes));
         }
         return key;

@@ -188,8 +188,8 @@ public:
             case Kind::window_for_some:   // the ring breaks while the word of it goes round
                 for_each(a.some != 0 ? a.some : a.nodes, [&](unsigned i) {
                     Sent out;
-                    nodes_[i].votes.on_time(Instant{1}, out);                        // the timer learns its start
-                    nodes_[i].votes.on_time(Instant{1} + seconds(3600), out);
+                    nodes_[i].votes.on_time(Instant{1}, true, out);                        // the timer learns its start
+                    nodes_[i].votes.on_time(Instant{1} + seconds(3600), true, out);
                     deliver(a.some != 0 ? a.some : sharing(i), i, out);
                 });
                 if (a.some != 0) for_each(a.nodes, [&](unsigned i) { nodes_[i].partly = true, nodes_[i].breaking = true; });
@@ -320,7 +320,6 @@ private:
         for_each(a.kind == Kind::count_some ? a.some : a.nodes, [&](unsigned i) {
             Sent out;
             nodes_[i].votes.activate(out);
-            nodes_[i].votes.complete(true);
             nodes_[i].reported = a.nodes;
         });
         if (!c_->device || a.kind != Kind::form) return;

@@ -11,10 +11,7 @@ class QuorumEngine final : public worker::Engine, private Output {
 public:
     QuorumEngine(const worker::Settings& settings, worker::Host& host);
 
-    void on_sync_started() override {
-        synchronised_ = false;
-        core_.on_sync_started();
-    }
+    void on_sync_started() override { synchronised_ = false; }
     void on_leases(const wire::LeaseTable& table) override { core_.on_leases(table, *this); }
     Instant expires() const override { return core_.expires(); }
     wire::QuorumState quorum_state() const override { return core_.state(); }

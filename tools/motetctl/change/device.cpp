@@ -45,10 +45,10 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
             present.insert(node.id);
         if (!survey[machine].seen.reached()) missed.insert(node.id);
     }
-    if (survey.quorate() && rule.votes_of(present, false) < rule.needed)
+    if (survey.quorate() && !rule.is_quorum(present, false))
         plan.dangers.push_back(
             {Risk::lose_quorum, "restarting the quorum device would cost quorum: " + rule.count(present, false)});
-    else if (!missed.empty() && rule.votes_of(missed, true) >= rule.needed)
+    else if (!missed.empty() && rule.is_quorum(missed, true))
         plan.dangers.push_back(
             {Risk::lose_quorum, "the nodes that were not reached could be quorate by the old arbiter beside the others"});
 }

@@ -20,6 +20,8 @@ struct QuorumRule {
     friend bool operator==(const QuorumRule&, const QuorumRule&) = default;
 
     std::uint64_t votes_of(const NodeIds& nodes, bool with_device) const;
+    // `at_start`: for nodes that have seen no others since they started.
+    bool is_quorum(const NodeIds& nodes, bool with_device, bool at_start = false) const;
     // "3 of 4 votes present, 3 needed"
     std::string count(const NodeIds& nodes, bool with_device) const;
 };

@@ -48,8 +48,8 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
         started.push_back(node.machine);
     }
     const ctl::QuorumRule rule = ctl::rule_of(nodes.at(0).file.snapshot());
-    start.goal.quorate = rule.waits_for_all ? start.goal.with.size() == rule.votes.size()
-                                            : rule.votes_of(start.goal.with, false) >= rule.needed;
+    start.goal.quorate =
+        rule.waits_for_all ? start.goal.with.size() == rule.votes.size() : rule.is_quorum(start.goal.with, false);
     start.done = "Started and in the ring: " + survey.names(started) + ".";
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, false));
@@ -174,8 +174,7 @@ void plan_reset(const Survey& survey, Plan& plan) {
         plan.dangers.push_back(
             {.risk = Risk::stop_members, .why = "this machine is taken out of service", .asked_for = true});
     if (NodeIds others = here.ring; here.quorate && others.erase(here.id) != 0 && !others.empty()) {
-        if (const ctl::QuorumRule rule = ctl::rule_of(here.loaded.snapshot());
-            rule.votes_of(others, here.device_votes) < rule.needed)
+        if (const ctl::QuorumRule rule = ctl::rule_of(here.loaded.snapshot()); !rule.is_quorum(others, here.device_votes))
             plan.dangers.push_back(
                 {Risk::lose_quorum, "the others would lose quorum: " + rule.count(others, here.device_votes)});
     }
@@ -290,7 +289,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         const ctl::QuorumRule rule = ctl::rule_of(node.file.snapshot());
         const bool device = survey[survey.reference].seen.device_votes;
         ring.erase(node.id);
-        if (node.member && survey.quorate() && rule.votes.size() > 1 && rule.votes_of(ring, device) < rule.needed &&
+        if (node.member && survey.quorate() && rule.votes.size() > 1 && !rule.is_quorum(ring, device) &&
             !std::exchange(endangered, true))
             plan.dangers.push_back(
                 {Risk::lose_quorum,

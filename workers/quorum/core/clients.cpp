@@ -112,9 +112,8 @@ void Core::on_lease_request(ConnId conn, std::uint64_t request, Instant since, I
         since = since + settings_.device.sync_timeout + timeout_;
     // The other side waits once, but here each further ring begins the wait for the device anew.
     if (!votes_.device_lags()) device_current = now;
-    const Instant until = !quorate()              ? now
-                          : votes_.device_lags() ? std::min(quorate_until(now), device_current + settings_.device.sync_timeout)
-                                                 : quorate_until(now);
+    Instant until = quorate() ? std::min({by_leases().until, own_lease_ends(), now + timeout_}) : now;
+    if (votes_.device_lags()) until = std::min(until, device_current + settings_.device.sync_timeout);
     const client::Reply ok{kOk};
     const client::LeaseReply lease{settled_ring_.seq, quorate(), comparison_.has_member_without_rule(), ms(now - since),
                                    ms(until - now)};

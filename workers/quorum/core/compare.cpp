@@ -1,4 +1,4 @@
-// The comparison of files (core_terms.h) carried into the count.
+// The comparison of files (files.h) carried into the count.
 #include <algorithm>
 
 #include "workers/quorum/core/core.h"
@@ -49,11 +49,11 @@ void Core::judge() {
     const bool bound = comparison_.unsatisfied(present(members_)) != nullptr;
     if (settings_.provider != Provider::votequorum) return;
     const auto shrinks = [&](const FileRule& file) { return file.rule.shrinks && file.rule != comparison_.rule(); };
-    votes_.beside_last_man(std::ranges::any_of(comparison_.in_force(), shrinks));
+    votes_.beside_last_man(std::ranges::any_of(comparison_.binding(), shrinks));
     if (bound != votes_.withheld()) votes_.withhold(bound, *this);
 }
 
-// After anybody's file, the files in force or the device's vote may have changed.
+// After anybody's file, the binding files or the device's vote may have changed.
 void Core::compare_again() {
     const bool votes = settings_.provider == Provider::votequorum;
     const bool withheld = votes_.withheld();

@@ -44,7 +44,6 @@ public:
 
     // From membership, in the total order.
     void on_leases(const wire::LeaseTable& table, Output& out);
-    void on_sync_started();   // the ring has been left; on_init() follows at once, or when the node can join another
     void on_init(std::uint32_t service, Round round, RingId ring, std::span<const NodeId> members,
                  std::span<const NodeId> continuing);
     void on_process(std::uint32_t service, Round round, Output& out);
@@ -84,7 +83,7 @@ public:
     void on_lease_request(ConnId conn, std::uint64_t request, Instant since, Instant& device_current, Instant now, Output& out);
     RingId settled_ring() const { return settled_ring_; }
     const Votes& votes() const { return votes_; }
-    const std::vector<FileRule>& files_in_force() const { return comparison_.in_force(); }
+    const std::vector<FileRule>& binding_files() const { return comparison_.binding(); }
     std::span<const NodeId> members() const { return members_; }
     std::uint32_t listed() const { return settings_.listed; }
     NodeId self() const { return settings_.self; }
@@ -100,7 +99,6 @@ public:
     void save(Bytes& out) const;
     bool restore(ByteView bytes);
     static constexpr std::size_t kClientsMax = 65536;
-    static constexpr Duration kOldDecisionMax = milliseconds(200);
 
 private:
     struct Client {
@@ -140,22 +138,14 @@ private:
     void tell_vote_quorum(ConnId conn, const Client& client);
     bool counted_quorate() const;
     void decide_by_list();
-    // core_leases.cpp
-    std::vector<NodeId> holders() const;
+    // leases.cpp
     Decision by_leases() const;
-    bool leases_suffice() const {
-        const bool old = suffice(holders(), leases_.pending);
-        MOTET_ASSERT(!leased() || (old == by_leases().quorate() && (!old || std::min(by_leases().until, own_lease_ends()) == quorate_until(kNever - timeout_))));
-        return old;
-    }
-    bool suffice(const std::vector<NodeId>& nodes, std::span<const wire::LeaseTable::Entry> pending) const;
-    Instant quorate_until(Instant now) const;
     Instant own_lease_ends() const;
     Instant look_due() const;
     void expire_leases(Instant now);
     void check_leases();
     void lapse(const std::string& why);
-    // core_compare.cpp
+    // compare.cpp
     void state_terms(bool due);
     void state_terms_in(std::uint32_t service, Round round);
     void on_votes(NodeId from, ByteView body, bool foreign_order);
@@ -191,14 +181,10 @@ private:
         std::vector<std::uint32_t> states;   // pairs of node and state, for votequorum
     } decided_;
     wire::LeaseTable leases_;             // those that have not run out
-    // After an upgrade membership runs its old program until the node is restarted, and that tells of no leases. Then the members of
-    // the latest ring count instead, looked at when this timer ends: it runs from the end of a ring to the next decision.
-    bool leased() const { return leases_.epoch != 0; }
-    Timer old_decision_;
     bool lapsed_ = false;                 // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
     bool stalled_ = false;                // and the node's own has run out while this worker ran
-    // Whether this worker has looked at the clock since half of the node's own lease has passed, and did so in time.
-    bool looked_ = false, watched_ = false;
+    // The worker's look at the clock when half of the node's own lease has passed.
+    enum class Look : std::uint8_t { due, late, in_time } look_ = Look::due;
     bool list_quorate_ = false;           // of the providers without votes
     Round vote_round_ = 0;
     bool in_step_ = false;                // votequorum's own step of a synchronisation is open

@@ -79,7 +79,7 @@ Refusal Votes::master_wins(std::string_view name, bool allow, Effects& out) {
 void Votes::end_wait(Effects& out) {
     const bool waited = device_waits_;
     device_waits_ = false;
-    if (waited && step_open_) out.step_done();
+    if (waited && phase_ == Phase::voting) out.step_done();
 }
 
 void Votes::device_silent(Effects& out) {

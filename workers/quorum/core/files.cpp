@@ -16,7 +16,7 @@ std::uint64_t newest_of(const std::vector<FileRule>& files) {
 
 // A ring that is at work keeps its files. Of two, the same one does as if they had only heard each other.
 bool prevails(const Statement& a, const Statement& b) {
-    const auto ring = [](const Statement& s) { return wire::QuorateRing{{newest_of(s.in_force), 0, {}}, s.members}; };
+    const auto ring = [](const Statement& s) { return wire::QuorateRing{{newest_of(s.binding), 0, {}}, s.members}; };
     return a.quorate && (!b.quorate || !ring(a).yields_to(ring(b)));
 }
 
@@ -73,24 +73,24 @@ void Comparison::set_file(const OwnFile& file) {
 }
 
 void Comparison::forget_others() {
-    in_force_.clear();
+    binding_.clear();
     heard_.reset();
     merging_ = false;
-    put_in_force(own_);
+    bind(own_);
 }
 
 // Beyond the maximum the oldest files go, and the same ones on all members.
-void Comparison::put_in_force(const FileRule& file) {
+void Comparison::bind(const FileRule& file) {
     if (file.rule.nodes.empty() || own_.rule.nodes.empty()) return;
-    const auto same = std::ranges::find(in_force_, file.rule, &FileRule::rule);
-    if (same == in_force_.end())
-        in_force_.push_back(file);
+    const auto same = std::ranges::find(binding_, file.rule, &FileRule::rule);
+    if (same == binding_.end())
+        binding_.push_back(file);
     else if (same->version < file.version)
         *same = file;
-    std::ranges::sort(in_force_, [](const FileRule& a, const FileRule& b) {
+    std::ranges::sort(binding_, [](const FileRule& a, const FileRule& b) {
         return std::tie(a.version, a.rule) > std::tie(b.version, b.rule);
     });
-    in_force_.resize(std::min(in_force_.size(), wire::kFilesInForceMax));
+    binding_.resize(std::min(binding_.size(), wire::kBindingFilesMax));
 }
 
 Statement Comparison::statement() {
@@ -107,7 +107,7 @@ std::optional<Statement> Comparison::state_for_ring(std::uint32_t members) {
     told_.quorate = members != 0;
     told_.members = members;
     told_.counted_ring = std::exchange(counted_ring_, 0);
-    told_.in_force = in_force_;
+    told_.binding = binding_;
     merging_ = true;
     return statement();
 }
@@ -145,7 +145,7 @@ void Comparison::on_statement(NodeId from, const Statement& statement) {
     // Within a ring the files differ for a moment in every reload, and that changes no count.
     const bool comparable = !statement.file.rule.nodes.empty() && !own_.rule.nodes.empty();
     if (std::exchange(peer.awaited, false)) peer.differs = comparable && statement.file.rule != own_.rule;
-    if (statement.heard) put_in_force(*statement.heard);
+    if (statement.heard) bind(*statement.heard);
 }
 
 // This node goes by what it has told, not by what it knows since: all members must come to the same result.
@@ -153,27 +153,27 @@ void Comparison::merge() {
     if (!std::exchange(merging_, false)) return;
     std::vector<const Statement*> all{&told_};
     for (const auto& [node, peer] : peers_)
-        if (!peer.awaited && !peer.said.in_force.empty()) all.push_back(&peer.said);
+        if (!peer.awaited && !peer.said.binding.empty()) all.push_back(&peer.said);
     const Statement* first = all.front();
     std::uint64_t newest = 0;
     for (const Statement* said : all) {
         if (prevails(*said, *first)) first = said;
         newest = std::max(newest, said->file.version);
     }
-    in_force_.clear();
+    binding_.clear();
     for (const Statement* said : all) {
         if (prevails(*first, *said)) continue;
         // A node that has missed a change, and is not at work with its old file, does not pass that on.
         const bool outdated = !said->quorate && said->file.version < newest;
-        for (const FileRule& file : said->in_force)
-            if (!outdated || file.rule != said->file.rule) put_in_force(file);
+        for (const FileRule& file : said->binding)
+            if (!outdated || file.rule != said->file.rule) bind(file);
     }
     // Two halves can both satisfy a file. If each had a further file of its own to be a quorum under, both would be
     // quorate.
     std::erase_if(
-        all, [&](const Statement* said) { return std::ranges::count(in_force_, said->file.rule, &FileRule::rule) != 0; });
+        all, [&](const Statement* said) { return std::ranges::count(binding_, said->file.rule, &FileRule::rule) != 0; });
     if (std::ranges::any_of(all, [&](const Statement* said) { return said->file.rule != all.front()->file.rule; }))
-        for (const Statement* said : all) put_in_force(said->file);
+        for (const Statement* said : all) bind(said->file);
 }
 
 bool Comparison::on_counted(std::uint64_t ring_seq, std::size_t members) {
@@ -189,7 +189,7 @@ void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t member
     if (own_.rule.nodes.empty() || rule.nodes.empty() || rule == own_.rule) return;
     if (members != 0 && !wire::QuorateRing{own_, members}.yields_to(other)) return;
     if (unsatisfied(present) != nullptr || satisfies(rule, present.nodes, present.device)) return;
-    put_in_force(other.file);
+    bind(other.file);
     heard_ = other.file;
 }
 
@@ -207,8 +207,8 @@ void Comparison::retire(Present present) {
                    return each->version >= file.version || each->holder == file.holder;
                });
     };
-    if (std::erase_if(in_force_, replaced) == 0) return;
-    for (const FileRule* file : held) put_in_force(*file);
+    if (std::erase_if(binding_, replaced) == 0) return;
+    for (const FileRule* file : held) bind(*file);
 }
 
 bool Comparison::reconcile() {
@@ -219,25 +219,25 @@ bool Comparison::reconcile() {
 }
 
 const FileRule* Comparison::unsatisfied(Present present) const {
-    const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
+    const auto found = std::ranges::find_if(binding_, [&](const FileRule& file) {
         return file.rule != own_.rule && !satisfies(file.rule, present.nodes, present.device);
     });
-    return found == in_force_.end() ? nullptr : &*found;
+    return found == binding_.end() ? nullptr : &*found;
 }
 
 std::vector<const VotingRule*> Comparison::other_rules() const {
     std::vector<const VotingRule*> out;
-    for (const FileRule& file : in_force_)
+    for (const FileRule& file : binding_)
         if (file.rule != own_.rule) out.push_back(&file.rule);
     return out;
 }
 
 const FileRule* Comparison::held_by_nobody() const {
-    const auto found = std::ranges::find_if(in_force_, [&](const FileRule& file) {
+    const auto found = std::ranges::find_if(binding_, [&](const FileRule& file) {
         return file.rule != own_.rule &&
                std::ranges::none_of(peers_, [&](const auto& peer) { return peer.second.said.file.rule == file.rule; });
     });
-    return found == in_force_.end() ? nullptr : &*found;
+    return found == binding_.end() ? nullptr : &*found;
 }
 
 bool Comparison::has_member_without_rule() const {
@@ -263,7 +263,7 @@ void Comparison::save(Bytes& out) const {
     Writer w(out);
     write_file_rule(w, own_);
     write_terms(w, terms_);
-    write_files(w, in_force_);
+    write_files(w, binding_);
     w.u64(counted_ring_);
     write_statement(w, told_);
     write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
@@ -280,7 +280,7 @@ void Comparison::save(Bytes& out) const {
 bool Comparison::restore(Reader& in) {
     const NodeId self = own_.holder;
     std::vector<FileRule> heard;
-    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, in_force_))
+    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, binding_))
         return false;
     counted_ring_ = in.u64();
     if (!read_statement(in, told_) || !read_files(in, heard)) return false;
@@ -309,7 +309,7 @@ bool Comparison::restore_ranked(Reader& in) {
     if (const NodeId winner = in.u32(); winner != 0) {
         Terms terms;
         if (!read_terms(in, terms)) return false;
-        put_in_force({terms.version, winner, {.nodes = {{winner, 0}}, .needed = 1}});
+        bind({terms.version, winner, {.nodes = {{winner, 0}}, .needed = 1}});
     }
     const std::uint32_t newcomers = in.u32();
     if (newcomers > kNodesMax) return false;

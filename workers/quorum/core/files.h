@@ -1,7 +1,7 @@
 // Which files the members have, and which of them this node has to satisfy besides its own. Pure.
 //
-// A ring has a set of files in force: at first the node's own. When rings merge, the set of the quorate one stays; if none
-// is quorate, the sets are joined. A node is quorate only if its ring satisfies its own file and every file in force, so
+// A ring has a set of binding files: at first the node's own. When rings merge, the set of the quorate one stays; if none
+// is quorate, the sets are joined. A node is quorate only if its ring satisfies its own file and every binding file, so
 // nodes that have met never make two quorate parts, however their files differ. docs/reference/quorum.md has the rules.
 #pragma once
 #include <cstdint>
@@ -44,7 +44,7 @@ public:
 
     // A file with another rule or version is an administrator's word, as forget_others() is.
     void set_file(const OwnFile& file);
-    // Only the own file is in force from now on.
+    // Only the own file is binding from now on.
     void forget_others();
 
     // What this node says in a synchronisation. `members`: of the ring that it comes from; 0 if that is not quorate.
@@ -68,16 +68,16 @@ public:
     // Whether a member has come to have this node's rule: then they have to count each other anew.
     bool reconcile();
 
-    // The first file in force, other than the own, that these votes do not satisfy.
+    // The first binding file, other than the own, that these votes do not satisfy.
     const FileRule* unsatisfied(Present present) const;
     std::vector<const VotingRule*> other_rules() const;
-    // The first file in force that no member has.
+    // The first binding file that no member has.
     const FileRule* held_by_nobody() const;
     // Whether a member has another rule: then its votes are those that this node's file gives it.
     bool differs(NodeId node) const;
     // Release 0.3 states its settings, but no file.
     bool has_member_without_rule() const;
-    const std::vector<FileRule>& in_force() const { return in_force_; }
+    const std::vector<FileRule>& binding() const { return binding_; }
     const VotingRule& rule() const { return own_.rule; }
     // A line for each member with other settings: the first key that differs, and the remedy.
     std::vector<std::string> troubles() const;
@@ -95,11 +95,11 @@ private:
 
     Statement statement();
     void say_again();
-    void put_in_force(const FileRule& file);
+    void bind(const FileRule& file);
 
     FileRule own_;
     Terms terms_;
-    std::vector<FileRule> in_force_;  // no two with one rule; empty only without a rule of one's own
+    std::vector<FileRule> binding_;  // no two with one rule; empty only without a rule of one's own
     Statement told_;
     std::optional<FileRule> heard_;   // outside, and the members have not been told
     bool merging_ = false;            // from state_for_ring() to merge(), unless an administrator speaks in between

@@ -21,44 +21,18 @@ Instant Core::own_lease_ends() const {
 // Membership renews the node's own lease long before, so this comes only when it is silent.
 Instant Core::look_due() const {
     const Instant ends = own_lease_ends();
-    return looked_ || ends == kNever ? kNever : std::max(ends, Instant{} + timeout_) - timeout_ / 2;
+    return look_ != Look::due || ends == kNever ? kNever : std::max(ends, Instant{} + timeout_) - timeout_ / 2;
 }
 
 // A pause of the whole machine covers the middle of the lease. Only a worker that ran then can tell that membership alone
 // stood still.
 void Core::expire_leases(Instant now) {
     const Instant own_ends = own_lease_ends();
-    if (look_due() <= now) {
-        looked_ = true;
-        watched_ = now + timeout_ / 4 < own_ends;
-    }
+    if (look_due() <= now) look_ = now + timeout_ / 4 < own_ends ? Look::in_time : Look::late;
     const auto ended = [now](const wire::LeaseTable::Entry& entry) { return entry.until <= now; };
     if (std::erase_if(leases_.entries, ended) + std::erase_if(leases_.pending, ended) != 0) check_leases();
     // A node that was alone is missed by nobody.
-    stalled_ = stalled_ || (own_ends <= now && watched_ && lapsed_ && decided_.members.size() > 1);
-}
-
-std::vector<NodeId> Core::holders() const {
-    if (!leased()) return leases_.ringless ? std::vector<NodeId>{} : members_;
-    std::vector<NodeId> nodes;
-    nodes.reserve(leases_.entries.size());
-    for (const wire::LeaseTable::Entry& entry : leases_.entries) nodes.push_back(entry.node);
-    return nodes;
-}
-
-bool Core::suffice(const std::vector<NodeId>& nodes, std::span<const wire::LeaseTable::Entry> pending) const {
-    if (settings_.provider == Provider::none) return true;
-    if (std::ranges::count(nodes, settings_.self) == 0) return false;
-    if (comparison_.unsatisfied(present(nodes)) != nullptr) return false;
-    if (settings_.provider == Provider::votequorum) {
-        std::vector<NodeId> granting = nodes;
-        for (const wire::LeaseTable::Entry& entry : pending) granting.push_back(entry.node);
-        return votes_.carried_by(nodes, granting);
-    }
-    std::vector<NodeId> held = settled_;
-    std::erase_if(held, [&](NodeId member) { return std::ranges::count(nodes, member) == 0; });
-    return held.size() == settled_.size() ||
-           (settings_.provider == Provider::majority && held.size() * 2 > settings_.listed);
+    stalled_ = stalled_ || (own_ends <= now && look_ == Look::in_time && lapsed_ && decided_.members.size() > 1);
 }
 
 Decision Core::by_leases() const {
@@ -75,28 +49,12 @@ Decision Core::by_leases() const {
                   std::move(leases));
 }
 
-// If no further lease is granted.
-Instant Core::quorate_until(Instant now) const {
-    Instant until = std::min(own_lease_ends(), now + timeout_);
-    const auto suffice_after = [this](Instant at) {
-        std::vector<NodeId> nodes;
-        for (const wire::LeaseTable::Entry& entry : leases_.entries)
-            if (entry.until > at) nodes.push_back(entry.node);
-        std::vector<wire::LeaseTable::Entry> pending = leases_.pending;
-        std::erase_if(pending, [at](const wire::LeaseTable::Entry& entry) { return entry.until <= at; });
-        return suffice(nodes, pending);
-    };
-    for (const auto* entries : {&leases_.entries, &leases_.pending})
-        for (const wire::LeaseTable::Entry& entry : *entries)
-            if (entry.until < until && !suffice_after(entry.until)) until = entry.until;
-    return until;
-}
-
 void Core::check_leases() {
     if (settings_.provider == Provider::none) return;
-    if (quorate() && !leases_suffice()) {
-        const std::vector<NodeId> nodes = holders();
-        const auto missing = [&](NodeId member) { return std::ranges::count(nodes, member) == 0; };
+    if (quorate() && !by_leases().quorate()) {
+        const auto missing = [this](NodeId member) {
+            return std::ranges::count(leases_.entries, member, &wire::LeaseTable::Entry::node) == 0;
+        };
         std::string why = "no lease from node";
         for (const NodeId member : decided_.members)
             if (missing(member)) why += " " + std::to_string(member);

@@ -53,7 +53,7 @@ Decision Votes::by_members() const {
 
 // A count that is under way is incomplete, so the rules from before it hold.
 Decision Votes::by_leases(std::vector<Vote> leases, std::vector<const VotingRule*> binding) const {
-    const Counted counted = in_sync_ ? counted_ : now();
+    const Counted counted = counting() ? counted_ : now();
     for (Vote& lease : leases) lease.count = std::ranges::count(settled_, lease.voter) != 0 ? votes_of(lease.voter) : 0;
     const Rules rules{.needed = counted.quorum,
                       .expected = counted.expected_votes,
@@ -69,14 +69,14 @@ Decision Votes::by_leases(std::vector<Vote> leases, std::vector<const VotingRule
 // one.
 bool Votes::lowered_quorum_goes_on() const {
     std::vector<Vote> heads, votes;
-    for (const NodeId id : companions_) {
+    for (const NodeId id : continuing_) {
         heads.push_back({id, 1});
         votes.push_back({id, votes_of(id)});
     }
     // Other members may have lowered their expected votes without this node hearing of it.
     Rules theirs = majority_of(settled_.size());
     theirs.tie_breaker = preferred(settled_.front(), settled_.back());
-    if ((standing_ || beside_last_man_) && settled_.size() < floor_ && !quorum::decide(theirs, {}, heads).quorate())
+    if ((last_man_ || beside_last_man_) && settled_.size() < floor_ && !quorum::decide(theirs, {}, heads).quorate())
         return false;
     // Who wins a tie is left to the count.
     const Rules own{quorum_, us().expected_votes, settings_.breaks_ties() && tie_allowed_ ? settings_.self : 0};

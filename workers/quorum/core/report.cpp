@@ -116,7 +116,7 @@ std::vector<std::string> Core::troubles() const {
         const Words words = explain(*file, present(members_), settings_.provider);
         out.push_back(words.why + "; quorum needs " + words.change);
     } else if (const FileRule* gone = comparison_.held_by_nobody()) {
-        out.push_back(name_of(*gone) + " is in force although no member has it, so quorum may need more nodes; if no node is to come back with it, " +
+        out.push_back(name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with it, " +
                       (settings_.provider == Provider::votequorum ? "run corosync-quorumtool -e " + std::to_string(votes_.expected_votes()) : "reload with a higher totem.config_version"));
     }
     if (device_is_silent())
@@ -155,8 +155,8 @@ std::string Core::status_json() const {
     }
     const Settings& s = votes_.settings();
     const Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
-    const bool others = quorate() && std::ranges::any_of(comparison_.in_force(), [&](const FileRule& file) { return file.rule != comparison_.rule(); });
-    json.field("why", words.why).field("change", words.change + (others ? ", or of fewer under another file that is in force" : ""));
+    const bool others = quorate() && std::ranges::any_of(comparison_.binding(), [&](const FileRule& file) { return file.rule != comparison_.rule(); });
+    json.field("why", words.why).field("change", words.change + (others ? ", or of fewer under another file that is binding" : ""));
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
     json.field("ev_barrier", votes_.expected_floor()).field("ev_tracking", votes_.expected_tracked());
     json.field("lowest_node_id", votes_.lowest()).field("highest_node_id", votes_.highest());

@@ -8,16 +8,15 @@ namespace motet::quorum {
 namespace wire_vq = wire::votequorum;
 
 void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const NodeId> continuing) {
-    if (in_sync_)
+    if (counting())
         back_to(counted_);
     else
         counted_ = now();
-    in_sync_ = counting_ = true;
-    taught_ = catching_up_ = false;
+    catching_up_ = false;
     claimed_ = {};
     // In its first ring, too, a node says that it is new: one that came back within one change is counted again.
-    if (members.size() > 1 && announced_) us().flags &= ~wire_vq::kFirst;
-    announced_ = true;
+    if (members.size() > 1 && phase_ != Phase::ringless) us().flags &= ~wire_vq::kFirst;
+    phase_ = Phase::begun;
     const auto among = [](std::span<const NodeId> nodes, NodeId id) {
         return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
     };
@@ -30,10 +29,13 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
         }
     }
     // A ring that was given up before its votes were counted decided nothing: the one before it is what we come from.
-    std::erase_if(companions_, [&](NodeId id) { return !among(continuing, id); });
-    tie_allowed_ = quorate_ && uncounted_.empty() && std::all_of(members.begin(), members.end(), [&](NodeId id) { return among(companions_, id); });
-    lose_reduced_quorum();
-    if (standing_) {
+    std::erase_if(continuing_, [&](NodeId id) { return !among(continuing, id); });
+    tie_allowed_ = quorate_ && uncounted_.empty() && std::all_of(members.begin(), members.end(), [&](NodeId id) { return among(continuing_, id); });
+    if (quorate_ && !settled_.empty() && !lowered_quorum_goes_on()) {
+        set_quorate(false);
+        if (waits_for_all()) set_wait(true);
+    }
+    if (last_man_) {
         const bool enough = members.size() >= quorum_;
         const bool tie = members.size() <= quorum_ && settings_.breaks_ties() && among(members, low_);
         if ((enough && somebody_left) || tie) window_timer_.start(settings_.last_man_standing_window);
@@ -41,7 +43,6 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
     members_.assign(members.begin(), members.end());
     ring_ = ring;
     device_waits_ = false;
-    step_open_ = false;
     if (!settings_.device.configured) {
         us().flags &= ~wire_vq::kQdeviceCastVote;   // no ring waits for a device that the file lacks, so its last vote ends here
     } else if (device_registered() && (us().flags & wire_vq::kQdeviceAlive) != 0) {
@@ -51,43 +52,17 @@ void Votes::init(RingId ring, std::span<const NodeId> members, std::span<const N
 }
 
 void Votes::back_to(const Counted& counted) {
-    quorate_ = counted.quorate;
+    set_quorate(counted.quorate);
     quorum_ = counted.quorum;
     low_ = counted.low;
     high_ = counted.high;
     us().expected_votes = counted.expected_votes;
-    us().flags = (us().flags & ~wire_vq::kQuorate) | (quorate_ ? wire_vq::kQuorate : 0);
     set_wait(counted.wait_status);
 }
 
-// With expected votes below those configured, a majority is a majority of this node's last quorate ring and no other. What
-// comes along from there has to carry it alone, or a part of the old ring and strangers would be a second one.
-bool Votes::companions_carry() const {
-    // Other members may have lowered theirs without this node hearing of it.
-    if ((standing_ || beside_last_man_) && settled_.size() < floor_) {
-        const bool half = companions_.size() * 2 == settled_.size() && settings_.breaks_ties() && wins_tie(companions_, settled_.front(), settled_.back());
-        if (companions_.size() * 2 <= settled_.size() && !half) return false;
-    }
-    if (us().expected_votes >= floor_) return true;
-    std::uint32_t votes = 0;
-    for (const NodeId id : companions_)
-        if (const Voter* voter = find(id)) votes += std::min(voter->votes, kExpectedMax);
-    if ((us().flags & wire_vq::kQdeviceCastVote) != 0) votes += std::min(device_votes_, kExpectedMax);
-    const bool half = settings_.breaks_ties() && tie_allowed_ && votes * 2 == us().expected_votes;
-    return (votes >= quorum_ && companions_.size() * 2 > uncounted_.size()) || half;
-}
-
-void Votes::lose_reduced_quorum() {
-    MOTET_ASSERT(!quorate_ || settled_.empty() || companions_carry() == lowered_quorum_goes_on());
-    if (!quorate_ || settled_.empty() || companions_carry()) return;
-    quorate_ = false;
-    us().flags &= ~wire_vq::kQuorate;
-    if (waits_for_all()) set_wait(true);
-}
-
 bool Votes::process(Effects& out) {
-    step_open_ = true;
-    if (std::ranges::any_of(members_, [&](NodeId id) { return std::ranges::count(companions_, id) == 0; }))
+    if (phase_ == Phase::begun) phase_ = Phase::voting;
+    if (std::ranges::any_of(members_, [&](NodeId id) { return std::ranges::count(continuing_, id) == 0; }))
         for (const NodeId id : members_)
             if (std::ranges::count(uncounted_, id) == 0 && uncounted_.size() < kNodesMax) uncounted_.push_back(id);
     if (device_waits_) device_timer_.start(settings_.device.sync_timeout);
@@ -101,13 +76,13 @@ bool Votes::process(Effects& out) {
 }
 
 void Votes::activate(Effects& out) {
-    step_open_ = false;
-    counting_ = false;
+    phase_ = Phase::ending;
     // What the incomplete counts made of wait_for_all is counted again; what a peer taught stays.
-    if (counted_.wait_status && !taught_) set_wait(true);
+    if (counted_.wait_status && !claimed_.all_seen) set_wait(true);
     recalculate(agree_on_expected(), false, out);
-    in_sync_ = false;
-    settled_ = companions_ = members_;
+    phase_ = Phase::counted;
+    MOTET_ASSERT(!quorate_ || !withheld_);
+    settled_ = continuing_ = members_;
     uncounted_.clear();
     if (published_ != quorate_) note_decision(out);
     published_ = quorate_;
@@ -194,11 +169,11 @@ void Votes::on_nodeinfo(NodeId from, wire_vq::NodeInfo info, const VotingRule* i
     const bool fresh = voter == nullptr;
     if (fresh) voter = &insert(from);
     const Voter before = *voter;
-    if (counting_ && !claimed_.by_hand && instead == nullptr) {
+    if (incomplete() && !claimed_.by_hand && instead == nullptr) {
         claimed_.any = std::max(claimed_.any, info.expected_votes);
         if ((info.flags & wire_vq::kQuorate) != 0) claimed_.quorate = std::max(claimed_.quorate, info.expected_votes);
     }
-    if (info.votes != 1) standing_ = false;  // last_man_standing counts nodes, not votes
+    if (info.votes != 1) last_man_ = false;  // last_man_standing counts nodes, not votes
     voter->flags = info.flags;
     voter->votes = info.votes;
     voter->state = NodeState::member;
@@ -219,8 +194,8 @@ void Votes::on_nodeinfo(NodeId from, wire_vq::NodeInfo info, const VotingRule* i
     constexpr std::uint32_t kWord = wire_vq::kQuorate | wire_vq::kWaitForAll | wire_vq::kLeaving;
     if (waits_for_all() && (info.flags & kWord) == wire_vq::kQuorate) {
         set_wait(false);
-        if (from != settings_.self) taught_ = true;
-        if (catching_up_ && !in_sync_) recalculate(false, false, out);
+        if (from != settings_.self) claimed_.all_seen = true;
+        if (catching_up_ && !counting()) recalculate(false, false, out);
     }
 }
 
@@ -240,14 +215,14 @@ void Votes::on_reconfigure(NodeId from, const wire_vq::Reconfigure& change, Effe
             }
             out.expected_votes_changed(us().expected_votes);
             floor_ = change.value;
-            if (counting_ && change.value != 0) claimed_ = {change.value, change.value, true};
+            if (incomplete() && change.value != 0) claimed_ = {change.value, change.value, true, claimed_.all_seen};
             if (settings_.expected_votes_tracking) us().expected_votes = std::max(us().expected_votes, tracked_);
             recalculate(true, false, out);
             break;
         case wire_vq::Parameter::node_votes:
             if (Voter* voter = find(change.nodeid)) {
                 voter->votes = change.value;
-                if (change.value != 1) standing_ = false;
+                if (change.value != 1) last_man_ = false;
                 recalculate(true, false, out);
             }
             break;
@@ -262,7 +237,7 @@ void Votes::on_reconfigure(NodeId from, const wire_vq::Reconfigure& change, Effe
 // Each node has a clock of its own. The first whose window is over says so, and all lower their expectation at the same point of the order.
 void Votes::on_last_man_window(NodeId from, const wire_vq::Reconfigure& change, Effects& out) {
     const bool of_this_ring = change.nodeid == ring_.rep && change.value == static_cast<std::uint32_t>(ring_.seq);
-    if (of_this_ring && quorate_ && standing_ && !in_sync_)
+    if (of_this_ring && quorate_ && last_man_ && !counting())
         recalculate(true, true, out);
     else if (from == settings_.self)
         window_timer_.start(settings_.last_man_standing_window);   // the ring has changed on the way
@@ -270,11 +245,11 @@ void Votes::on_last_man_window(NodeId from, const wire_vq::Reconfigure& change, 
 
 Instant Votes::deadline() const { return std::min(device_timer_.deadline(), window_timer_.deadline()); }
 
-void Votes::on_time(Instant now, Effects& out) {
-    if (window_timer_.fires(now) && quorate_ && standing_) {
-        if (in_sync_)
+void Votes::on_time(Instant now, bool all_motet, Effects& out) {
+    if (window_timer_.fires(now) && quorate_ && last_man_) {
+        if (counting())
             window_timer_.start(settings_.last_man_standing_window);
-        else if (all_motet_)
+        else if (all_motet)
             send_reconfigure(wire_vq::Parameter::last_man_window, ring_.rep, static_cast<std::uint32_t>(ring_.seq), out);
         else
             recalculate(true, true, out);
@@ -334,7 +309,7 @@ void Votes::reconfigure(const Settings& settings, Effects& out) {
 void Votes::stored(std::uint32_t votes) {
     if (!settings_.expected_votes_tracking || votes <= tracked_) return;
     settings_.stored_expected_votes = tracked_ = votes;
-    if (!announced_) us().expected_votes = std::max(votes, us().expected_votes);
+    if (phase_ == Phase::ringless) us().expected_votes = std::max(votes, us().expected_votes);
 }
 
 void Votes::leave(Effects& out) {

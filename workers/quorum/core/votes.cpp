@@ -16,7 +16,7 @@ Votes::Votes(const Settings& settings) : settings_(settings) {
     voters_.push_back(own);
     low_ = high_ = settings.self;
     adopt_settings(settings);
-    standing_ = settings.last_man_standing;
+    last_man_ = settings.last_man_standing;
     if (waits_for_all()) set_wait(true);
     const Calculated first = calculate(false, 0);
     quorum_ = first.quorum;
@@ -62,11 +62,6 @@ Voter& Votes::insert(NodeId id) {
     return *voters_.insert(at, fresh);
 }
 
-bool Votes::is_member(NodeId id) const {
-    const Voter* voter = find(id);
-    return voter != nullptr && voter->state == NodeState::member;
-}
-
 std::uint32_t Votes::member_count() const {
     return static_cast<std::uint32_t>(
         std::count_if(voters_.begin(), voters_.end(), [](const Voter& v) { return v.state == NodeState::member; }));
@@ -75,7 +70,6 @@ std::uint32_t Votes::member_count() const {
 namespace {
 // What peers claim is bounded before it is added up: no claim may make many votes few.
 std::uint32_t bounded(std::uint32_t votes) { return std::min(votes, Votes::kExpectedMax); }
-bool among(std::span<const NodeId> nodes, NodeId id) { return std::find(nodes.begin(), nodes.end(), id) != nodes.end(); }
 }  // namespace
 
 std::uint32_t Votes::member_votes() const {
@@ -90,16 +84,16 @@ std::uint32_t Votes::total_votes() const {
 }
 
 std::uint32_t Votes::node_votes_needed() const {
-    const std::uint32_t needed = in_sync_ ? counted_.quorum : quorum_;
+    const std::uint32_t needed = counting() ? counted_.quorum : quorum_;
     const std::uint32_t device = (us().flags & wire_vq::kQdeviceCastVote) != 0 ? device_votes_ : 0;
     return needed > device ? needed - device : 1;
 }
 
 NodeId Votes::tie_breaker() const {
-    const Counted counted = in_sync_ ? counted_ : now();
+    const Counted counted = counting() ? counted_ : now();
     if (!settings_.breaks_ties() || (counted.quorum - 1) * 2 != counted.expected_votes) return 0;
-    const auto found = std::ranges::find_if(settled_, [&](NodeId id) { return wins_tie({&id, 1}, counted.low, counted.high); });
-    return found == settled_.end() ? 0 : *found;
+    const NodeId node = preferred(counted.low, counted.high);
+    return std::ranges::count(settled_, node) != 0 ? node : 0;
 }
 
 // `max_expected` other than 0 takes the place of the highest expected votes.
@@ -129,13 +123,12 @@ void Votes::recalculate(bool decrease, bool by_current, Effects& out) {
         tracked_ = us().expected_votes;
         out.store_expected_votes(tracked_);
     }
-    const Calculated result = calculate(decrease, count);
-    quorum_ = result.quorum;
+    quorum_ = calculate(decrease, count).quorum;
     if (count != 0) {
         for (Voter& v : voters_)
             if (v.state == NodeState::member) v.expected_votes = count;
     }
-    decide(result.total, out);
+    take_decision(out);
 }
 
 void Votes::set_wait(bool on) {
@@ -146,22 +139,19 @@ void Votes::set_wait(bool on) {
         us().flags &= ~wire_vq::kWaitForAll;
 }
 
-void Votes::decide(std::uint32_t total, Effects& out) {
+void Votes::set_quorate(bool on) {
+    quorate_ = on;
+    us().flags = (us().flags & ~wire_vq::kQuorate) | (on ? wire_vq::kQuorate : 0);
+}
+
+void Votes::take_decision(Effects& out) {
     const Decision decision = by_members();
-    if (waits_for_all() && wait_status_) {
-        // All that were configured, not all that are left of a cluster that shrank: what shrank may still be alive.
-        if (total < std::max(us().expected_votes, floor_)) {
-            MOTET_ASSERT(decision.why == Reason::waits_for_all);
-            quorate_ = false;
-            us().flags &= ~wire_vq::kQuorate;
-            if (!counting_) tie_allowed_ = false;
-            return;
-        }
-        set_wait(false);
-    }
-    bool ok = quorum_ <= total;
-    MOTET_ASSERT(decision.why != Reason::waits_for_all && ok == (decision.why == Reason::enough_votes));
-    if (ok) {
+    const bool ok = decision.quorate() && !withheld_, changed = ok != quorate_;
+    set_quorate(ok);
+    if (!ok && !incomplete()) tie_allowed_ = false;   // who has lost quorum does not get it back by a tie, whatever is reloaded
+    if (decision.why == Reason::waits_for_all) return;
+    if (waiting_for_all()) set_wait(false);
+    if (decision.why == Reason::enough_votes) {
         low_ = high_ = settings_.self;
         for (const Voter& v : voters_) {
             if (v.state != NodeState::member) continue;
@@ -169,17 +159,9 @@ void Votes::decide(std::uint32_t total, Effects& out) {
             high_ = std::max(high_, v.id);
         }
     }
-    ok = !withheld_ && (ok || (settings_.breaks_ties() && breaks_tie(total)) || device_master_wins());
-    MOTET_ASSERT(ok == (decision.quorate() && !withheld_));
-    const bool changed = ok != quorate_;
-    quorate_ = ok;
-    if (!ok && !counting_) tie_allowed_ = false;   // who has lost quorum does not get it back by a tie, whatever is reloaded
-    if (ok)
-        us().flags |= wire_vq::kQuorate;
-    else
-        us().flags &= ~wire_vq::kQuorate;
-    if (waits_for_all() && !counting_) set_wait(!ok);
-    if (!changed || in_sync_) return;   // a count during a synchronisation is incomplete: activate() tells the result
+    if (waits_for_all() && !incomplete()) set_wait(!ok);
+    MOTET_ASSERT(!(quorate_ && waiting_for_all()));
+    if (!changed || counting()) return;   // a count during a synchronisation is incomplete: activate() tells the result
     note_decision(out);
     if (ring_ != RingId{}) {
         published_ = quorate_;
@@ -193,54 +175,11 @@ void Votes::note_decision(Effects& out) const {
     out.note_quorum(quorate_, std::to_string(total) + " of " + std::to_string(us().expected_votes) + " votes present, " + std::to_string(quorum_) + " needed" + why);
 }
 
-// Half of the votes remain quorate if they hold the chosen node. "Remain": only members that come together, directly, from
-// a ring in which they were quorate, and say so. Otherwise two halves that remember different rings could both find their
-// node. Half is half: Corosync rounds down where the sum is odd, and a minority remains quorate beside a majority.
-bool Votes::breaks_tie(std::uint32_t total) const {
-    if (total * 2 != us().expected_votes || !tie_allowed_) return false;
-    for (const Voter& v : voters_)
-        if (v.state == NodeState::member && v.id != settings_.self && (v.flags & wire_vq::kQuorate) == 0) return false;
-    const std::size_t lost = settled_.size() > members_.size() ? settled_.size() - members_.size() : 0;
-    if (lost >= quorum_) return false;
-    if (settings_.tie_breaker != TieBreaker::list) return is_member(settings_.tie_breaker == TieBreaker::lowest ? low_ : high_);
-    return wins_tie(members_, low_, high_);
-}
-
-bool Votes::wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const {
-    switch (settings_.tie_breaker) {
-        case TieBreaker::lowest: return among(nodes, lowest);
-        case TieBreaker::highest: return among(nodes, highest);
-        case TieBreaker::list: break;
-    }
-    for (const NodeId id : settings_.tie_breaker_nodes) {
-        if (among(nodes, id)) return true;
-        if (among(settled_, id)) return false;
-    }
-    return false;
-}
-
-// A count that is under way is incomplete: what held before it is used. The device's vote counts as long as it is cast.
-bool Votes::carried_by(std::span<const NodeId> nodes, std::span<const NodeId> granting) const {
-    std::uint32_t total = (us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0;
-    bool all = true;
-    for (const NodeId id : settled_) {
-        const Voter* voter = find(id);
-        if (!among(nodes, id)) all = false;
-        else if (voter != nullptr) total += bounded(voter->votes);
-    }
-    const Counted counted = in_sync_ ? counted_ : now();
-    if (device_master_wins()) return true;
-    const auto still_here = static_cast<std::size_t>(std::ranges::count_if(uncounted_, [&](NodeId id) { return among(granting, id); }));
-    if (still_here < uncounted_.size() && (total < counted.quorum || (counted.expected_votes < floor_ && still_here * 2 <= uncounted_.size()))) return false;
-    if (all || total >= counted.quorum) return true;
-    return settings_.breaks_ties() && total * 2 == counted.expected_votes && wins_tie(nodes, counted.low, counted.high);
-}
-
 void Votes::lose_ring() {
-    if (!in_sync_ && quorate_ && members_.size() == 1) return;   // no other node has seen it go, or can have gained by that
-    if (in_sync_) back_to(counted_);
-    quorate_ = published_ = tie_allowed_ = false;
-    us().flags &= ~wire_vq::kQuorate;
+    if (!counting() && quorate_ && members_.size() == 1) return;   // no other node has seen it go, or can have gained by that
+    if (counting()) back_to(counted_);
+    set_quorate(false);
+    published_ = tie_allowed_ = false;
     if (waits_for_all()) set_wait(true);
     counted_ = now();
 }
@@ -251,7 +190,7 @@ void Votes::assign(NodeId node, std::uint32_t votes) {
 
 void Votes::withhold(bool on, Effects& out) {
     withheld_ = on;
-    if (!in_sync_) recalculate(false, false, out);
+    if (!counting()) recalculate(false, false, out);
 }
 
 void Votes::beside_last_man(bool on) {

@@ -92,22 +92,18 @@ public:
     // Sends what the others have to know. False: the device has to poll first; step_done() follows.
     bool process(Effects& out);
     void activate(Effects& out);
-    void complete(bool all_motet) { all_motet_ = all_motet; }
     // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Announces nothing.
     void lose_ring();
     // A member with another file has these votes from the next count on.
     void assign(NodeId node, std::uint32_t votes);
     // While it is withheld, no count gives quorum. Outside of a synchronisation the votes are counted again.
     void withhold(bool on, Effects& out);
-    // A file with last_man_standing is in force: its holders may be quorate with few votes, so this node is as careful as they are.
+    // A file with last_man_standing is binding: its holders may be quorate with few votes, so this node is as careful as they are.
     void beside_last_man(bool on);
     void allow_tie() { tie_allowed_ = true; }   // in the count that is about to end
     bool withheld() const { return withheld_; }
     // For members that have counted this node by another file so far.
     void repeat(Effects& out);
-    // Whether these nodes alone carry the decision that was counted last. `granting`: they, and the new members that grant leases.
-    bool carried_by(std::span<const NodeId> nodes, std::span<const NodeId> granting) const;
-
     // Until when these leases carry the quorum that was counted last.
     Decision by_leases(std::vector<Vote> leases, std::vector<const VotingRule*> binding) const;
 
@@ -116,7 +112,7 @@ public:
     bool message(NodeId from, ByteView body, bool foreign_order, Effects& out, const VotingRule* instead = nullptr);
 
     Instant deadline() const;
-    void on_time(Instant now, Effects& out);
+    void on_time(Instant now, bool all_motet, Effects& out);
 
     // --- what administrators and the configuration ask
     Refusal set_expected(std::uint32_t votes, Effects& out);
@@ -140,7 +136,7 @@ public:
 
     // --- reading
     bool quorate() const { return published_; }                          // as last announced by Effects::decided()
-    bool counting() const { return in_sync_; }                           // the members are of a ring that is not counted yet
+    bool counting() const { return phase_ > Phase::counted; }            // the members are of a ring that is not counted yet
     RingId ring() const { return ring_; }
     std::span<const NodeId> members() const { return members_; }
     std::span<const Voter> voters() const { return voters_; }            // all ever seen, in Corosync's order
@@ -157,7 +153,7 @@ public:
     std::uint32_t expected_floor() const { return floor_; }
     bool waiting_for_all() const { return waits_for_all() && wait_status_; }
     bool device_lags() const { return device_waits_; }   // it has not voted on this ring
-    bool waiting_for_device() const { return in_sync_ && device_waits_; }
+    bool waiting_for_device() const { return counting() && device_waits_; }
     std::uint32_t expected_tracked() const { return tracked_; }
     NodeId lowest() const { return low_; }
     NodeId highest() const { return high_; }
@@ -169,13 +165,21 @@ public:
     static constexpr std::size_t kVotersMax = 2048;  // nodes ever seen; beyond, dead ones are forgotten
 
 private:
+    // Each ring goes from `begun` to `counted`, unless the next one begins first.
+    enum class Phase : std::uint8_t {
+        ringless,  // before the first
+        counted,
+        begun,     // init()
+        voting,    // process(): the members say their votes
+        ending,    // within activate()
+    };
+    bool incomplete() const { return phase_ == Phase::begun || phase_ == Phase::voting; }
     bool waits_for_all() const { return settings_.wait_for_all || beside_last_man_; }
     std::size_t us_index() const;
     Voter& us() { return voters_[us_index()]; }
     Voter* find(NodeId id);
     const Voter* find(NodeId id) const { return const_cast<Votes*>(this)->find(id); }
     Voter& insert(NodeId id);
-    bool is_member(NodeId id) const;
     std::uint32_t member_count() const;
 
     struct Calculated {
@@ -183,9 +187,7 @@ private:
     };
     Calculated calculate(bool decrease, std::uint32_t max_expected) const;
     void recalculate(bool decrease, bool by_current, Effects& out);
-    void decide(std::uint32_t total, Effects& out);
-    bool breaks_tie(std::uint32_t total) const;
-    bool wins_tie(std::span<const NodeId> nodes, NodeId lowest, NodeId highest) const;
+    void take_decision(Effects& out);
     // questions.cpp
     Decision by_members() const;
     bool lowered_quorum_goes_on() const;
@@ -197,8 +199,7 @@ private:
     bool device_master_wins() const;
     void note_decision(Effects& out) const;
     void set_wait(bool on);
-    bool companions_carry() const;
-    void lose_reduced_quorum();
+    void set_quorate(bool on);
     void adopt_settings(const Settings& settings);
 
     void on_nodeinfo(NodeId from, wire::votequorum::NodeInfo info, const VotingRule* instead, Effects& out);
@@ -222,7 +223,7 @@ private:
     RingId ring_;
     std::vector<NodeId> members_;
     std::vector<NodeId> settled_;     // members of the last ring whose votes were counted
-    std::vector<NodeId> companions_;  // those of them that came with this node all the way since
+    std::vector<NodeId> continuing_;  // those of them that came with this node all the way since
     // The members of rings with newcomers that others may have counted since, although this node has not. A tie or lowered
     // expected votes are then judged by another ring there.
     std::vector<NodeId> uncounted_;
@@ -244,18 +245,16 @@ private:
     struct Claimed {
         std::uint32_t quorate = 0, any = 0;
         bool by_hand = false;
+        bool all_seen = false;   // a quorate member waits for nobody, so this node need not
     } claimed_;
-    bool all_motet_ = false;       // in the last ring that was synchronised
-    bool in_sync_ = false, announced_ = false;
+    Phase phase_ = Phase::ringless;
     bool withheld_ = false, beside_last_man_ = false;
     bool catching_up_ = false;     // members are heard again, outside of a synchronisation
-    bool taught_ = false;          // in this synchronisation, that nobody has to wait
-    bool counting_ = false;        // between the start of a synchronisation and its count: what comes in is incomplete
     bool tie_allowed_ = false;     // all members come together from a ring in which this node was quorate
-    bool standing_ = false;        // last_man_standing, as long as every node has one vote
+    bool last_man_ = false;        // last_man_standing, as long as every node has one vote
     std::string device_name_;
     std::string registering_;      // the name on its way around, empty: none
-    bool device_waits_ = false, step_open_ = false;
+    bool device_waits_ = false;
     Timer device_timer_, window_timer_;
 };
 

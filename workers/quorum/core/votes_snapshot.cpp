@@ -96,9 +96,10 @@ void Votes::save(Bytes& out) const {
     w.u64(ring_.seq);
     put_nodes(w, members_);
     put_nodes(w, settled_);
-    put_nodes(w, companions_);
+    put_nodes(w, continuing_);
     for (const std::uint32_t n : {quorum_, device_votes_, floor_, tracked_, low_, high_}) w.u32(n);
-    for (const bool b : {quorate_, published_, wait_status_, in_sync_, counting_, taught_, announced_, tie_allowed_, standing_, device_waits_, step_open_})
+    for (const bool b : {quorate_, published_, wait_status_, counting(), incomplete(), claimed_.all_seen, phase_ != Phase::ringless, tie_allowed_, last_man_, device_waits_,
+                         phase_ == Phase::voting})
         w.u8(b ? 1 : 0);
     for (const std::uint32_t n : {counted_.quorum, counted_.expected_votes, counted_.low, counted_.high}) w.u32(n);
     w.u8(counted_.quorate ? 1 : 0);
@@ -109,7 +110,7 @@ void Votes::save(Bytes& out) const {
     window_timer_.save(w);
     w.u32(claimed_.quorate);
     w.u32(claimed_.any);
-    w.u8(static_cast<std::uint8_t>((all_motet_ ? 1 : 0) | (claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0) | (beside_last_man_ ? 16 : 0)));
+    w.u8(static_cast<std::uint8_t>((claimed_.by_hand ? 2 : 0) | (withheld_ ? 4 : 0) | (catching_up_ ? 8 : 0) | (beside_last_man_ ? 16 : 0)));
     put_nodes(w, uncounted_);
 }
 
@@ -142,13 +143,15 @@ bool Votes::restore(Reader& in) {
     }
     next.ring_.rep = in.u32();
     next.ring_.seq = in.u64();
-    if (!own || !take_nodes(in, next.members_) || !take_nodes(in, next.settled_) || !take_nodes(in, next.companions_))
+    if (!own || !take_nodes(in, next.members_) || !take_nodes(in, next.settled_) || !take_nodes(in, next.continuing_))
         return false;
     for (std::uint32_t* n : {&next.quorum_, &next.device_votes_, &next.floor_, &next.tracked_, &next.low_, &next.high_})
         *n = in.u32();
-    for (bool* b : {&next.quorate_, &next.published_, &next.wait_status_, &next.in_sync_, &next.counting_, &next.taught_, &next.announced_, &next.tie_allowed_, &next.standing_,
-                    &next.device_waits_, &next.step_open_})
+    bool begun = false, had_ring = false, voting = false;
+    for (bool* b : {&next.quorate_, &next.published_, &next.wait_status_, &begun, &begun, &next.claimed_.all_seen, &had_ring, &next.tie_allowed_, &next.last_man_,
+                    &next.device_waits_, &voting})
         *b = in.u8() != 0;
+    next.phase_ = !had_ring ? Phase::ringless : !begun ? Phase::counted : voting ? Phase::voting : Phase::begun;
     Counted& counted = next.counted_;
     for (std::uint32_t* n : {&counted.quorum, &counted.expected_votes, &counted.low, &counted.high}) *n = in.u32();
     counted.quorate = in.u8() != 0;
@@ -160,7 +163,6 @@ bool Votes::restore(Reader& in) {
         next.claimed_.quorate = in.u32();
         next.claimed_.any = in.u32();
         const std::uint8_t flags = in.u8();
-        next.all_motet_ = (flags & 1) != 0;
         next.claimed_.by_hand = (flags & 2) != 0;
         next.withheld_ = (flags & 4) != 0;
         next.beside_last_man_ = (flags & 16) != 0;

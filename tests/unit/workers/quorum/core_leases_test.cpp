@@ -237,20 +237,6 @@ TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
     EXPECT_FALSE(c.quorate(2));
 }
 
-// Membership of an older release tells of no leases.
-TEST(WithoutLeases, ADecisionOutlastsItsRingOnlyWhereTheNextOneCarriesIt) {
-    for (const Nodes& next : {Nodes{}, Nodes{3}, Nodes{2, 3}}) {
-        Cluster c(3);
-        c.ring({1, 2, 3});
-        c.node(3).core.on_sync_started();
-        if (!next.empty()) c.begin(next);
-        c.time({3}, Core::kOldDecisionMax);
-        EXPECT_EQ(c.quorate(3), next.size() == 2);
-        c.ring({1, 2, 3});
-        EXPECT_TRUE(c.quorate(3));
-    }
-}
-
 TEST(Leases, CarryTheProvidersWithoutVotesToo) {
     for (const Provider provider : {Provider::none, Provider::majority, Provider::all}) {
         Settings s = votes_of(1, 3);

@@ -119,8 +119,8 @@ TEST(RollingRestart, WithANewFileCostsNoQuorum) {
             EXPECT_TRUE(site.quorate(id));
         }
         EXPECT_EQ(site.troubles(1), "");
-        ASSERT_EQ(site.node(1).core.files_in_force().size(), 1U);
-        EXPECT_EQ(site.node(1).core.files_in_force()[0].rule, own_file(next).rule);
+        ASSERT_EQ(site.node(1).core.binding_files().size(), 1U);
+        EXPECT_EQ(site.node(1).core.binding_files()[0].rule, own_file(next).rule);
     }
 }
 
@@ -170,7 +170,7 @@ TEST(MissedChange, ANewerFileIsNamedWhileItIsInForceAndGoesWhenItIsWithdrawn) {
     site.boot(3, file);
     site.ring({1, 2, 3});
     EXPECT_EQ(site.troubles(2), "");
-    EXPECT_EQ(site.node(2).core.files_in_force()[0].rule, own_file(file).rule);
+    EXPECT_EQ(site.node(2).core.binding_files()[0].rule, own_file(file).rule);
 }
 
 TEST(WayOut, ThatIsNamedGivesQuorumWithADeviceThatIsGone) {

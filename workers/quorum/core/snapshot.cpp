@@ -1,0 +1,142 @@
+// What a worker that takes over has to know, in the formats of all releases.
+#include <algorithm>
+
+#include "workers/quorum/core/core.h"
+
+namespace motet::quorum {
+
+namespace client = wire::quorum_client;
+
+namespace {
+// "MQU1" has neither the settings nor what subscribers were told last; "MQU2" and "MQU3" have no leases; "MQU4" has no
+// terms; "MQU5" has no binding files.
+constexpr std::uint32_t kFormat = 0x4D515536, kWithoutFiles = 0x4D515535, kWithoutTerms = 0x4D515534,
+                        kWithoutLeases = 0x4D515533, kWithoutRingless = 0x4D515532, kOlder = 0x4D515531;
+
+void put(Writer& w, RingId ring) {
+    w.u32(ring.rep);
+    w.u64(ring.seq);
+}
+RingId take_ring(Reader& in) {
+    const std::uint32_t rep = in.u32();
+    return {rep, in.u64()};
+}
+void put(Writer& w, const std::vector<NodeId>& nodes) {
+    w.u32(static_cast<std::uint32_t>(nodes.size()));
+    for (const NodeId id : nodes) w.u32(id);
+}
+bool take(Reader& in, std::vector<NodeId>& nodes, std::size_t most = kNodesMax) {
+    const std::uint32_t count = in.u32();
+    if (!in.ok() || count > most || in.remaining() < std::size_t{count} * 4) return false;
+    nodes.resize(count);
+    for (NodeId& id : nodes) id = in.u32();
+    return true;
+}
+}  // namespace
+
+void Core::save(Bytes& out) const {
+    Writer w(out);
+    w.u32(kFormat);
+    settings_.save(w);
+    put(w, settled_ring_);
+    put(w, decided_.ring);
+    put(w, decided_.members);
+    put(w, decided_.states);
+    Timer().save(w);  // unused
+    wire::encode_lease_table(leases_, out);
+    w.u64(static_cast<std::uint64_t>(timeout_.ns));
+    w.u8(look_ != Look::due ? 1 : 0);
+    w.u8(look_ == Look::in_time ? 1 : 0);
+    comparison_.save(out);
+    votes_.save(out);
+    put(w, ring_);
+    for (const auto* nodes : {&members_, &settled_, &joined_, &left_}) put(w, *nodes);
+    w.u64(vote_round_);
+    for (const bool b : {list_quorate_, in_step_, synchronised_, all_motet_, warned_wide_, lapsed_, stalled_})
+        w.u8(b ? 1 : 0);
+    w.u64(pending_.conn);
+    w.u64(pending_.request);
+    w.u64(dropped_);
+    w.u32(static_cast<std::uint32_t>(clients_.size()));
+    for (const auto& [conn, c] : clients_) {
+        w.u64(conn);
+        w.u32(static_cast<std::uint32_t>(c.interface));
+        w.u8(c.open ? 1 : 0);
+        w.u8(static_cast<std::uint8_t>((c.tracking ? 1 : 0) | (c.device ? 2 : 0)));
+        w.u32(c.model);
+        w.u64(c.context);
+    }
+}
+
+// The configuration that the votes rest on, and what subscribers were told if no ring is being synchronised.
+void Core::complete_older() {
+    settings_.votes = votes_.settings().votes;
+    settings_.expected_votes = votes_.settings().expected_votes;
+    settled_ring_ = ring_;
+    const bool votes = settings_.provider == Provider::votequorum;
+    const std::span<const NodeId> members = votes ? votes_.members() : members_;
+    decided_ = {votes ? votes_.ring() : ring_, {members.begin(), members.end()}, states()};
+}
+
+bool Core::restore(ByteView bytes) {
+    Reader in(bytes);
+    Core next = *this;
+    const std::uint32_t format = in.u32();
+    const bool with_leases = format == kFormat || format == kWithoutFiles || format == kWithoutTerms;
+    if (!with_leases && format != kWithoutLeases && format != kWithoutRingless && format != kOlder) return false;
+    if (format != kOlder) {
+        if (!next.settings_.restore(in) || next.settings_.self != settings_.self) return false;
+        next.settled_ring_ = take_ring(in);
+        next.decided_.ring = take_ring(in);
+        if (!take(in, next.decided_.members) || !take(in, next.decided_.states, 2 * (Votes::kVotersMax + 1))) return false;
+        Timer().restore(in);
+    }
+    if (with_leases) {
+        const auto leases = format == kFormat ? wire::decode_lease_table(in) : wire::decode_lease_table_head(in);
+        if (!leases) return false;
+        next.leases_ = *leases;
+    }
+    if (format == kFormat) {
+        next.timeout_.ns = std::clamp<std::int64_t>(static_cast<std::int64_t>(in.u64()), 0, std::int64_t{1} << 60);
+        const bool looked = in.u8() != 0, in_time = in.u8() != 0;
+        next.look_ = !looked ? Look::due : in_time ? Look::in_time : Look::late;
+        if (!next.comparison_.restore(in)) return false;
+    }
+    if (Terms terms; format == kWithoutFiles && (!read_terms(in, terms) || !next.comparison_.restore_ranked(in)))
+        return false;
+    if (!next.votes_.restore(in)) return false;
+    next.ring_ = take_ring(in);
+    for (auto* nodes : {&next.members_, &next.settled_, &next.joined_, &next.left_})
+        if (!take(in, *nodes)) return false;
+    next.vote_round_ = in.u64();
+    for (bool* b : {&next.list_quorate_, &next.in_step_, &next.synchronised_, &next.all_motet_, &next.warned_wide_})
+        *b = in.u8() != 0;
+    if (format == kWithoutLeases) in.skip(1);
+    if (with_leases)
+        for (bool* b : {&next.lapsed_, &next.stalled_}) *b = in.u8() != 0;
+    next.pending_.conn = in.u64();
+    next.pending_.request = in.u64();
+    next.dropped_ = in.u64();
+    const std::uint32_t clients = in.u32();
+    constexpr std::size_t kEntry = 8 + 4 + 1 + 1 + 4 + 8;
+    if (!in.ok() || clients > kClientsMax || in.remaining() != std::size_t{clients} * kEntry) return false;
+    for (std::uint32_t i = 0; i < clients; ++i) {
+        const ConnId conn = in.u64();
+        Client c;
+        const std::uint32_t interface = in.u32();
+        if (conn == 0 || interface > 2) return false;
+        c.interface = static_cast<client::Interface>(interface);
+        c.open = in.u8() != 0;
+        const std::uint8_t uses = in.u8();
+        c.tracking = (uses & 1) != 0;
+        c.device = (uses & 2) != 0;
+        c.model = in.u32();
+        c.context = in.u64();
+        next.clients_.emplace(conn, c);
+    }
+    if (format == kOlder) next.complete_older();
+    *this = std::move(next);
+    return true;
+}
+
+}  // namespace motet::quorum
