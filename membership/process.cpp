@@ -247,7 +247,8 @@ transport::Received Process::receive() {
     if (!socket_ready_) return transport::Received::nothing;    // the poller tells
     const transport::Received got = transport_->receive([this](ByteView frame) {
         // A lease is granted from now on, however long this round has been held up.
-        if (wire::is_heartbeat(frame)) now_ = loop::monotonic_now();
+        const bool token = frame.size() >= wire::kHeaderSize && frame[wire::kTypeAt] == static_cast<std::uint8_t>(wire::FrameType::orf_token);
+        if (token || wire::is_heartbeat(frame)) now_ = loop::monotonic_now();
         heard_.note(frame, now_);
         node_->on_frame(frame, now_);
     });

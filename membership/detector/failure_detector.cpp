@@ -1,8 +1,7 @@
 #include "membership/detector/failure_detector.h"
 
-#include <tuple>
-
 #include "libs/base/assert.h"
+#include "libs/quorum/decide.h"
 
 namespace motet::detector {
 
@@ -17,38 +16,69 @@ std::vector<NodeId> FailureDetector::failing(Instant (LinkMonitor::*since)() con
 // A report counts while it is fresh, and if its sender had time to notice what has happened to the suspect.
 bool FailureDetector::is_observer(const Peer& peer, const Peer& suspect) const {
     const Instant reflects = peer.report.at - timeout_ / 4;
-    return &peer != &suspect && peer.report.at >= now_ - timeout_ / 4 && reflects >= suspect.link.troubled_since();
+    return &peer != &suspect && peer.report.at >= now_ - timeout_ / 4 &&
+           (suspect.link.good() || reflects >= suspect.link.troubled_since());
 }
 
-bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
-    if (!usable_) return false;
-    int own_bad_links = 0;
-    for (const auto& [node, peer] : peers_)
-        if (!peer.link.good() && peer.considered()) ++own_bad_links;
-    return std::ranges::any_of(suspects, [&](NodeId node) {
-        MOTET_ASSERT(node != self_);
-        const auto found = peers_.find(node);
-        if (found == peers_.end() || found->second.link.good()) return false;
-        const Peer& suspect = found->second;
-        int reached_by = 0, its_bad_links = 1;
-        for (const auto& [id, peer] : peers_)
-            if (is_observer(peer, suspect)) ++(peer.report.reaches(node) ? reached_by : its_bad_links);
-        return reached_by > 0 && std::tuple(own_bad_links, suspect.votes, node == tie_breaker_, self_) >
-                                     std::tuple(its_bad_links, votes_, self_ == tie_breaker_, node);
+bool FailureDetector::reached_by_others(NodeId node) const {
+    return std::ranges::any_of(peers_, [&](const auto& each) {
+        return is_observer(each.second, peers_.at(node)) && each.second.report.reaches(node);
     });
 }
 
+FailureDetector::Rank FailureDetector::rank(NodeId node) const {
+    int bad_links = node == self_ || good(node) ? 0 : 1;
+    for (const auto& [id, peer] : peers_)
+        if (node == self_ ? peer.considered() && !peer.link.good()
+                          : is_observer(peer, peers_.at(node)) && !peer.report.reaches(node))
+            ++bad_links;
+    return {bad_links, -std::int64_t{node == self_ ? votes_ : peers_.at(node).votes}, node != tie_breaker_, node};
+}
+
+bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
+    return usable_ && std::ranges::any_of(suspects, [this](NodeId node) {
+               MOTET_ASSERT(node != self_);
+               return peers_.contains(node) && !good(node) && reached_by_others(node) && rank(self_) > rank(node);
+           });
+}
+
+// The considered nodes that somebody reaches, and this one.
+std::vector<NodeId> FailureDetector::living() const {
+    std::vector<NodeId> nodes{self_};
+    for (const auto& [node, peer] : peers_)
+        if (peer.considered() && (!peer.heartbeats || peer.link.usable() || reached_by_others(node))) nodes.push_back(node);
+    return nodes;
+}
+
+bool FailureDetector::is_quorum(std::span<const NodeId> nodes) const {
+    std::vector<quorum::Vote> votes;
+    for (const NodeId node : nodes) votes.push_back({node, node == self_ ? votes_ : peers_.at(node).votes});
+    return quorum::decide({.needed = needed_, .expected = (needed_ - 1) * 2, .tie_breaker = tie_breaker_}, {}, votes)
+        .quorate();
+}
+
+std::vector<NodeId> FailureDetector::dead() const {
+    std::vector<NodeId> nodes = failing(&LinkMonitor::dead_since);
+    if (nodes.empty()) return nodes;
+    std::vector<NodeId> rest = living();
+    const bool had_quorum = is_quorum(rest);
+    std::erase_if(rest, [&](NodeId node) { return std::ranges::count(nodes, node) != 0; });
+    if (had_quorum && !is_quorum(rest)) std::erase_if(nodes, [this](NodeId node) { return reached_by_others(node); });
+    return nodes;
+}
+
 bool FailureDetector::dispensable() const {
-    std::uint64_t votes = 0;
-    for (const auto& suspect : peers_) {
-        const Peer& peer = suspect.second;
-        const auto reaches = [&](const auto& each) {
-            return is_observer(each.second, peer) && each.second.report.reaches(suspect.first);
+    std::vector<NodeId> rest = living();
+    std::erase(rest, self_);
+    const std::vector<NodeId> others = rest;
+    std::erase_if(rest, [&](NodeId node) {
+        const auto misses = [this](NodeId from, NodeId to) {
+            return is_observer(peers_.at(from), peers_.at(to)) && !peers_.at(from).report.reaches(to);
         };
-        if (peer.considered() && (!peer.heartbeats || peer.link.usable() || std::ranges::any_of(peers_, reaches)))
-            votes += peer.votes + (suspect.first == tie_breaker_ ? 1 : 0);
-    }
-    return votes >= needed_;
+        return std::ranges::any_of(
+            others, [&](NodeId other) { return (misses(node, other) || misses(other, node)) && rank(node) > rank(other); });
+    });
+    return is_quorum(rest);
 }
 
 bool FailureDetector::good(NodeId node) const {

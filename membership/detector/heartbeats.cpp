@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libs/base/assert.h"
+#include "libs/quorum/decide.h"
 
 namespace motet::detector {
 namespace {
@@ -12,6 +13,11 @@ namespace {
 Instant next_multiple(Instant after, Duration period) {
     const std::int64_t ns = std::max(period, milliseconds(1)).ns;
     return {(after.ns / ns + 1) * ns};
+}
+
+bool are_majority(const VotingRule& file, std::span<const NodeId> nodes, bool with_device = false) {
+    const quorum::Rules rules = quorum::majority_of(file.node_votes() + (with_device ? file.device_votes : 0));
+    return quorum::decide(rules, {}, quorum::votes_under(file, nodes, with_device)).quorate();
 }
 
 }  // namespace
@@ -24,6 +30,7 @@ Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_
 
 void Heartbeats::reconfigure(const Config& config) {
     config_ = config;
+    majority_ = are_majority(config_.file.rule, members());
     for (const auto& [node, votes] : config.nodes) {
         if (Peer* const listed = peer(node)) {
             listed->votes = votes;
@@ -127,12 +134,13 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
         send(from, peer, answer);
         return false;
     }
+    if (beat.probe.number < peer.last_probe) send(from, peer, answer);  // it was overtaken, and is not lost
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
     take_list(peer, beat);  // the answer says whether it is admitted
     if (beat.released) peer.granted.release();
     if (beat.wants_lease && peer.member && peer.link.usable()) {
-        peer.granted.grant(now, config_.timeout, peer.link.sent());
+        peer.granted.grant(now, config_.timeout, peer.link.sent(), milliseconds(beat.lease_ms));
         out_.granted(from, peer.granted.until());
         answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
     }
@@ -143,7 +151,12 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
 }
 
 bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
-    if (beat.probe.session != session_ || !peer.link.awaits(beat.probe.number) || beat.probe.sent > now) return false;
+    if (beat.probe.session != session_ || beat.probe.sent > now) return false;
+    if (!peer.link.awaits(beat.probe.number)) {
+        peer.link.answered_late(beat.probe.number);
+        update_reachable(from, peer);
+        return false;
+    }
     const bool was_good = peer.link.good();
     if (beat.session != peer.session) {
         if (beat.probe.number <= peer.session_from) return false;
@@ -167,7 +180,9 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     if (beat.released) peer.granted.release(beat.probe.number);
     if (beat.lease_ms != 0) {
         const bool has_time = peer.held.until() > now + config_.timeout / 2;
-        peer.held.granted(beat.probe.number, beat.probe.sent + std::min(milliseconds(beat.lease_ms), config_.timeout), now);
+        const Duration length = std::min(milliseconds(beat.lease_ms), config_.timeout);
+        peer.held.granted(beat.probe.number, beat.probe.sent + length, now);
+        peer.held.take_length(beat.probe.number, length, beat.probe.number == peer.link.sent());
         table_due_ = std::min(table_due_, now + (has_time ? round() / kRenewalsWithin : kCoalesce));
     }
     // A link that works again proves that within milliseconds.
@@ -250,6 +265,7 @@ void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
     beat.probe = {session_, peer.link.probe(now), now};
     update_reachable(to, peer);
     beat.wants_lease = peer.held.wanted();
+    beat.lease_ms = static_cast<std::uint32_t>(peer.held.length().ms());
     peer.urgent = false;
     send(to, peer, std::move(beat));
 }
@@ -322,6 +338,7 @@ void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
         }
     }
     ringless_ = members.empty();
+    majority_ = are_majority(config_.file.rule, members);
     publish(now, dropped || ringless_);
 }
 
@@ -334,6 +351,36 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
 void Heartbeats::withdraw(Instant now) {
     set_members({}, now);
     set_considered({}, now);
+}
+
+void Heartbeats::ring_formed(std::span<const NodeId> joined) {
+    renewed_until_ = {};
+    token_seen_ = kNever;
+    for (const NodeId node : joined)
+        if (Peer* const known = peer(node)) known->held.peer_joined(known->link.sent() + 1);
+}
+
+// A busy token comes many thousand times a second, so one look at the peers serves for half a round.
+void Heartbeats::token_visits(std::span<const NodeId> ring, bool counts, Instant now) {
+    const Instant left = std::exchange(token_seen_, counts ? now : kNever);
+    if (now <= renewed_until_) return;
+    renewed_until_ = now + round() / 2;
+    for (const NodeId node : ring) {
+        Peer* const member = peer(node);
+        if (member == nullptr) continue;
+        if (member->granted.token_passes(now, renewed_until_)) out_.granted(node, member->granted.until());
+        if (left != kNever) member->held.token_returned(left, now);
+    }
+}
+
+bool Heartbeats::needs_outsiders(Instant now) const {
+    if (needed_.votes == 0 || closed()) return false;
+    std::vector<NodeId> nodes = members();
+    const FailureDetector judge = detector(now);
+    if (judge.is_quorum(nodes)) return false;
+    for (const auto& [node, peer] : peers_)
+        if (!peer.member && peer.link.good() && peer.report.admits && !peer.report.quorate) nodes.push_back(node);
+    return judge.is_quorum(nodes);
 }
 
 void Heartbeats::ring_begins(Instant now) {
@@ -419,18 +466,12 @@ bool Heartbeats::is_stored(std::uint64_t ring_seq) const {
         if (node == config_.self) return stored_.value_or(UINT64_MAX) < ring_seq;
         return peers_.at(node).heartbeats && peers_.at(node).report.stored < ring_seq;
     };
-    return std::erase_if(nodes, behind) == 0 || config_.file.rule.votes_of(nodes) * 2 > config_.file.rule.node_votes();
+    return std::erase_if(nodes, behind) == 0 || are_majority(config_.file.rule, nodes);
 }
 
-bool Heartbeats::is_majority() const {
-    const VotingRule& rule = config_.file.rule;
-    return rule.votes_of(members()) * 2 > rule.node_votes();
-}
-
-// A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait, or it would meet the
-// others late.
+// A new process gives quorum only to a majority, with the device's votes if there is one. Any other ring need not wait.
 Instant Heartbeats::granted_to_others_until(bool inherited) const {
-    const bool majority = inherited && is_majority();
+    const bool majority = inherited && (majority_ || are_majority(config_.file.rule, members(), true));
     Instant until;
     for (const auto& [node, peer] : peers_)
         if (!peer.member) until = std::max(until, majority ? peer.granted.until() : peer.granted.own_until());

@@ -67,6 +67,12 @@ public:
     // The last heartbeats of this process, after withdraw() and depart().
     void farewell(Instant now);
 
+    void ring_formed(std::span<const NodeId> joined);
+    // Renews what was granted to the members of that ring. `counts`: they do the same at their visits.
+    void token_visits(std::span<const NodeId> ring, bool counts, Instant now);
+    // The last count was quorate, and the next will be only with nodes outside that are ready to merge.
+    bool needs_outsiders(Instant now) const;
+
     // Quorum is about to be decided for a ring of the members: all leases that they have granted count from now on.
     void ring_begins(Instant now);
     // Gives the worker the present leases. confirmed() is false from a table that is to be confirmed until it has been.
@@ -79,7 +85,7 @@ public:
     // Until when a non-member may count the vote of this node. `inherited`: also by what earlier processes have granted.
     Instant granted_to_others_until(bool inherited = false) const;
     // Whether the members have more than half of the nodes' votes.
-    bool is_majority() const;
+    bool is_majority() const { return majority_; }
     // The ring sequence on this node's disk; and whether all members, or a majority of the nodes, have one on theirs.
     void on_stored(std::uint64_t ring_seq) { stored_ = ring_seq; }
     bool is_stored(std::uint64_t ring_seq) const;
@@ -89,7 +95,8 @@ public:
     FailureDetector detector(Instant now) const {
         return {peers_, config_.self, config_.votes, needed(), config_.timeout, now, needed_.tie_breaker};
     }
-    MergePolicy merge_policy() const { return {peers_, quorum_.quorate, closed()}; }
+    // A majority that is not counted yet is about to have quorum, unless a node with bad links keeps it from counting.
+    MergePolicy merge_policy() const { return {peers_, quorum_.quorate || (majority_ && !counted_), closed()}; }
 
 private:
     static constexpr std::int64_t kRoundsPerLease = 16, kProbesPerLeaseInDoubt = 128;
@@ -131,9 +138,11 @@ private:
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
     wire::VotesNeeded needed_;  // in place of Config::needed while the worker says one
-    bool ringless_ = true, counted_ = false;
+    bool ringless_ = true, counted_ = false, majority_ = false;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, round_due_, deadline_;
+    Instant renewed_until_;          // the grants cover the visits of the token until then
+    Instant token_seen_ = kNever;    // its last visit in this ring that counts
     NodeId turn_;                    // the next round begins behind this peer
     std::vector<NodeId> reachable_;  // the peers with a good link, ascending
     std::uint32_t digest_ = wire::digest({});

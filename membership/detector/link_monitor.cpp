@@ -1,6 +1,7 @@
 #include "membership/detector/link_monitor.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "libs/base/assert.h"
 
@@ -19,7 +20,20 @@ std::uint64_t LinkMonitor::probe(Instant now) {
 void LinkMonitor::answered(std::uint64_t number) {
     MOTET_ASSERT(awaits(number));
     streak_ = number == answered_ + 1 ? std::min(streak_ + 1, kCleanStreak) : 1;
+    window_ = (number - answered_ < kWindow ? window_ << (number - answered_) : 0) | 1;
     answered_ = number;
+    count_answer();
+}
+
+void LinkMonitor::answered_late(std::uint64_t number) {
+    const std::uint64_t age = answered_ - number;
+    if (number == 0 || number > answered_ || age >= kWindow || (window_ >> age & 1) != 0) return;
+    window_ |= std::uint64_t{1} << age;
+    if (streak_ == age) streak_ = std::min(static_cast<std::uint32_t>(std::countr_one(window_)), kCleanStreak);
+    count_answer();
+}
+
+void LinkMonitor::count_answer() {
     score_ = std::max(score_ - kPerAnswer, 0);
     if (score_ == 0 || streak_ == kCleanStreak) {
         score_ = 0;

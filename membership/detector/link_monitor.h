@@ -17,6 +17,8 @@ public:
     // Whether this is the number of a probe that is later than all that have been answered.
     bool awaits(std::uint64_t number) const { return number > answered_ && number <= sent_; }
     void answered(std::uint64_t number);
+    // For any other number. An answer that was overtaken counts too, once.
+    void answered_late(std::uint64_t number);
     // Another node has found its link to this peer bad. This one is watched as after a loss.
     void suspect() { streak_ = good_ ? 0 : streak_; }
 
@@ -40,14 +42,17 @@ public:
     Instant dead_since() const { return failing() ? unusable_since_ : kNever; }
 
 private:
+    void count_answer();
     bool failing() const { return score_ >= kScoreFailing && !usable(); }
 
+    static constexpr std::uint64_t kWindow = 64;
     static constexpr int kPerProbe = 13, kPerAnswer = 20;
     static constexpr int kScoreSuspect = 100, kScoreFailing = 260, kScoreMax = 300;
     // So many answers in a row end an outage at once. A link that loses half its packets does that once in 2^25 probes.
     static constexpr std::uint32_t kCleanStreak = 24, kDoubtStreak = 6, kUsableStreak = 2;
 
     std::uint64_t sent_ = 0, answered_ = 0;  // answered_ <= sent_
+    std::uint64_t window_ = 0;               // bit n: probe answered_ - n has its answer
     int score_ = 0;                          // 0 to kScoreMax
     std::uint32_t streak_ = 0;
     bool good_ = false;

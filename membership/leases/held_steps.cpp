@@ -23,14 +23,18 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
 
 // A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
 bool Node::waits_for_non_members() {
-    if (held_.service != sync::kCmap || heartbeats_.is_majority()) return false;
+    if (held_.service != sync::kCmap) return false;
+    if (heartbeats_.needs_outsiders(now_)) return true;
+    if (heartbeats_.is_majority()) return false;
     return heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)) > now_;
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.
+// A count without the nodes that are about to be taken back would start wait_for_all again.
 Instant Node::held_until() const {
     if (held_.service != sync::kCmap) return {};
-    const Instant leases = heartbeats_.holds_all_leases(now_) ? Instant{} : held_since_ + config_.totem.token;
+    const bool complete = heartbeats_.holds_all_leases(now_) && !heartbeats_.needs_outsiders(now_);
+    const Instant leases = complete ? Instant{} : held_since_ + config_.totem.token;
     return std::max(leases, heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)));
 }
 

@@ -3,6 +3,9 @@
 // A node counts the vote of a peer only while it holds a lease from it. The peer, in return, synchronises no ring without
 // the node until the lease has run out or was given back. Any two quorums share a node, so a node that has been left out of
 // a quorate ring has lost its quorum before.
+//
+// A lease begins with the answer to a probe. Further answers renew it, and so does each rotation of the token, which needs
+// no link between the two nodes.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -11,6 +14,10 @@
 #include "libs/base/time.h"
 
 namespace motet::detector {
+
+// What a rotation of the token adds to a lease of this length. It is less, so that a ring which has to give up the other
+// end of a dead link does not wait long for the end of its lease.
+constexpr Duration by_token(Duration length) { return length * 3 / 4; }
 
 // What this node holds. It runs from when the probe left, so it ends here before it ends at the peer.
 //
@@ -32,6 +39,16 @@ public:
         until_ = std::max(until_, until);
         if (renewed) counts_until_ = until_;
     }
+    // Each probe tells the peer length(), and the peer renews for no less. So it may grow only while no probe is under way.
+    void take_length(std::uint64_t probe, Duration length, bool latest) {
+        if (wanted() && probe >= std::max(first_probe_, length_from_) && (latest || length < length_)) length_ = length;
+    }
+    // The peer may be another process, which renews only what it has granted itself.
+    void peer_joined(std::uint64_t next_probe) { length_ = {}, length_from_ = next_probe; }
+    // The token has left this node at `left` or later, and has passed the peer since.
+    void token_returned(Instant left, Instant now) {
+        if (unbroken(now)) counts_until_ = until_ = std::max(until_, left + by_token(length_));
+    }
     void peer_restarted() { until_ = {}; }
     void ring_begins() { counts_until_ = until_; }
     void drop(std::uint64_t epoch) {
@@ -41,6 +58,7 @@ public:
 
     bool wanted() const { return first_probe_ != 0; }
     Instant until() const { return until_; }
+    Duration length() const { return length_; }
     Instant counts_until() const { return counts_until_; }
     bool unbroken(Instant now) const { return counts_until_ == until_ && until_ > now; }
     // Whether the peer may be told that it is free, if the worker has acted on the tables up to this one.
@@ -48,8 +66,9 @@ public:
 
 private:
     std::uint64_t first_probe_ = 0;  // 0: not wanted, and then both times are zero
-    std::uint64_t dropped_in_;
+    std::uint64_t dropped_in_, length_from_ = 0;
     Instant until_, counts_until_;
+    Duration length_;
 };
 
 // What this node has granted.
@@ -58,10 +77,17 @@ public:
     // The holder's quorum worker needs a moment to tell its clients, and the two clocks may differ by 0.2 %.
     static constexpr Duration longest(Duration length) { return length + milliseconds(250) + length / 500; }
 
-    // `probes_sent`: by this node to the holder, so far.
-    void grant(Instant now, Duration length, std::uint64_t probes_sent) {
+    // `probes_sent`: by this node to the holder, so far. `held`: the length that the holder goes by, which differs after a
+    // reload.
+    void grant(Instant now, Duration length, std::uint64_t probes_sent, Duration held = {}) {
+        length_ = std::max(length, std::min(held, length_));
         until_ = std::max(until_, now + longest(length));
         probes_sent_ = probes_sent;
+    }
+    // For all visits of the token until `last_visit`. False: the lease has ended, and the token does not revive it.
+    bool token_passes(Instant now, Instant last_visit) {
+        if (until_ > now) until_ = std::max(until_, last_visit + longest(by_token(length_)));
+        return until_ > now;
     }
     // An earlier process of this node has granted it, or may have.
     void inherit(Instant until) { inherited_until_ = until; }
@@ -76,6 +102,7 @@ public:
 
 private:
     Instant until_, inherited_until_;
+    Duration length_;
     std::uint64_t probes_sent_ = 0;
 };
 

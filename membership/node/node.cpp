@@ -288,6 +288,8 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
     ringless_ = false;
+    ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
+    heartbeats_.ring_formed(joined);
     processing_ = kNobody;
     awaited_ = {};
     held_ = {};

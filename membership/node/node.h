@@ -13,6 +13,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
 #include "membership/detector/heartbeats.h"
+#include "membership/detector/ring_monitor.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
 
@@ -167,6 +168,7 @@ private:
     bool store_ring_sequence(std::uint64_t seq) override;
     bool store_is_pending() override { return transport_.store_is_pending(); }
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(least); }
+    void token_visits(std::uint32_t seq, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
     bool waits_for_non_members() override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
@@ -188,6 +190,7 @@ private:
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
     bool depart(wire::Departure reason, std::string detail = {});
+    bool ring_works() const;
     void detect_failures();
     void follow_totem();
     // leases/held_steps.cpp
@@ -209,6 +212,8 @@ private:
     totem::Totem totem_;
     sync::Sync sync_;
     detector::Heartbeats heartbeats_;
+    detector::RingMonitor ring_monitor_;
+    std::size_t ring_size_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
     // The step of the synchronisation that waits for leases or for the quorum worker, and since when.

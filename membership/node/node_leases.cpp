@@ -60,11 +60,25 @@ void Node::on_heartbeat(ByteView frame) {
     }
 }
 
+// Once this node has synchronised, every member has read the features of all, and renews.
+void Node::token_visits(std::uint32_t seq, std::uint32_t stable) {
+    if (sync_.all_have(sync::kTokenLeases)) heartbeats_.token_visits(totem_.members(), sync_.complete(), now_);
+    if (sync_.complete()) ring_monitor_.token_visits(seq, stable, config_.totem.token, now_);
+}
+
+// A ring is of no use to a member whose quorum has ended with a lease that it cannot get again.
+bool Node::ring_works() const {
+    const totem::Config& times = config_.totem;
+    return ring_monitor_.has_worked(times.token + times.consensus, times.token, now_) && heartbeats_.holds_all_leases(now_);
+}
+
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
-    const detector::FailureDetector detector = heartbeats_.detector(now_);
-    if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
-    if (const std::vector<NodeId> dead = detector.dead(); !dead.empty()) return totem_.give_up(dead, now_, *this);
+    if (!ring_works()) {
+        const detector::FailureDetector detector = heartbeats_.detector(now_);
+        if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
+        if (const std::vector<NodeId> dead = detector.dead(); !dead.empty()) return totem_.give_up(dead, now_, *this);
+    }
     if (totem_.state() == totem::State::operational && sync_.complete() && heartbeats_.needs_new_ring(now_))
         totem_.start(now_, *this);
 }

@@ -21,8 +21,9 @@ enum Feature : std::uint32_t {
     kLeases = 1,       // it takes part in heartbeats
     kMotetRing = 2,    // if all members do: cut messages are restarted, losses repaired quickly, and reloads agreed on
     kInheritedLeases = 4,  // if all members do: what an earlier process has granted is waited out, unless a quorate ring is heard
+    kTokenLeases = 8,      // if all members do: the token renews leases
 };
-inline constexpr std::uint32_t kOwnFeatures = kLeases | kMotetRing | kInheritedLeases;
+inline constexpr std::uint32_t kOwnFeatures = kLeases | kMotetRing | kInheritedLeases | kTokenLeases;
 inline constexpr std::uint32_t kImpliedFeatures = kLeases | kMotetRing;   // of release 0.3, which lists kMotet and states none
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.

@@ -238,7 +238,8 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             return;
         }
         // Its sender may only be passing on what the other end of a bad link has decided.
-        if (failed.contains(config_.self) && out_->steps_aside(suspects(from))) return give_up_all();
+        const bool has_left_all = failed.size() + 1 >= proc.size();
+        if (failed.contains(config_.self) && !has_left_all && out_->steps_aside(suspects(from))) return give_up_all();
         NodeSet given_up = failed_;
         if (failed.contains(config_.self) || leave) given_up.add(from);
         if (!failed.contains(config_.self) && contains(memb_, from)) {

@@ -57,6 +57,9 @@ public:
     // The sequence of a ring that this node makes.
     virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
 
+    // The token of an operational ring is here, and has not left yet. Frames up to `seq` exist, and all members have those up to `stable`.
+    virtual void token_visits(std::uint32_t /*seq*/, std::uint32_t /*stable*/) {}
+
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.
     virtual bool may_merge(NodeId) { return true; }

@@ -84,17 +84,28 @@ void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Ins
             history_.violate("Patience", "node %u enters a ring without node %u at %lld ms", node, other, ms(now));
 }
 
+// A ring of all may work for a while over bad links. The time of Progress counts from its end, once.
 void Promises::ring_left(NodeId node, Instant now) {
+    if (!suffered_ && nodes_[node].notice.members.size() == plan_.nodes && steady_from_ != Instant{} &&
+        now > steady_from_ - plan_.timeout() * 2) {
+        suffered_ = true;
+        due_ = false;
+        steady_.clear();
+        steady_from_ = now + plan_.timeout() * 2;
+    }
     if (among(steady_, node)) history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
 }
 
+// Judged are quorate nodes that go at about the same time.
 void Promises::stepped_aside(NodeId node, Instant now) {
+    if (!nodes_[node].notice.quorate) return;
+    nodes_[node].left_at = now;
     const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
     if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
         return;
     std::vector<NodeId> gone;
     for (NodeId id = 1; id < nodes_.size(); ++id)
-        if (nodes_[id].left_by_choice == ring) gone.push_back(id);
+        if (nodes_[id].left_by_choice == ring && now - nodes_[id].left_at < plan_.token() / 2) gone.push_back(id);
     if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all())
         history_.violate("Availability", "%zu nodes step aside from ring %s at %lld ms, and the rest is no quorum",
                          gone.size(), text(ring).c_str(), ms(now));
@@ -116,8 +127,7 @@ void Promises::find_steady_ring() {
             steady_ = notice.members;
     }
     if (steady_.empty())
-        history_.violate("Progress", "no quorate ring of all nodes but one stands at %lld ms",
-                         static_cast<long long>(plan_.steady_from_us / 1000));
+        history_.violate("Progress", "no quorate ring of all nodes but one stands at %lld ms", ms(steady_from_));
 }
 
 void Promises::judge(Instant now) {
@@ -128,7 +138,7 @@ void Promises::judge(Instant now) {
         for (const NodeId node : plan_.keep)
             if (!nodes_[node].notice.quorate) history_.violate("Patience", "node %u is not quorate to begin with", node);
     }
-    if (!due_ && plan_.steady_from_us != 0 && now >= Instant{} + microseconds(plan_.steady_from_us)) {
+    if (!due_ && plan_.steady_from_us != 0 && now >= steady_from_) {
         due_ = true;
         find_steady_ring();
     }

@@ -45,6 +45,7 @@ private:
         Notice notice;
         bool still = false;
         RingId left_by_choice;
+        Instant left_at;
         RingId excluded_by;  // the last quorate ring without this node
     };
 
@@ -60,7 +61,8 @@ private:
     std::vector<NodeId> steady_;  // the members of the ring that has to last
     std::vector<NodeId> available_;
     bool disordered_ = false;  // said once
-    bool began_ = false, due_ = false, healed_ = false;
+    Instant steady_from_ = Instant{} + microseconds(plan_.steady_from_us);
+    bool began_ = false, suffered_ = false, due_ = false, healed_ = false;
 };
 
 }  // namespace motet::sim

@@ -269,7 +269,10 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
             client::PollRequest poll;
             if (!read(payload, poll)) return refuse();
             const RingId ring{poll.ring_rep, poll.ring_seq};
-            return say(votes_.poll_device(text_of(poll.name), poll.vote != 0, ring, *this));
+            const bool had_vote = present({}).device;
+            const Refusal refusal = votes_.poll_device(text_of(poll.name), poll.vote != 0, ring, *this);
+            if (had_vote && !present({}).device) check_leases();
+            return say(refusal);
         }
         case client::Request::device_master_wins: {
             client::MasterWinsRequest wish;

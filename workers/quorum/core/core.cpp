@@ -152,7 +152,9 @@ void Core::on_time(Instant now, Output& out) {
     if (now < deadline()) return;
     with(out, [&] {
         expire_leases(now);
+        const bool had_vote = present({}).device;
         if (settings_.provider == Provider::votequorum) votes_.on_time(now, all_motet_, *this);
+        if (had_vote && !present({}).device) check_leases();
     });
 }
 

@@ -8,8 +8,6 @@ namespace motet::quorum {
 namespace wire_vq = wire::votequorum;
 
 namespace {
-constexpr std::uint32_t kDeviceFlags = wire_vq::kQdeviceRegistered | wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote |
-                                       wire_vq::kQdeviceMasterWins;
 bool sound_name(std::string_view name) { return !name.empty() && name.size() < wire_vq::kQdeviceNameSize; }
 }  // namespace
 
@@ -61,6 +59,7 @@ Refusal Votes::poll_device(std::string_view name, bool vote, RingId ring, Effect
         us().flags &= ~wire_vq::kQdeviceCastVote;
     device_timer_.start(settings_.device.timeout);
     if (us().flags != before) send_own(out);
+    recount_without_device(before, out);
     end_wait(out);
     return Refusal::ok;
 }
@@ -76,6 +75,11 @@ Refusal Votes::master_wins(std::string_view name, bool allow, Effects& out) {
     return Refusal::ok;
 }
 
+// The arbiter may give a vote that has ended here to another part at once, so this does not wait for the token.
+void Votes::recount_without_device(std::uint32_t flags_before, Effects& out) {
+    if ((flags_before & ~us().flags & wire_vq::kQdeviceCastVote) != 0 && !counting()) recalculate(false, false, out);
+}
+
 void Votes::end_wait(Effects& out) {
     const bool waited = device_waits_;
     device_waits_ = false;
@@ -89,6 +93,7 @@ void Votes::device_silent(Effects& out) {
         out.note("the quorum device \"" + device_name_ + "\" did not poll in time; its vote does not count");
         send_own(out);
     }
+    recount_without_device(before, out);
     end_wait(out);
 }
 

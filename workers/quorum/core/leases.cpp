@@ -50,7 +50,7 @@ Decision Core::by_leases() const {
 }
 
 void Core::check_leases() {
-    if (settings_.provider == Provider::none) return;
+    if (settings_.provider == Provider::none || leases_.epoch == 0) return;
     if (quorate() && !by_leases().quorate()) {
         const auto missing = [this](NodeId member) {
             return std::ranges::count(leases_.entries, member, &wire::LeaseTable::Entry::node) == 0;

@@ -174,7 +174,8 @@ void Votes::on_nodeinfo(NodeId from, wire_vq::NodeInfo info, const VotingRule* i
         if ((info.flags & wire_vq::kQuorate) != 0) claimed_.quorate = std::max(claimed_.quorate, info.expected_votes);
     }
     if (info.votes != 1) last_man_ = false;  // last_man_standing counts nodes, not votes
-    voter->flags = info.flags;
+    // An own message may have waited for a ring, and must not bring back a vote that the device has withdrawn since.
+    voter->flags = from == settings_.self ? (info.flags & ~kDeviceFlags) | (before.flags & kDeviceFlags) : info.flags;
     voter->votes = info.votes;
     voter->state = NodeState::member;
     bool decrease = false, by_current = false;

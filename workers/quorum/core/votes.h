@@ -165,6 +165,8 @@ public:
     static constexpr std::size_t kVotersMax = 2048;  // nodes ever seen; beyond, dead ones are forgotten
 
 private:
+    static constexpr std::uint32_t kDeviceFlags = wire::votequorum::kQdeviceRegistered | wire::votequorum::kQdeviceAlive |
+                                                  wire::votequorum::kQdeviceCastVote | wire::votequorum::kQdeviceMasterWins;
     // Each ring goes from `begun` to `counted`, unless the next one begins first.
     enum class Phase : std::uint8_t {
         ringless,  // before the first
@@ -216,6 +218,7 @@ private:
     void send_reconfigure(wire::votequorum::Parameter what, NodeId node, std::uint32_t value, Effects& out);
     void device_silent(Effects& out);
     Refusal check_device(std::string_view name) const;
+    void recount_without_device(std::uint32_t flags_before, Effects& out);
     void end_wait(Effects& out);
 
     Settings settings_;
