@@ -2,7 +2,8 @@
 """What grows with the number of nodes, beside Corosync and with the times that `motetctl create` writes; part of `make bench`.
 
 Each run starts a cluster, lets it rest, stops and starts one node, and cuts a third of the nodes off and heals that. A step lasts
-until a client on each node that is concerned has read of the quorate ring. Engines take turns. Needs root and a quiet machine.
+until a client on each node that is concerned has read of the quorate ring. Then one node loses packets for a while; no other
+may lose quorum. Engines take turns. Needs root and a quiet machine.
 """
 import argparse
 import os
@@ -16,6 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 from harness import Cluster, Late, alive, has_corosync, tree, wait_for  # noqa: E402
+from harness.losses import Loss, lose  # noqa: E402
 from harness.namespaces import Namespaces  # noqa: E402
 from harness.witness import Witness, story, together  # noqa: E402
 
@@ -23,6 +25,7 @@ ENGINES = {"corosync": ("c", "knet"), "udps": ("m", "udps"), "knet": ("m", "knet
 FIGURES = ("ms/s", "kB/s", "MiB", "start", "stop", "return", "cut", "heal")
 STEP_MAX = 60.0  # seconds
 STANDS = 1.5  # so long a ring must last
+LOSSY_PERCENT, LOSSY_SECONDS = 12, 25.0
 SETTLE, REST = 12.0, 5.0  # libknet measures its paths and asks its young links more often at first
 
 
@@ -98,7 +101,12 @@ def one_run(engine: str, size: int, figures: dict[str, float]) -> None:
         staying = size * 2 // 3
         figures["cut"] = took(witnesses[:staying], cables(network, range(staying + 1, size + 1), False))
         figures["heal"] = took(witnesses, cables(network, range(staying + 1, size + 1), True))
-        figures["lost quorum"] = len({word.node for word in story(witnesses[:staying], calm) if not word.quorate})
+        healed = time.monotonic()
+        lose(cluster, [Loss(*ends, LOSSY_PERCENT) for peer in range(1, size) for ends in ((peer, size), (size, peer))])
+        time.sleep(LOSSY_SECONDS)
+        figures["rings under loss"] = len({word.ring for word in story(witnesses, healed)})
+        words = story(witnesses[:staying], calm) + story(witnesses[:-1], healed)
+        figures["lost quorum"] = len({word.node for word in words if not word.quorate})
 
 
 def cell(runs: list[dict[str, float]], reference: list[dict[str, float]], name: str) -> str:

@@ -110,6 +110,7 @@ EXTRA_DIST += \
 	tests/integration/harness/confinement.py \
 	tests/integration/harness/conformance.py \
 	tests/integration/harness/loopback.py \
+	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \
 	tests/integration/harness/namespaces.py \
 	tests/integration/harness/node.py \

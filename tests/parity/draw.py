@@ -5,9 +5,9 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-from history import Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
+from history import Both, Crash, Cut, File, Heal, History, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
 
-NODES_MAX = 5
+NODES_MAX = 7
 STEPS_MIN = 9  # the episode that reaches this many is the last
 EPISODES_MAX = 100  # some that are drawn do not fit the state of the cluster, and add no step
 # Below token, between token and T, about T, and above.
@@ -15,10 +15,10 @@ PAUSES = (0.6, 1.4, 2.1, 2.2, 2.25, 2.3, 4.0)
 # What a cluster is set up with, and the sizes for which that is usual.
 SETUPS = (
     ("plain", (2, 3, 3, 4, 5)),
-    ("plain", (3, 4, 5)),
+    ("plain", (5, 6, 6, 7, 7)),
     ("two_node", (2,)),
     ("wait_for_all", (3, 4)),
-    ("auto_tie_breaker", (2, 4, 4)),
+    ("auto_tie_breaker", (2, 4, 4, 6)),
     ("last_man_standing", (3, 4, 5)),
     ("votes", (2, 3, 4)),
     ("device", (2, 2, 3, 4)),
@@ -64,6 +64,7 @@ class _Author:
         self.add(Start(listed - {self.one(listed)} if self.rng.random() < 0.15 else listed))
         episodes = {self.outage: 3, self.comeback: 4, self.crash: 1, self.cold_start: 1, self.pause: 4, self.cut: 3, self.bad_link: 3}
         episodes.update({self.long_packets: 3, self.reload: 2, self.rolling_restart: 2, self.missed_change: 2})
+        episodes.update({self.jitter: 2, self.two_faults: 4})
         for _ in range(EPISODES_MAX):
             if len(self.history.steps) >= STEPS_MIN:
                 break
@@ -129,6 +130,22 @@ class _Author:
         self.add(Spoil(node, peers, self.rng.choice((5, 20, 20, 40, 40, 100, 100)), links, both_ways=self.rng.random() < 0.6))
         self.rng.choice((self.nothing, self.nothing, self.outage, self.crash))()
         self.add(Heal())
+
+    def jitter(self):
+        if len(self.running()) > 1:
+            self.add(Jitter(self.one(self.running()), self.rng.choice((30, 60))))
+
+    def two_faults(self):
+        if len(self.running()) < 3:
+            return
+        one, two, three = self.rng.sample(sorted(self.running()), 3)
+        down = {node for node in set(self.file.votes) - self.running() if node in self.world().on_disk[node].votes}
+        seconds = [Stop(three), Kill(frozenset({three})), *([Start(frozenset({self.one(down)}))] * 2 if down else [])]
+        if self.rng.random() < 0.5:
+            self.add(Both(Kill(frozenset({one})), self.rng.choice(seconds)))
+        else:
+            seconds.append(Spoil(three, frozenset({self.one(self.running() - {three})}), 100))
+            self.add(Both(Spoil(one, frozenset({two}), self.rng.choice((20, 100))), self.rng.choice(seconds)), Heal())
 
     def long_packets(self):
         if len(self.running()) > 1:

@@ -116,6 +116,9 @@ class Step:
         """The nodes whose clients begin anew."""
         return frozenset()
 
+    def has(self, *kinds):
+        return isinstance(self, kinds)
+
 
 @dataclass(frozen=True)
 class Start(Step):
@@ -233,6 +236,37 @@ class LoseLong(Step):
     def losses(self, world):
         peers = [peer for peer in world.machines if peer != self.node]
         return tuple(Loss(peer, self.node, link=link, longer_than=LONG_BYTES) for peer in peers for link in range(world.links))
+
+
+@dataclass(frozen=True)
+class Jitter(Step):
+    """For a while the packets of a node overtake each other on its first link."""
+
+    node: int
+    ms: int
+
+    def __str__(self):
+        return f"delay the packets of {self.node} by up to {self.ms} ms"
+
+
+@dataclass(frozen=True)
+class Both(Step):
+    """Two events, without a wait in between."""
+
+    first: Step
+    second: Step
+
+    def __str__(self):
+        return f"{self.first}, and {self.second}"
+
+    def change(self, world):
+        return self.second.change(self.first.change(world))
+
+    def restarts(self):
+        return self.first.restarts() | self.second.restarts()
+
+    def has(self, *kinds):
+        return self.first.has(*kinds) or self.second.has(*kinds)
 
 
 @dataclass(frozen=True)

@@ -69,23 +69,24 @@ def _is_put_out(case, has_cause):
 
 
 def bad_link(case):
-    return _is_put_out(case, lambda out, ring: any(case.world.least_lost(out, node) >= BAD_SHARE for node in ring))
-
-
-def lists_differ(case):
     difference, world = case.difference, case.world
     if difference.kind == LEFT and not case.before[difference.node].quorate and difference.about <= case.view.members:
         ends = difference.about | {difference.node}
-        return any(not world.list_each_other(end, other) for end in ends for other in world.running - ends)
-    return _is_put_out(case, lambda out, ring: not all(case.world.list_each_other(out, node) for node in ring))
+        if any(not world.list_each_other(end, other) for end in ends for other in world.running - ends):
+            return True
+
+    def has_bad_link(out, ring):
+        return any(world.least_lost(out, node) >= BAD_SHARE or not world.list_each_other(out, node) for node in ring)
+
+    return _is_put_out(case, has_bad_link)
 
 
 def called_back(case):
     node = case.difference.node
-    if not (case.difference.kind == LAPSE and isinstance(case.step, (Stop, Kill, Cut)) and case.view.lapse <= 2 * T):
+    if not (case.difference.kind == LAPSE and case.step.has(Stop, Kill, Cut) and case.view.lapse <= 2 * T):
         return False
     stayed = case.view.members & case.before[node].members
-    return not case.world_before.is_plain() and stayed != case.view.members and case.file.surplus(stayed) <= 0
+    return stayed != case.view.members and case.file.surplus(stayed) <= 0
 
 
 def device_awaited(case):
@@ -155,7 +156,6 @@ def _may_be_quorum(file, nodes):
 RULES = {
     "lease-ran-out": lease_ran_out,
     "bad-link": bad_link,
-    "lists-differ": lists_differ,
     "called-back": called_back,
     "device-awaited": device_awaited,
     "tie-not-gained": tie_not_gained,

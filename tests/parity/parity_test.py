@@ -65,7 +65,7 @@ def drawing():
     missing = set(Step.__subclasses__()) - {type(step) for story in usual for step in story.steps}
     checks.that("the first 40 histories have every kind of step", not missing, missing)
     traits = {trait for story in usual for trait in (*story.file.options, story.file.device, len(story.file.votes))}
-    missing = ({name for name, _ in SETUPS} - {"plain", "votes", "device"} | {"ffsplit", "lms", 2, 3, 4, 5}) - traits
+    missing = ({name for name, _ in SETUPS} - {"plain", "votes", "device"} | {"ffsplit", "lms", 2, 3, 4, 5, 6, 7}) - traits
     checks.that("and every option and size", not missing, missing)
     mixed = [story for story in usual if any(len({file.edition for file in world.loaded.values()}) > 1 for world in story.worlds())]
     checks.that("in a quarter of them nodes run with different files", len(mixed) >= 10, len(mixed))
@@ -78,7 +78,7 @@ def drawing():
         or ("last_man_standing" in file.options and set(file.votes.values()) != {1})
     ]
     checks.that("no file is drawn that an engine refuses", not refused, refused[:1])
-    checks.that("no history has more than five machines or 25 steps", all(h.machines <= 5 and len(h.steps) <= 25 for h in histories))
+    checks.that("no history has more than seven machines or 25 steps", all(h.machines <= 7 and len(h.steps) <= 25 for h in histories))
 
 
 def worlds():
@@ -136,7 +136,7 @@ def rules():
 
     grown = file("1234", edition=2)
     stale = history(file("123"), Stop(3), Reload(1, grown), Start(nodes("4"), grown), Start(nodes("3")))
-    expect("a node that does not list a member stays out", "lists-differ", stale, "1234+", "124+ 3-", earlier="124+")
+    expect("a node that does not list a member stays out", "bad-link", stale, "1234+", "124+ 3-", earlier="124+")
     expect("and nobody has quorum", UNLISTED, stale, "1234+", "123- 4-", earlier="124+")
     back = history(file("1234"), Stop(3), Reload(1, grown), Start(nodes("3")), versioned=True)
     expect("a node with an old version stops", "outdated-node", back, "1234+", "124+", earlier="124+")

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import signal
 import subprocess
+import sys
 import time
 
-from harness import Cluster, tree
+from harness import Cluster, jitter, tree
 from harness.cluster import crashes
 from harness.losses import lose, single_packets
 from harness.namespaces import address
@@ -14,7 +15,7 @@ from harness.processes import signal_all
 from harness.qdevice import start_arbiter, start_device
 from harness.witness import Witness
 from history import DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT, IDLE_T, LAST_MAN_WINDOW, LONG_BYTES, TOKEN, T
-from history import Crash, Cut, Heal, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
+from history import Both, Crash, Cut, Heal, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
 from seen import Run, Scene, view
 
 CFGTOOL = "/usr/sbin/corosync-cfgtool"  # the distribution's, which on Motet's nodes loads Motet's library
@@ -98,6 +99,11 @@ class _Player:
             self.pause(step)
         elif isinstance(step, LoseLong):
             self.lose_long(step, after)
+        elif isinstance(step, Jitter):
+            self.cluster.network.on_bridge(sys.executable, "-I", jitter.__file__, f"h{step.node}", step.ms, 3 * T)
+        elif isinstance(step, Both):
+            self.act(step.first, before, between := before.after(step.first))
+            self.act(step.second, between, after)
         elif isinstance(step, Reload):
             self.reload(step, before)
         elif isinstance(step, (Cut, Spoil, Heal)):
@@ -196,7 +202,7 @@ class _Player:
     def settle(self, step, world):
         """Until nothing more is to be expected, or else for as long as an engine may take: T to notice a fault and 2 T to get over it."""
         file = self.history.file
-        least = T + 0.5 if isinstance(step, (Kill, Cut, Spoil)) else 0.0
+        least = T + 0.5 if step.has(Kill, Cut, Spoil) else 0.0
         quiet = QUIET_SECONDS + (LAST_MAN_WINDOW if "last_man_standing" in file.options else 0) + (DEVICE_TIMEOUT if file.device else 0)
         most = 3 * T + quiet + (DEVICE_SYNC_TIMEOUT if file.device else 0)
         probed = 0.0
