@@ -178,8 +178,8 @@ def rules():
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
     page = pathlib.Path(TOP, "docs/reference/quorum.md").read_text()
-    section = page.partition("\n## Where Corosync has quorum and Motet has none\n")[2].partition("\n## ")[0]
-    rows = re.findall(r"^\| `([\w-]+)` \|", section, re.M)
+    section = page.partition("\n## Why a node has no quorum\n")[2].partition("\n## ")[0]
+    rows = re.findall(r"\| `([\w-]+)`[^|]*\|$", section, re.M)
     checks.that("docs/reference/quorum.md has a row for each rule, and no other", sorted(rows) == sorted(RULES), rows)
 
 

@@ -1,12 +1,24 @@
 #include "tests/sim/promises.h"
 
 #include <algorithm>
+#include <set>
 
 namespace motet::sim {
 namespace {
 
 bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 long long ms(Instant at) { return static_cast<long long>(at.ns / 1'000'000); }
+
+// None of three nodes that are cut off from each other can tell that from a fault of its own.
+bool has_dead_triangle(const Plan& plan) {
+    std::set<std::pair<NodeId, NodeId>> dead;
+    for (const Step& step : plan.steps)
+        if (step.act == Act::loss && step.a == 1'000'000) dead.insert(std::minmax(step.node, step.other));
+    for (const auto& [one, two] : dead)
+        for (NodeId three = two + 1; three <= plan.nodes; ++three)
+            if (dead.contains({one, three}) && dead.contains({two, three})) return true;
+    return false;
+}
 
 }  // namespace
 
@@ -96,16 +108,14 @@ void Promises::ring_left(NodeId node, Instant now) {
     if (among(steady_, node)) history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
 }
 
-// Judged are quorate nodes that go at about the same time.
 void Promises::stepped_aside(NodeId node, Instant now) {
-    if (!nodes_[node].notice.quorate) return;
-    nodes_[node].left_at = now;
+    if (has_dead_triangle(plan_)) return;
     const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
     if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
         return;
     std::vector<NodeId> gone;
     for (NodeId id = 1; id < nodes_.size(); ++id)
-        if (nodes_[id].left_by_choice == ring && now - nodes_[id].left_at < plan_.token() / 2) gone.push_back(id);
+        if (nodes_[id].left_by_choice == ring) gone.push_back(id);
     if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all())
         history_.violate("Availability", "%zu nodes step aside from ring %s at %lld ms, and the rest is no quorum",
                          gone.size(), text(ring).c_str(), ms(now));

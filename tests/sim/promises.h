@@ -45,7 +45,6 @@ private:
         Notice notice;
         bool still = false;
         RingId left_by_choice;
-        Instant left_at;
         RingId excluded_by;  // the last quorate ring without this node
     };
 
