@@ -58,6 +58,9 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
         if (!flag_of(link, "connected", true) && std::ranges::count(away, number_of(link, "node")) == 0)
             out.push_back("link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
                           " is down: " + text_of(link, "cause"));
+    for (const Json& node : list_of(membership, "bad_links_to"))
+        out.push_back("packets to or from node " + node.dump() +
+                      " get lost, and the next change of the ring may put a node out; see motetctl links");
 }
 
 // What a restart would change.

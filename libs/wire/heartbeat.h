@@ -34,9 +34,7 @@ struct Heartbeat {
     Departure departure = Departure::none;  // the sender has left the ring that it shared with the receiver
     std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
-    // Of an answer: granted for so long from Probe::sent; 0: not granted. Of a probe: the length of the lease that it
-    // renews.
-    std::uint32_t lease_ms = 0;
+    std::uint32_t lease_ms = 0;  // of an answer: granted for so long from Probe::sent; 0: not granted
     // The nodes to which the sender has a good link, ascending. Left out if the receiver has said that it has this list.
     std::optional<std::vector<NodeId>> reachable;
     std::uint32_t has_reachable = 0;  // digest() of the receiver's list as the sender knows it; 0: none

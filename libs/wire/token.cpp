@@ -28,6 +28,7 @@ Decoded<Token> decode_token(ByteView frame) {
         const RingId ring = read_ring_id(in);
         token.retransmit.push({ring, in.u32()});
     }
+    if (in.remaining() == sizeof(ShortestLease)) token.lease = {in.u32(), in.u32()};
     return out;
 }
 
@@ -47,6 +48,9 @@ void encode_token(const Token& token, Bytes& out) {
         write_ring_id(w, item.ring);
         w.u32(item.seq);
     }
+    if (token.lease.ms == 0) return;
+    w.u32(token.lease.ms);
+    w.u32(token.lease.of);
 }
 
 }  // namespace motet::wire

@@ -21,6 +21,12 @@ struct RetransmitItem {
     friend bool operator==(const RetransmitItem&, const RetransmitItem&) = default;
 };
 
+// The shortest length of a lease among the members, found as `aru` is: a member with a shorter one puts in its own, and only that member raises it.
+struct ShortestLease {
+    std::uint32_t ms = 0;  // 0: it is left out, as beside nodes whose token renews no leases
+    NodeId of = 0;
+};
+
 struct Token {
     Header header{.type = FrameType::orf_token};
     std::uint32_t seq = 0;        // highest assigned so far
@@ -31,6 +37,7 @@ struct Token {
     std::uint32_t backlog = 0, fcc = 0;
     bool retrans_flag = false;  // recovery: some node still has old-ring frames to resend
     BoundedVector<RetransmitItem, kRetransmitItemsMax> retransmit;
+    ShortestLease lease;
 };
 
 // Bytes behind the last retransmit item are accepted, as Corosync does. Allocates nothing.

@@ -29,6 +29,8 @@ public:
     // reached. Of those, none that another node reaches and that the quorum needs.
     std::vector<NodeId> lossy() const { return failing(&LinkMonitor::lossy_since); }
     std::vector<NodeId> dead() const;
+    // For Health: like lossy(), but it does not flicker with each answer.
+    std::vector<NodeId> bad() const { return failing(&LinkMonitor::bad_since); }
 
     // Whether this node has to step aside rather than give up these nodes. It has if an observer still reaches one of them,
     // and of the two ends of that link this one has more bad links; or as many and fewer votes; or else the other one

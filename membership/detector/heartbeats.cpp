@@ -15,9 +15,8 @@ Instant next_multiple(Instant after, Duration period) {
     return {(after.ns / ns + 1) * ns};
 }
 
-bool are_majority(const VotingRule& file, std::span<const NodeId> nodes, bool with_device = false) {
-    const quorum::Rules rules = quorum::majority_of(file.node_votes() + (with_device ? file.device_votes : 0));
-    return quorum::decide(rules, {}, quorum::votes_under(file, nodes, with_device)).quorate();
+bool are_majority(const VotingRule& file, std::span<const NodeId> nodes) {
+    return quorum::decide(quorum::majority_of(file.node_votes()), {}, quorum::votes_under(file, nodes)).quorate();
 }
 
 }  // namespace
@@ -30,6 +29,7 @@ Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_
 
 void Heartbeats::reconfigure(const Config& config) {
     config_ = config;
+    renewed_until_ = {};
     majority_ = are_majority(config_.file.rule, members());
     for (const auto& [node, votes] : config.nodes) {
         if (Peer* const listed = peer(node)) {
@@ -140,7 +140,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     take_list(peer, beat);  // the answer says whether it is admitted
     if (beat.released) peer.granted.release();
     if (beat.wants_lease && peer.member && peer.link.usable()) {
-        peer.granted.grant(now, config_.timeout, peer.link.sent(), milliseconds(beat.lease_ms));
+        peer.granted.grant(now, config_.timeout, peer.link.sent());
         out_.granted(from, peer.granted.until());
         answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
     }
@@ -182,7 +182,6 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         const bool has_time = peer.held.until() > now + config_.timeout / 2;
         const Duration length = std::min(milliseconds(beat.lease_ms), config_.timeout);
         peer.held.granted(beat.probe.number, beat.probe.sent + length, now);
-        peer.held.take_length(beat.probe.number, length, beat.probe.number == peer.link.sent());
         table_due_ = std::min(table_due_, now + (has_time ? round() / kRenewalsWithin : kCoalesce));
     }
     // A link that works again proves that within milliseconds.
@@ -265,7 +264,6 @@ void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
     beat.probe = {session_, peer.link.probe(now), now};
     update_reachable(to, peer);
     beat.wants_lease = peer.held.wanted();
-    beat.lease_ms = static_cast<std::uint32_t>(peer.held.length().ms());
     peer.urgent = false;
     send(to, peer, std::move(beat));
 }
@@ -361,15 +359,22 @@ void Heartbeats::ring_formed(std::span<const NodeId> joined) {
 }
 
 // A busy token comes many thousand times a second, so one look at the peers serves for half a round.
-void Heartbeats::token_visits(std::span<const NodeId> ring, bool counts, Instant now) {
+void Heartbeats::token_visits(std::span<const NodeId> ring, bool counts, wire::ShortestLease& shortest, Instant now) {
     const Instant left = std::exchange(token_seen_, counts ? now : kNever);
-    if (now <= renewed_until_) return;
+    // Within a rotation the value can rise once and then only fall, so no member has renewed for less than this.
+    const auto own_ms = static_cast<std::uint32_t>(config_.timeout.ms());
+    const std::uint32_t length_ms = std::min({passed_on_ms_, shortest.ms, own_ms});
+    if (shortest.ms == 0 || own_ms < shortest.ms || shortest.of == config_.self) shortest = {own_ms, config_.self};
+    passed_on_ms_ = shortest.ms;
+    const bool changed = std::exchange(renewed_for_ms_, length_ms) != length_ms;
+    if (now <= renewed_until_ && !changed) return;
+    if (changed && !ringless_) deadline_ = table_due_ = now;
     renewed_until_ = now + round() / 2;
     for (const NodeId node : ring) {
         Peer* const member = peer(node);
         if (member == nullptr) continue;
-        if (member->granted.token_passes(now, renewed_until_)) out_.granted(node, member->granted.until());
-        if (left != kNever) member->held.token_returned(left, now);
+        if (member->granted.token_passes(now, renewed_until_, config_.timeout)) out_.granted(node, member->granted.until());
+        if (left != kNever) member->held.token_returned(left + by_token(milliseconds(length_ms)), now);
     }
 }
 
@@ -469,12 +474,10 @@ bool Heartbeats::is_stored(std::uint64_t ring_seq) const {
     return std::erase_if(nodes, behind) == 0 || are_majority(config_.file.rule, nodes);
 }
 
-// A new process gives quorum only to a majority, with the device's votes if there is one. Any other ring need not wait.
 Instant Heartbeats::granted_to_others_until(bool inherited) const {
-    const bool majority = inherited && (majority_ || are_majority(config_.file.rule, members(), true));
     Instant until;
     for (const auto& [node, peer] : peers_)
-        if (!peer.member) until = std::max(until, majority ? peer.granted.until() : peer.granted.own_until());
+        if (!peer.member) until = std::max(until, inherited ? peer.granted.until() : peer.granted.own_until());
     return until;
 }
 

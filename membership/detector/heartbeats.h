@@ -8,6 +8,7 @@
 
 #include "libs/wire/heartbeat.h"
 #include "libs/wire/leases.h"
+#include "libs/wire/token.h"
 #include "membership/detector/failure_detector.h"
 #include "membership/detector/merge_policy.h"
 
@@ -69,7 +70,7 @@ public:
 
     void ring_formed(std::span<const NodeId> joined);
     // Renews what was granted to the members of that ring. `counts`: they do the same at their visits.
-    void token_visits(std::span<const NodeId> ring, bool counts, Instant now);
+    void token_visits(std::span<const NodeId> ring, bool counts, wire::ShortestLease& shortest, Instant now);
     // The last count was quorate, and the next will be only with nodes outside that are ready to merge.
     bool needs_outsiders(Instant now) const;
 
@@ -141,10 +142,11 @@ private:
     bool ringless_ = true, counted_ = false, majority_ = false;
     Instant closed_until_;  // to merges; zero: open
     Instant table_due_ = kNever, round_due_, deadline_;
-    Instant renewed_until_;          // the grants cover the visits of the token until then
-    Instant token_seen_ = kNever;    // its last visit in this ring that counts
-    NodeId turn_;                    // the next round begins behind this peer
-    std::vector<NodeId> reachable_;  // the peers with a good link, ascending
+    Instant renewed_until_;                                // the grants cover the visits of the token until then
+    Instant token_seen_ = kNever;                          // its last visit in this ring that counts
+    std::uint32_t passed_on_ms_ = 0, renewed_for_ms_ = 0;  // the shortest lease: in the token then, and in the last renewal
+    NodeId turn_;                                          // the next round begins behind this peer
+    std::vector<NodeId> reachable_;                        // the peers with a good link, ascending
     std::uint32_t digest_ = wire::digest({});
     std::optional<std::uint64_t> stored_;
     Bytes frame_;

@@ -36,6 +36,7 @@ public:
     bool saturated() const { return score_ == kScoreMax; }
     // Since when the score has not been 0; kNever if it is.
     Instant troubled_since() const { return troubled_since_; }
+    Instant bad_since() const { return good_ ? kNever : troubled_since_; }
     // For a link that is failing now: since when it has been losing too much, and since when it has not been usable.
     // kNever for any other link.
     Instant lossy_since() const { return failing() ? troubled_since_ : kNever; }

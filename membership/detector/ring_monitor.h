@@ -7,6 +7,7 @@
 
 #include "libs/base/time.h"
 #include "libs/wire/seq.h"
+#include "libs/wire/token.h"
 
 namespace motet::detector {
 
@@ -20,10 +21,13 @@ public:
     }
 
     // Of a synchronised ring.
-    void token_visits(std::uint32_t seq, std::uint32_t stable, Duration bound, Instant now) {
+    void token_visits(const wire::Token& token, std::uint32_t stable, Duration bound, Instant now) {
+        if (token.aru != token.seq) lost_at_ = now;
         if (followed_ && wire::seq_lt(stable, *followed_)) return;
+        // Losses slow the senders down, and nobody can tell how long the messages in their queues have waited.
+        if (token.backlog != 0 && now - lost_at_ < bound) return;
         if (is_late(bound, now)) late_at_ = now;
-        followed_ = seq;
+        followed_ = token.seq;
         since_ = now;
     }
 
@@ -36,7 +40,7 @@ private:
     bool is_late(Duration bound, Instant now) const { return now - since_ > bound; }
 
     std::optional<std::uint32_t> followed_;
-    Instant since_, late_at_;
+    Instant since_, late_at_, lost_at_;
 };
 
 }  // namespace motet::detector

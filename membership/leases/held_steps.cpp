@@ -21,12 +21,17 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
 }
 
+// A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait: its start would.
+Instant Node::granted_until() const {
+    return heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases) && heartbeats_.is_majority());
+}
+
 // A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
 bool Node::waits_for_non_members() {
     if (held_.service != sync::kCmap) return false;
     if (heartbeats_.needs_outsiders(now_)) return true;
     if (heartbeats_.is_majority()) return false;
-    return heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)) > now_;
+    return granted_until() > now_;
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.
@@ -35,7 +40,7 @@ Instant Node::held_until() const {
     if (held_.service != sync::kCmap) return {};
     const bool complete = heartbeats_.holds_all_leases(now_) && !heartbeats_.needs_outsiders(now_);
     const Instant leases = complete ? Instant{} : held_since_ + config_.totem.token;
-    return std::max(leases, heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases)));
+    return std::max(leases, granted_until());
 }
 
 // The service whose worker the held step waits for.

@@ -35,19 +35,15 @@ public:
     // A grant for a probe from before the last drop() may have been given back meanwhile.
     void granted(std::uint64_t probe, Instant until, Instant now) {
         if (!wanted() || probe < first_probe_) return;
+        last_granted_ = probe;
         const bool renewed = unbroken(now);
         until_ = std::max(until_, until);
         if (renewed) counts_until_ = until_;
     }
-    // Each probe tells the peer length(), and the peer renews for no less. So it may grow only while no probe is under way.
-    void take_length(std::uint64_t probe, Duration length, bool latest) {
-        if (wanted() && probe >= std::max(first_probe_, length_from_) && (latest || length < length_)) length_ = length;
-    }
     // The peer may be another process, which renews only what it has granted itself.
-    void peer_joined(std::uint64_t next_probe) { length_ = {}, length_from_ = next_probe; }
-    // The token has left this node at `left` or later, and has passed the peer since.
-    void token_returned(Instant left, Instant now) {
-        if (unbroken(now)) counts_until_ = until_ = std::max(until_, left + by_token(length_));
+    void peer_joined(std::uint64_t next_probe) { renewable_from_ = next_probe; }
+    void token_returned(Instant until, Instant now) {
+        if (unbroken(now) && last_granted_ >= renewable_from_) counts_until_ = until_ = std::max(until_, until);
     }
     void peer_restarted() { until_ = {}; }
     void ring_begins() { counts_until_ = until_; }
@@ -58,7 +54,6 @@ public:
 
     bool wanted() const { return first_probe_ != 0; }
     Instant until() const { return until_; }
-    Duration length() const { return length_; }
     Instant counts_until() const { return counts_until_; }
     bool unbroken(Instant now) const { return counts_until_ == until_ && until_ > now; }
     // Whether the peer may be told that it is free, if the worker has acted on the tables up to this one.
@@ -66,9 +61,8 @@ public:
 
 private:
     std::uint64_t first_probe_ = 0;  // 0: not wanted, and then both times are zero
-    std::uint64_t dropped_in_, length_from_ = 0;
+    std::uint64_t dropped_in_, last_granted_ = 0, renewable_from_ = 0;
     Instant until_, counts_until_;
-    Duration length_;
 };
 
 // What this node has granted.
@@ -77,16 +71,14 @@ public:
     // The holder's quorum worker needs a moment to tell its clients, and the two clocks may differ by 0.2 %.
     static constexpr Duration longest(Duration length) { return length + milliseconds(250) + length / 500; }
 
-    // `probes_sent`: by this node to the holder, so far. `held`: the length that the holder goes by, which differs after a
-    // reload.
-    void grant(Instant now, Duration length, std::uint64_t probes_sent, Duration held = {}) {
-        length_ = std::max(length, std::min(held, length_));
+    // `probes_sent`: by this node to the holder, so far.
+    void grant(Instant now, Duration length, std::uint64_t probes_sent) {
         until_ = std::max(until_, now + longest(length));
         probes_sent_ = probes_sent;
     }
     // For all visits of the token until `last_visit`. False: the lease has ended, and the token does not revive it.
-    bool token_passes(Instant now, Instant last_visit) {
-        if (until_ > now) until_ = std::max(until_, last_visit + longest(by_token(length_)));
+    bool token_passes(Instant now, Instant last_visit, Duration length) {
+        if (until_ > now) until_ = std::max(until_, last_visit + longest(by_token(length)));
         return until_ > now;
     }
     // An earlier process of this node has granted it, or may have.
@@ -102,7 +94,6 @@ public:
 
 private:
     Instant until_, inherited_until_;
-    Duration length_;
     std::uint64_t probes_sent_ = 0;
 };
 

@@ -168,7 +168,7 @@ private:
     bool store_ring_sequence(std::uint64_t seq) override;
     bool store_is_pending() override { return transport_.store_is_pending(); }
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(least); }
-    void token_visits(std::uint32_t seq, std::uint32_t stable) override;
+    void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
     bool waits_for_non_members() override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
@@ -197,6 +197,7 @@ private:
     void hold_step(std::uint32_t service, sync::Round round);
     Instant held_until() const;
     std::uint32_t held_by() const;
+    Instant granted_until() const;
     void release_step();
 
     void begin_step(std::uint32_t service, sync::Round round);

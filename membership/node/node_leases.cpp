@@ -61,9 +61,12 @@ void Node::on_heartbeat(ByteView frame) {
 }
 
 // Once this node has synchronised, every member has read the features of all, and renews.
-void Node::token_visits(std::uint32_t seq, std::uint32_t stable) {
-    if (sync_.all_have(sync::kTokenLeases)) heartbeats_.token_visits(totem_.members(), sync_.complete(), now_);
-    if (sync_.complete()) ring_monitor_.token_visits(seq, stable, config_.totem.token, now_);
+void Node::token_visits(wire::Token& token, std::uint32_t stable) {
+    if (sync_.all_have(sync::kTokenLeases))
+        heartbeats_.token_visits(totem_.members(), sync_.complete(), token.lease, now_);
+    else
+        token.lease = {};
+    if (sync_.complete()) ring_monitor_.token_visits(token, stable, config_.totem.token, now_);
 }
 
 // A ring is of no use to a member whose quorum has ended with a lease that it cannot get again.

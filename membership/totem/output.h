@@ -6,6 +6,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
+#include "libs/wire/token.h"
 
 namespace motet::totem {
 
@@ -57,8 +58,8 @@ public:
     // The sequence of a ring that this node makes.
     virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
 
-    // The token of an operational ring is here, and has not left yet. Frames up to `seq` exist, and all members have those up to `stable`.
-    virtual void token_visits(std::uint32_t /*seq*/, std::uint32_t /*stable*/) {}
+    // The token of an operational ring is here, and leaves with the `lease` that it has afterwards. All members have the frames up to `stable`.
+    virtual void token_visits(wire::Token&, std::uint32_t /*stable*/) {}
 
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.

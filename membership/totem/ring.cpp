@@ -40,7 +40,7 @@ void Core::on_token(ByteView frame) {
     const bool recovering = state_ == State::recovery;
     if (!recovering) settled_ = true;
     if (!recovering) free_stable(token.aru, aru_before);
-    if (!recovering) out_->token_visits(token.seq, stable_);
+    if (!recovering) out_->token_visits(token, stable_);
     SortQueue& store = recovering ? recovery_ : regular_;
 
     if (recovering) forget_heard();

@@ -7,30 +7,31 @@ CXX := $(if $(shell command -v ccache),ccache) clang++
 SANITIZE := address,undefined
 FLAGS := -std=c++20 -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
 	-DMOTET_VERSION='"fuzz"' -DMOTET_LIBEXECDIR='"/nonexistent"' -DMOTET_SYSCONFDIR='"/nonexistent"' -DMOTET_RUNDIR='"/nonexistent"' \
-	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MMD
+	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MMD -MP
 
 # What an engine of a worker stands on.
 ENGINE := libs/base libs/wire libs/feed libs/config libs/control libs/metrics libs/ring libs/loop libs/ipc libs/worker
+QUORUM := libs/quorum workers/quorum workers/quorum/core
 CONFDB := workers/confdb workers/confdb/core
 ROOMS_wire_fuzz := libs/base libs/wire tests/fuzz
 ROOMS_services_fuzz := libs/base libs/wire tests/fuzz
 ROOMS_ring_fuzz := libs/base libs/ring
 ROOMS_server_fuzz := libs/base libs/ring libs/loop libs/ipc
 ROOMS_cpg_fuzz := $(ENGINE) workers/cpg
-ROOMS_quorum_fuzz := $(ENGINE) workers/quorum
+ROOMS_quorum_fuzz := $(ENGINE) $(QUORUM)
 ROOMS_sam_fuzz := $(ENGINE) workers/sam
 ROOMS_confdb_fuzz := $(ENGINE) $(CONFDB)
 ROOMS_store_fuzz := $(ENGINE) $(CONFDB)
-ROOMS_restore_fuzz := $(ENGINE) $(CONFDB) workers/cpg workers/quorum workers/sam
-ROOMS_reader_fuzz := $(ENGINE) $(CONFDB) workers/quorum reader
-ROOMS_snapshot_fuzz := $(ENGINE) $(CONFDB) workers/quorum
+ROOMS_restore_fuzz := $(ENGINE) $(CONFDB) workers/cpg $(QUORUM) workers/sam
+ROOMS_reader_fuzz := $(ENGINE) $(CONFDB) $(QUORUM) reader
+ROOMS_snapshot_fuzz := $(ENGINE) $(CONFDB) $(QUORUM)
 ROOMS_control_fuzz := $(ENGINE) $(CONFDB) reader
 ROOMS_pages_fuzz := $(ENGINE) $(CONFDB) workers/metrics
 ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transport/common membership/transport/knet supervisor/configuration
 ROOMS_http_fuzz := $(ENGINE) workers/metrics
 ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma membership/transport/common
 ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/common
-ROOMS_heartbeat_fuzz := libs/base libs/wire membership/detector
+ROOMS_heartbeat_fuzz := libs/base libs/wire libs/quorum membership/detector
 ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_file_edit_fuzz := libs/base libs/config reader

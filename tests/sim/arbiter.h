@@ -1,5 +1,6 @@
 // The server of a quorum device, which every node reaches. It prefers the largest ring, then that with the lowest node. It
-// gives its vote to a ring only when every other node has been told that it has none, so Order has no exception here.
+// gives its vote to a ring only when every other node has been told that it has none, and counts on no member of that
+// ring. So Order has no exception here.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -22,7 +23,7 @@ public:
         for (const auto& [id, other] : clients_) {
             if (std::ranges::count(members, id) != 0) continue;
             outvoted = outvoted || rank(other) > rank(asking);
-            held = held || other.has_vote;
+            held = held || other.has_vote || std::ranges::find_first_of(other.members, members) != other.members.end();
         }
         if (held && !outvoted) return std::nullopt;
         asking.has_vote = !outvoted;

@@ -241,7 +241,10 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
 
 void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request, ByteView payload) {
     const auto refuse = [&] { out_->close(conn, Output::Close::violation); };
-    const auto say = [&](Refusal refusal) { answer(conn, request, static_cast<std::uint32_t>(refusal)); };
+    const auto say = [&, had_vote = present({}).device](Refusal refusal) {
+        if (had_vote && !present({}).device) check_leases();
+        answer(conn, request, static_cast<std::uint32_t>(refusal));
+    };
     std::uint32_t number = 0;
     std::uint32_t two[2] = {};
     client::DeviceName name;
@@ -269,10 +272,7 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
             client::PollRequest poll;
             if (!read(payload, poll)) return refuse();
             const RingId ring{poll.ring_rep, poll.ring_seq};
-            const bool had_vote = present({}).device;
-            const Refusal refusal = votes_.poll_device(text_of(poll.name), poll.vote != 0, ring, *this);
-            if (had_vote && !present({}).device) check_leases();
-            return say(refusal);
+            return say(votes_.poll_device(text_of(poll.name), poll.vote != 0, ring, *this));
         }
         case client::Request::device_master_wins: {
             client::MasterWinsRequest wish;

@@ -29,9 +29,11 @@ Votes::Registration Votes::register_device(std::string_view name, Effects& out) 
 Refusal Votes::unregister_device(std::string_view name, Effects& out) {
     if (const Refusal no = check_device(name); no != Refusal::ok) return no;
     if (!registering_.empty()) return Refusal::try_again;
+    const std::uint32_t before = us().flags;
     us().flags &= ~kDeviceFlags;
     device_timer_.stop();
     send_own(out);
+    recount_without_device(before, out);
     send_reg(false, name, out);
     end_wait(out);
     return Refusal::ok;
