@@ -192,6 +192,17 @@ quorum:
   #allow_downscale: 0
   # Remembers the highest expected votes ever seen. [0 to 1]
   #expected_votes_tracking: 0
+  # A voter outside the ring, see motet-witness(8); Motet's own. It overrides two_node and auto_tie_breaker.
+  #witness:
+    # Address or name of the witness. Change it only to follow the same witness; motetctl witness add replaces
+    # one.
+    #host:
+    # Its UDP port. [1 to 65535]
+    #port: 5402
+    # Goes into the key of the witness, and tells this cluster from others of its name there.
+    #id: 0
+    # Id of the node whose half goes on after a split; by default the lowest.
+    #prefer:
   # A quorum device.
   #device:
     # Kind of the quorum device, net for corosync-qdevice; without it this section is ignored. That daemon

@@ -304,6 +304,7 @@ void Process::handle(std::span<const loop::Ready> ready) {
     bool control = false;
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
+        if (r.tag == kTagWitness) read_witness();
         control |= r.tag == kTagControl;
         if (r.tag < kTagLink) continue;
         const auto it = links_.find(static_cast<std::uint32_t>(r.tag - kTagLink));

@@ -13,6 +13,7 @@
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
+#include "libs/witness/caller.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
 #include "membership/leases/lifecycle.h"
@@ -29,7 +30,7 @@
 namespace motet {
 
 // Tags of the process's poller; a link has kTagLink + the number of its worker.
-inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagLink = 16;
+inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagWitness = 3, kTagLink = 16;
 Result<config::Snapshot> read_snapshot(int fd);
 
 class Process final : public node::Transport, public node::Lifecycle::Host {
@@ -61,6 +62,7 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return ring_file_->choose(least); }
     bool store_is_pending() override;
     void store_grant(NodeId to, Instant until) override;
+    void to_witness(ByteView request) override;
 
     Ended start(control::Message& message);
     Status prepare_devices();
@@ -113,6 +115,10 @@ private:
     void publish_status();
     void write_pages();
     void log_end();
+    void derive_witness_keys();
+    void open_witness();
+    void read_witness();
+    void tell_of_witness();
     void dump();
 
     Options options_;
@@ -139,6 +145,9 @@ private:
     totem::State told_state_{};         // in a debug line
     Heard heard_;
     Lookups lookups_;
+    std::optional<witness::KeySource> witness_keys_;
+    std::optional<witness::Caller> witness_;
+    bool witness_heard_ = false;
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.

@@ -72,6 +72,8 @@ void Process::ask_for_addresses() {
         if (settings_.self().by_name(link) && (links.empty() ? node_->totem().members().size() <= 1 : std::ranges::none_of(links, carries)))
             named.emplace_back(settings_.self().id, link);
     }
+    const config::WitnessSettings& witness = settings_.witness;
+    if (witness.host != witness.address && !node_->hears_witness(now_)) named.emplace_back(0, 0);
     std::ranges::sort(named);
     std::ranges::sort(up);
     std::ranges::set_difference(named, up, std::back_inserter(down));
@@ -80,7 +82,8 @@ void Process::ask_for_addresses() {
     Writer out(body);
     for (const auto& [peer, link] : down) {
         out.u32(peer);
-        out.u8(static_cast<std::uint8_t>(link));
+        // A witness that does not answer over IPv4 is tried over IPv6, and the reverse.
+        out.u8(peer != 0 ? static_cast<std::uint8_t>(link) : witness.address.find('.') != std::string::npos);
     }
     control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
 }
@@ -97,7 +100,10 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     listening_ = true;
     socket_ready_ = true;   // look at the new ones once
     if (!reached) return reached;
+    // A reload does not look the name up.
+    if (settings->witness.address.empty() && settings->witness.host == settings_.witness.host) settings->witness.address = settings_.witness.address;
     settings_ = std::move(*settings);
+    open_witness();
     node_->reconfigure(node_config(settings_));
     status_due_ = pages_due_ = now_;
     MOTET_LOG(notice, "%zu nodes, token %lld ms, consensus %lld ms from now on", settings_.nodes.size(),

@@ -139,6 +139,7 @@ void Process::publish_status() {
     transport_->on_time(now_);
     if (transport_->take_reopened()) ask_for_buffers();
     ask_for_addresses();
+    tell_of_witness();
     limit_frames();
     const std::span<const transport::LinkState> links = transport_->links();
     watched_lines_.look_at_links(links);

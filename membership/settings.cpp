@@ -51,6 +51,8 @@ node::Config node_config(const config::TotemSettings& s) {
     c.votes = s.votes;
     for (const config::NodeSettings& n : s.nodes) c.votes_of[n.id] = n.votes;
     c.rule = s.rule;
+    c.witness = s.witness.host.empty() ? "" : s.witness.id;
+    c.preferred = s.witness.preferred;
     c.expected_votes = s.expected_votes;
     c.config_version = s.config_version;
     return c;

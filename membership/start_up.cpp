@@ -127,6 +127,7 @@ Process::Ended Process::start(control::Message& message) {
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
     lifecycle_ = std::make_unique<node::Lifecycle>(*node_, *this);
     limit_frames();
+    open_witness();
     return {-1, {}};
 }
 
@@ -134,6 +135,7 @@ void Process::take_key(control::Message& message) {
     if (key_ >= 0) ::close(key_);
     key_ = message.fds.empty() ? -1 : message.fds[0];
     for (std::size_t i = 1; i < message.fds.size(); ++i) ::close(message.fds[i]);
+    derive_witness_keys();
 }
 
 }  // namespace motet

@@ -102,6 +102,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
         out.key("address").value(n.addresses.empty() ? "" : n.addresses[0], kNodeTextMax).field("state", members.state(n.id)).close();
     }
     out.close().key("transport").value(transport.describe(), kTextMax).field("encrypted", settings.encrypted);
+    out.key("witness").value(settings.witness.host, kTextMax);
     out.key("sync").value(node.sync().describe(), kTextMax).key("quorate").literal("null").open("unenforced", '[');
     for (const std::string& what : unenforced) out.value(what, kTextMax);
     out.close().key("not_in_force").value(not_in_force, kNodeTextMax * 2);

@@ -544,6 +544,8 @@ void Compiler::node_ids() {
 }
 
 void Compiler::relations() {
+    // pcs writes it back into the file of a pair, and sbd and DLM read it from cmap.
+    if (snapshot_.get("quorum.two_node") && config::derive(snapshot_).witness.configured()) snapshot_.set("quorum.two_node", "0");
     for (const config::Finding& finding : config::check(snapshot_)) {
         if (finding.warning && finding.tolerable) continue;
         if (finding.warning) {

@@ -50,13 +50,28 @@ std::map<std::string, std::string> addresses_in(const config::Snapshot& snapshot
     return out;
 }
 
-// A node whose id follows from its address would be another node at another one.
-std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down) {
+std::set<std::pair<NodeId, std::size_t>> links_in(ByteView down) {
     std::set<std::pair<NodeId, std::size_t>> links;
     for (Reader in(down); in.ok() && in.remaining() != 0;) {
         const NodeId id = in.u32();
         links.emplace(id, in.u8());
     }
+    return links;
+}
+
+// Only on request, as node 0, so that neither a start nor a reload waits for this name. The request names the family to try
+// first.
+void look_up_witness(config::Snapshot& running, ByteView down, Names& names) {
+    const auto links = links_in(down);
+    if (links.empty() || links.begin()->first != 0) return;
+    const auto version = links.begin()->second == 0 ? config::IpVersion::ipv4_6 : config::IpVersion::ipv6_4;
+    const std::string found = names.addresses(std::vector<Host>{{config::derive(running).witness.host, version}}).at(0);
+    if (config::parse_address(found)) running.set(std::string(config::kWitnessAddress), found);
+}
+
+// A node whose id follows from its address would be another node at another one.
+std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down) {
+    const auto links = links_in(down);
     std::vector<HostName> hosts = host_names(running);
     std::erase_if(hosts, [&](const HostName& host) {
         return !links.contains({host.id, host.link}) || running.get(config::derived_id_key(host.node));
@@ -124,6 +139,7 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
     for (std::size_t i = 0; i < hosts.size(); ++i)
         if (hosts[i].node != local && !giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
     for (const HostName& host : without) giver.give(host, host.address);
+    look_up_witness(running, down, names);
     return running;
 }
 
@@ -135,6 +151,8 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
         if (const auto was = last.find(host.name); was != last.end() && was->second != host.address)
             out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
                           "): " + shown(was->second) + " -> " + shown(host.address));
+    if (const auto found = after.get(config::kWitnessAddress); found && found != before.get(config::kWitnessAddress))
+        out.push_back("the witness: " + std::string(*found));
     return out;
 }
 

@@ -22,6 +22,15 @@ groups:
           summary: "The quorum device of {{ $labels.instance }} does not answer"
           description: "The next failure may cost quorum. Look at corosync-qdevice on the node."
 
+      - alert: MotetWitnessDead
+        expr: motet_quorum_witness_alive == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The witness of {{ $labels.instance }} does not answer"
+          description: "The next failure may cost quorum. Look at motet-witness on its machine."
+
       - alert: MotetFilesDiffer
         expr: motet_files_differing > 0
         for: 2m

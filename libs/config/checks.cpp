@@ -94,6 +94,7 @@ private:
     void multicast();
     void quorum();
     void quorum_device();
+    void witness();
     void tie_breaker();
     void logging();
     void processes();
@@ -470,8 +471,8 @@ void Checks::quorum() {
     if (has("quorum.votes") && !settings_.nodes.empty()) warn("quorum.votes", "has no effect beside a nodelist; use quorum_votes of the nodes");
     if (!settings_.votequorum) {
         for (const char* key : {"quorum.expected_votes", "quorum.two_node", "quorum.wait_for_all", "quorum.last_man_standing", "quorum.auto_tie_breaker", "quorum.allow_downscale",
-                                "quorum.expected_votes_tracking", "quorum.device.model"}) {
-            if (in_.number_or(key, 0) == 0 && !(has(key) && std::string_view(key).ends_with("model"))) continue;
+                                "quorum.expected_votes_tracking", "quorum.device.model", "quorum.witness.host"}) {
+            if (in_.number_or(key, 0) == 0 && !(has(key) && (std::string_view(key).ends_with("model") || std::string_view(key).ends_with("host")))) continue;
             warn(key, "has no effect without provider: corosync_votequorum; add it");
             return;
         }
@@ -479,6 +480,7 @@ void Checks::quorum() {
     }
     tie_breaker();
     quorum_device();
+    witness();
     std::uint64_t sum = 0;
     for (const NodeSettings& node : settings_.nodes) sum += node.votes;
     if (in_.number_or("quorum.expected_votes", 0) != 0 && settings_.expected_votes < sum)
@@ -496,6 +498,17 @@ void Checks::quorum() {
              i + 1, settings_.nodes[i].votes).ignore();
         return;
     }
+}
+
+void Checks::witness() {
+    const WitnessSettings& witness = settings_.witness;
+    if (!witness.configured()) return;
+    if (!settings_.needs_key()) fail("quorum.witness.host", "needs the cluster's key, and this cluster is not encrypted; set totem.crypto_cipher and crypto_hash");
+    if (!in_.get_or("quorum.device.model", "").empty()) fail("quorum.witness.host", "and quorum.device cannot be used together; remove one of them");
+    for (const char* other : {"last_man_standing", "allow_downscale"})
+        if (in_.flag(std::string("quorum.") + other, false)) fail("quorum.witness.host", "and %s cannot be used together; remove one of them", other);
+    if (witness.preferred != 0 && settings_.rule.find(witness.preferred) == nullptr)
+        warn("quorum.witness.prefer", "%u is not the id of a node, so the half with the lowest id wins; write an id of the nodelist", witness.preferred);
 }
 
 void Checks::quorum_device() {

@@ -20,6 +20,7 @@ struct NewCluster {
     std::string name = "motet";
     std::string transport = "udps";  // or knet, which Corosync nodes can join
     std::vector<NewNode> nodes;      // with their addresses
+    std::string witness = {};        // its host; empty: none
 };
 
 // What is wrong with it as a whole; "" for a good one.

@@ -77,13 +77,13 @@ Settings read_settings(const config::Snapshot& in, const config::TotemSettings& 
 
     out.last_man_standing = in.flag("quorum.last_man_standing", false);
     out.last_man_standing_window = milliseconds(set_or(in, "quorum.last_man_standing_window", 10000));
-    out.two_node = in.flag("quorum.two_node", false);
+    out.two_node = in.flag("quorum.two_node", false) && !totem.witness.configured();
     out.allow_downscale = in.flag("quorum.allow_downscale", false);
     out.expected_votes_tracking = out.allow_downscale || in.flag("quorum.expected_votes_tracking", false);
     out.wait_for_all = in.flag("quorum.wait_for_all", out.two_node || out.last_man_standing);
     if (out.last_man_standing && !out.wait_for_all)
         remarks.push_back("quorum.last_man_standing without wait_for_all: two parts of the cluster can become quorate after restarts");
-    out.auto_tie_breaker = in.flag("quorum.auto_tie_breaker", false);
+    out.auto_tie_breaker = in.flag("quorum.auto_tie_breaker", false) && !totem.witness.configured();
     if (out.auto_tie_breaker && !out.breaks_ties())
         remarks.push_back("quorum.auto_tie_breaker has nothing to do as long as the expected votes are odd and wait_for_all is off");
     read_tie_breaker(in, out);
@@ -92,6 +92,11 @@ Settings read_settings(const config::Snapshot& in, const config::TotemSettings& 
         remarks.push_back("quorum.two_node is not used: auto_tie_breaker is on");
     }
     read_device(in, equal_votes, out, remarks);
+    // Beside an odd number of votes, one more would only raise the votes that are needed.
+    std::uint32_t sum = 0;
+    for (const config::NodeSettings& node : totem.nodes) sum += node.votes;
+    out.witness = totem.witness.configured() && sum % 2 == 0;
+    if (out.witness && out.expected_votes == sum) ++out.expected_votes;
     return out;
 }
 

@@ -310,6 +310,13 @@ TotemSettings derive(const Snapshot& in) {
     std::uint64_t sum = 0;
     for (const NodeSettings& node : out.nodes) sum += node.votes;
     out.expected_votes = set_or32(in, "quorum.expected_votes", static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, UINT32_MAX)));
+    if (WitnessSettings& witness = out.witness; out.votequorum) {
+        witness.host = in.get_or("quorum.witness.host", "");
+        witness.id = in.get_or("quorum.witness.id", witness.host.empty() ? "" : "0");
+        witness.address = parse_address(witness.host) ? witness.host : std::string(in.get_or(kWitnessAddress, ""));
+        witness.port = static_cast<std::uint16_t>(in.number_or("quorum.witness.port", kWitnessPort));
+        witness.preferred = set_or32(in, "quorum.witness.prefer", 0);
+    }
     out.rule = voting_rule(in, out);
     return out;
 }

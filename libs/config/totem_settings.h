@@ -80,6 +80,17 @@ struct RdmaSettings {
     LinkSettings links[kRdmaLinksMax];
 };
 
+inline constexpr std::string_view kWitnessAddress = "motet.witness.address";   // what its name has resolved to
+inline constexpr std::uint16_t kWitnessPort = 5402;
+
+struct WitnessSettings {
+    std::string id, host;                 // without a host its vote is expected and never cast
+    std::string address;                  // numeric; empty: not known
+    std::uint16_t port = kWitnessPort;
+    NodeId preferred = 0;
+    bool configured() const { return !id.empty(); }
+};
+
 struct TotemSettings {
     Transport transport = Transport::knet;
     bool next_udps = false;               // with knet: udps is spoken too, on the links' ports + 10, while a ring moves to it
@@ -116,6 +127,7 @@ struct TotemSettings {
     std::uint32_t netmtu = 1500;          // bytes
     bool block_unlisted_ips = true;
     VotingRule rule;
+    WitnessSettings witness;
     bool cancel_token_hold_on_retransmit = false;
 
     bool votequorum = false;              // quorum.provider is corosync_votequorum

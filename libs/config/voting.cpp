@@ -32,6 +32,7 @@ VotingRule voting_rule(const Snapshot& snapshot, const TotemSettings& totem) {
     if (totem.votequorum && settings.auto_tie_breaker && rule.node_votes() % 2 == 0)
         rule.tie_breaker = tie_breaker_of(snapshot.get_or("quorum.auto_tie_breaker_node", "lowest"), rule);
     if (totem.votequorum && settings.device.configured) rule.device_votes = settings.device.votes;
+    if (settings.witness) rule.device_votes = 1;
     rule.needed = static_cast<std::uint32_t>(settings.needed(rule.node_votes() + rule.device_votes));
     return rule;
 }

@@ -118,6 +118,7 @@ constexpr std::array kStandards{
     Standard{"stats.worker.quorum.quorate", "motet_quorum_quorate"},
     Standard{"stats.worker.quorum.members", "motet_quorum_members"},
     Standard{"stats.worker.quorum.nodes_listed", "motet_quorum_nodes_listed"},
+    Standard{"stats.worker.quorum.witness_alive", "motet_quorum_witness_alive"},
     Standard{"stats.worker.quorum.device_alive", "motet_quorum_device_alive"},
     Standard{"stats.worker.quorum.files_differing", "motet_files_differing"},
     Standard{"stats.worker.quorum.votes", "motet_quorum_votes"},

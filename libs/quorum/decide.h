@@ -10,7 +10,7 @@
 
 namespace motet::quorum {
 
-inline constexpr NodeId kDeviceVoter = 0;
+inline constexpr NodeId kDeviceVoter = 0;  // a quorum device or a witness; a cluster has one at most
 
 struct Vote {
     NodeId voter = 0;

@@ -39,6 +39,7 @@ struct Settings {
     std::vector<NodeId> tie_breaker_nodes;        // for TieBreaker::list, in order of preference
     Duration last_man_standing_window = milliseconds(10000);
     DeviceSettings device;
+    bool witness = false;                         // there is one, and it has a vote
     std::uint32_t stored_expected_votes = 0;      // highest ever seen by this node, with expected_votes_tracking
     friend bool operator==(const Settings&, const Settings&) = default;
 

@@ -16,8 +16,8 @@ struct VotingRule {
         std::uint32_t votes = 0;
         friend auto operator<=>(const Node&, const Node&) = default;
     };
-    std::vector<Node> nodes;  // ascending; empty: the file has no provider or no node list, and so no rule
-    std::uint32_t device_votes = 0;
+    std::vector<Node> nodes;         // ascending; empty: the file has no provider or no node list, and so no rule
+    std::uint32_t device_votes = 0;  // or those of the witness
     std::uint32_t needed = 0;
     NodeId tie_breaker = 0;  // in a ring of all the half with this node goes on; 0: no half does
     bool shrinks = false;    // last_man_standing

@@ -169,6 +169,12 @@ std::vector<Rule> admin() {
     return rules;
 }
 
+std::vector<Rule> witness() {
+    std::vector<Rule> rules = runtime();
+    for (const int call : {SCMP_SYS(recvmsg), SCMP_SYS(sendmsg), SCMP_SYS(pwrite64), SCMP_SYS(fdatasync)}) rules.push_back({call, {}});
+    return rules;
+}
+
 // Parsing bytes it already holds: asks for names over a socket it was given, writes the snapshot into a memory file.
 std::vector<Rule> config() {
     std::vector<Rule> rules = runtime();
@@ -296,6 +302,7 @@ std::vector<Rule> rules_of(Profile profile) {
         case Profile::membership: return membership();
         case Profile::membership_devices: return membership_devices();
         case Profile::admin: return admin();
+        case Profile::witness: return witness();
         case Profile::flight_data:
         case Profile::lookup:
         case Profile::worker: break;

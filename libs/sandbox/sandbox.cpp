@@ -67,7 +67,7 @@ Result<Who> identity(const Options& options, Report& report) {
 Status take_room(Profile profile, Report& report) {
     std::string missing;
     if (keeps_files(profile)) return Done{};
-    if (profile == Profile::config) {
+    if (profile == Profile::config || profile == Profile::witness) {
         if (missing = make_own_room(); !missing.empty()) missing = "own namespaces (" + missing + ")";
     } else if (profile == Profile::membership_devices) {
         missing = "empty root (RDMA devices are opened by name)";

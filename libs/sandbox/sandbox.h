@@ -23,6 +23,7 @@ enum class Profile : std::uint8_t {
     membership,   // owns the network: a longer list, in the same file
     membership_devices,   // the same for RDMA: devices are opened by name, behind enter() and again after a failure
     admin,        // a worker without rings that has threads, and writes to files it was given
+    witness,      // answers on one socket and writes to files, all of which it has open
     flight_data,  // as `lookup`, and it may write: libqb opens its files by name
 };
 inline bool keeps_files(Profile profile) { return profile == Profile::lookup || profile == Profile::flight_data; }

@@ -79,6 +79,7 @@ public:
     // Gives the worker the present leases. confirmed() is false from a table that is to be confirmed until it has been.
     void publish(Instant now, bool to_be_confirmed);
     bool confirmed() const { return quorum_.epoch == epoch_; }
+    bool quorate() const { return quorum_.quorate; }
     std::uint64_t epoch() const { return epoch_; }
     bool holds_all_leases(Instant now) const;
     // All members grant leases again, but one of them has had a gap, here or for the worker.

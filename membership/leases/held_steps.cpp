@@ -19,6 +19,7 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     if (service == sync::kQuorum) return;
     if (service == sync::kMotet) return heartbeats_.publish(now_, true);
     for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
+    ask_witness_soon();
 }
 
 // A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait: its start would.
@@ -31,7 +32,7 @@ bool Node::waits_for_non_members() {
     if (held_.service != sync::kCmap) return false;
     if (heartbeats_.needs_outsiders(now_)) return true;
     if (heartbeats_.is_majority()) return false;
-    return granted_until() > now_;
+    return std::max(granted_until(), awaits_witness_until()) > now_;
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.
@@ -40,7 +41,7 @@ Instant Node::held_until() const {
     if (held_.service != sync::kCmap) return {};
     const bool complete = heartbeats_.holds_all_leases(now_) && !heartbeats_.needs_outsiders(now_);
     const Instant leases = complete ? Instant{} : held_since_ + config_.totem.token;
-    return std::max(leases, granted_until());
+    return std::max({leases, granted_until(), awaits_witness_until()});
 }
 
 // The service whose worker the held step waits for.

@@ -133,6 +133,7 @@ void Node::on_time(Instant now) {
         heartbeats_.on_time(now);
         detect_failures();
     }
+    if (started_ && witness_due_ <= now) ask_witness();
     after_step(now);
 }
 
@@ -146,7 +147,7 @@ void Node::repeat_token(Instant now) {
 Instant Node::deadline() const {
     if (held_.service == sync::kQuorum && held_by() == kNobody && totem_.state() == totem::State::operational) return now_;
     const Instant held = held_.service == kNobody ? kNever : held_until();
-    return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), held > now_ ? held : kNever}) : kNever;
+    return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), witness_due_, held > now_ ? held : kNever}) : kNever;
 }
 
 void Node::leave(Instant now) {
@@ -155,6 +156,7 @@ void Node::leave(Instant now) {
     heartbeats_.stay_alone(kNever);
     depart(wire::Departure::stop);
     heartbeats_.farewell(now);
+    for (int copy = 0; copy < 2 && !config_.witness.empty(); ++copy) ask_witness();
 }
 
 // Which services take part in a synchronisation is fixed for the life of the process: peers count on it.
@@ -165,6 +167,9 @@ void Node::reconfigure(const Config& config) {
     config_.expected_votes = config.expected_votes;
     config_.rule = config.rule;
     config_.config_version = config.config_version;
+    config_.preferred = config.preferred;
+    if (std::exchange(config_.witness, config.witness) != config.witness) witness_.drop();
+    ask_witness_soon();
     totem_.reconfigure(config.totem);
     heartbeats_.reconfigure(detector_config(config_));
 }
@@ -348,7 +353,10 @@ void Node::announce_resident(std::uint32_t service) {
 void Node::service_activate(std::uint32_t service, sync::Round round) {
     // New leases count for this decision and not for the one before. Not where it comes late, while the next ring is recovering.
     const bool decides = service == (config_.votequorum ? sync::kVotequorum : sync::kQuorum);
-    if (decides && totem_.state() == totem::State::operational) heartbeats_.ring_begins(now_);
+    if (decides && totem_.state() == totem::State::operational) {
+        witness_.ring_begins(totem_.ring().seq);
+        heartbeats_.ring_begins(now_);
+    }
     if (attached(service, round)) services_[service]->activate(service, round);
 }
 
@@ -362,6 +370,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
+    ask_witness_soon();
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.
     for (const Holder& h : holders_) {

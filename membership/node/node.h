@@ -14,6 +14,7 @@
 #include "libs/base/time.h"
 #include "membership/detector/heartbeats.h"
 #include "membership/detector/ring_monitor.h"
+#include "membership/leases/witness_lease.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
 
@@ -61,6 +62,8 @@ public:
     virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
     // Keeps what the next process of this node needs for Config::granted. It must not wait for a disk.
     virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
+    // The answer comes through Node::on_witness(), if at all.
+    virtual void to_witness(ByteView /*request*/) {}
 };
 
 struct Config {
@@ -69,6 +72,8 @@ struct Config {
     std::uint32_t votes = 1, expected_votes = 1;
     std::map<NodeId, std::uint32_t> votes_of;   // of the configured nodes; one that is missing has 1
     VotingRule rule;
+    std::string witness;                // tells it from the one before; empty: none is asked
+    NodeId preferred = 0;               // its half wins at the witness; 0: that with the lowest id
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
@@ -122,6 +127,8 @@ public:
     }
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
+    void on_witness(ByteView bytes, Instant now);
+    bool hears_witness(Instant now) const { return witness_.heard_until() > now; }
     void on_time(Instant now);
     Instant deadline() const;
     // The others go on at once if the node has withdrawn(), and otherwise when its leases have run out.
@@ -167,7 +174,7 @@ private:
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
     bool store_is_pending() override { return transport_.store_is_pending(); }
-    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(least); }
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max(least, least_ring_seq_)); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
     bool waits_for_non_members() override;
@@ -199,6 +206,12 @@ private:
     std::uint32_t held_by() const;
     Instant granted_until() const;
     void release_step();
+    // leases/witness.cpp
+    void ask_witness();
+    void ask_witness_soon();
+    bool holds_majority() const;
+    Instant awaits_witness_until() const;
+    wire::LeaseTable with_witness(wire::LeaseTable table) const;
 
     void begin_step(std::uint32_t service, sync::Round round);
     void give(std::uint32_t service, Service* to);
@@ -215,6 +228,9 @@ private:
     detector::Heartbeats heartbeats_;
     detector::RingMonitor ring_monitor_;
     std::size_t ring_size_ = 0;
+    WitnessLease witness_{config_.session};
+    Instant witness_due_ = kNever;
+    std::uint64_t least_ring_seq_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
     // The step of the synchronisation that waits for leases or for the quorum worker, and since when.

@@ -117,11 +117,12 @@ void Node::follow_totem() {
 
 void Node::withdraw(Instant now) {
     ringless_ = true;
+    witness_.drop();
     heartbeats_.withdraw(now);
 }
 
 void Node::lease_table(const wire::LeaseTable& table) {
-    if (Service* const worker = services_[sync::kQuorum]) return worker->lease_table(table);
+    if (Service* const worker = services_[sync::kQuorum]) return worker->lease_table(with_witness(table));
     heartbeats_.on_quorum_state({.epoch = table.epoch});
 }
 
@@ -135,6 +136,7 @@ void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
         if (started_) totem_.step_aside(now, *this);
     }
     heartbeats_.on_quorum_state(state);
+    ask_witness_soon();
     after_step(now);
 }
 

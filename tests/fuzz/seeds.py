@@ -12,7 +12,7 @@ from pathlib import Path
 WORDS = ("nodelist", "node", "interface", "logger_subsys", "- ", "x-", "uidgid", "services", "{}", "[]", "|", ">")
 NUMBERS = ("yes", "no", "18446744073709551615", "4294967295", "2147483648", "knet", "udpu", "rdma", "aes256")
 SEQUENCES = ("cpg", "quorum", "sam", "confdb", "store", "ring", "server", "rdma", "control", "pages", "http", "restore")
-SEQUENCES += ("heartbeat", "rsm_messages", "rsm_files")
+SEQUENCES += ("heartbeat", "rsm_messages", "rsm_files", "witness")
 HEAD = "allow_unencrypted: yes\ntotem:\n  version: 2\n  cluster_name: demo\n  transport: udpu\n"
 NODES = "nodelist:\n  - nodeid: 1\n    name: alpha\n    ring0_addr: 192.0.2.1\n  - nodeid: 2\n    name: beta\n    ring0_addr: 192.0.2.2\n"
 # What no example has: sections and names that come twice, under old names, or with dots.

@@ -12,7 +12,8 @@ from harness import Checks, Cluster, need_knet, wait_for
 HERE = os.path.dirname(os.path.abspath(__file__))
 MONITORING = os.path.join(HERE, "..", "..", "etc", "monitoring")
 NAME = re.compile(r"\bmotet_[a-z0-9_]+")
-RARE = {"motet_schedmiss_timestamp_seconds", "motet_quorum_device_alive"}  # there once it has happened, and with a device
+# There once it has happened, with a device, and with a witness.
+RARE = {"motet_schedmiss_timestamp_seconds", "motet_quorum_device_alive", "motet_quorum_witness_alive"}
 
 
 def promtool(*args: str, text: str | None = None) -> subprocess.CompletedProcess[str]:

@@ -57,6 +57,8 @@ tests:
         values: '0x200'
       - series: 'motet_quorum_device_alive{instance="d"}'
         values: '1x3 0x200'
+      - series: 'motet_quorum_witness_alive{instance="w"}'
+        values: '1x3 0x200'
       - series: 'motet_files_differing{instance="e"}'
         values: '0x3 1x200'
     alert_rule_test:
@@ -69,6 +71,13 @@ tests:
             exp_annotations:
               summary: "Motet on a does not answer"
               description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
+      - eval_time: 3m
+        alertname: MotetWitnessDead
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: w}
+            exp_annotations:
+              summary: "The witness of w does not answer"
+              description: "The next failure may cost quorum. Look at motet-witness on its machine."
       - eval_time: 1m
         alertname: MotetQuorumDeviceDead
       - eval_time: 3m

@@ -305,6 +305,7 @@ private:
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed) {
+    if (seed % 16 == 9 || seed >= kWitnessSeeds) return draw_witness(seed);
     if (seed % 50 == 0) return draw_load(seed);
     if (seed % 4 == 3) return draw_operation(seed);
     if (seed % 8 == 1 || seed % 8 == 4) return draw_sites(seed);

@@ -52,6 +52,7 @@ config::Snapshot File::snapshot() const {
         out.set("quorum.last_man_standing", "1");
         out.set("quorum.last_man_standing_window", std::to_string(last_man));
     }
+    if (witness) out.set("quorum.witness.host", "192.0.2.200");
     if (device != 0) {
         out.set("quorum.device.model", "net");
         out.set("quorum.device.votes", std::to_string(device));

@@ -17,6 +17,7 @@ struct File {
     std::uint32_t two_node = 0, wait_for_all = 0, tie_breaker = 0, by_list = 0;
     std::uint32_t last_man = 0;  // the window of last_man_standing, in milliseconds
     std::uint32_t device = 0;    // its votes
+    bool witness = false;
 
     bool lists(NodeId node) const;
     std::uint32_t votes_of(const std::vector<NodeId>& some) const;

@@ -40,6 +40,8 @@ public:
     virtual void heartbeat(wire::Heartbeat&) {}
     // A new membership process that does not wait out what its predecessors have granted.
     virtual bool forgets_grants() { return false; }
+    // A witness that confirms rings at once after its start.
+    virtual bool witness_skips_wait() { return false; }
     // A node that uses a new key, and only that, before the others have it.
     virtual bool switches_at_once(NodeId) { return false; }
 };

@@ -15,7 +15,9 @@ struct Word {
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
-                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
+                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
+                          {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
+                          {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
 
@@ -60,7 +62,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
                                  {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
-                                 {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms}};
+                                 {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
+                                 {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -89,7 +92,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     const auto next = [&](std::uint64_t& out) { return i < words.size() && number(words[i++], out); };
     std::uint64_t node = 0, other = 0;
     switch (s.act) {
-    case Act::heal: break;
+    case Act::heal: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
     case Act::partition:
         s.components.emplace_back();
         for (; i < words.size(); ++i) {
@@ -114,7 +117,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::cut: case Act::mend:
         if (!next(node) || !next(other)) return false;
         break;
-    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter:
+    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss:
         if (!next(node) || !next(other) || !next(s.a)) return false;
         break;
     case Act::link_loss:
@@ -227,7 +230,7 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
 File Plan::file(std::size_t number) const {
     if (number != 0) return files[number - 1];
     File first{.nodes = {}, .heavy = heavy, .two_node = two_node, .wait_for_all = wait_for_all, .tie_breaker = tie_breaker,
-               .by_list = files.empty() ? by_list : files[0].by_list, .last_man = last_man, .device = device};
+               .by_list = files.empty() ? by_list : files[0].by_list, .last_man = last_man, .device = device, .witness = witness_us != 0};
     for (NodeId id = 1; id <= nodes; ++id) first.nodes.push_back(id);
     return first;
 }
@@ -242,7 +245,7 @@ std::string to_text(const Step& s) {
     if (s.when != When::always) out << "when " << kWhens[static_cast<int>(s.when)] << ' ' << s.when_node << ' ';
     out << name(s.act);
     switch (s.act) {
-    case Act::heal: break;
+    case Act::heal: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
     case Act::partition:
         for (std::size_t i = 0; i < s.components.size(); ++i) {
             if (i > 0) out << " |";
@@ -252,7 +255,7 @@ std::string to_text(const Step& s) {
     case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
-    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
+    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
     case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;

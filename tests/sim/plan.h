@@ -30,6 +30,8 @@ enum class Act : std::uint8_t {
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
     lag,             // node -> other (0: all), a: frames wait so many microseconds in a queue that others fill
     jitter,          // node -> other (0: all), a: each frame takes up to so many microseconds more, and may be overtaken
+    witness_loss,    // node (0: all), other: 1 its requests, 2 the answers, 0 both; a: per million
+    witness_stop, witness_start, witness_wipe, witness_restore,   // the last two start it with an empty or an older disk
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
     replace_membership,  // node, a: the membership process dies; so many microseconds later another serves the worker
     new_key,         // node: all nodes have a new key in their files, and this one reloads
@@ -78,6 +80,7 @@ struct Plan {
     std::uint32_t heavy = 0;                 // the node that has two votes
     std::uint32_t tie_breaker = 0, by_list = 0;   // 1: auto_tie_breaker; the provider `majority`
     std::uint32_t two_node = 0, wait_for_all = 0, last_man = 0, device = 0;   // as in File
+    std::uint32_t witness_us = 0, prefer = 0;   // the longest way to the witness, 0: there is none; the preferred node
     std::uint32_t first_seq = 0;             // of the messages and tokens of each ring
     std::uint32_t disk_ms = 0;               // that a write takes; 0: each sequence is stored at once
     std::uint32_t netmtu = 1500, window = 50, max_messages = 17, miss_count = 5, fail_recv = 2500;
@@ -116,6 +119,8 @@ Plan draw_plan(std::uint64_t seed);
 Plan draw_load(std::uint64_t seed);            // for every fiftieth
 Plan draw_operation(std::uint64_t seed);       // for every fourth
 Plan draw_sites(std::uint64_t seed);           // for another fourth
+Plan draw_witness(std::uint64_t seed);         // in place of every fourth of those, and for all from kWitnessSeeds on
+inline constexpr std::uint64_t kWitnessSeeds = 1'000'000'000'000;
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

@@ -50,7 +50,7 @@ void Promises::available(std::vector<NodeId> nodes, Instant now) {
 void Promises::judge_order(Instant now) {
     if (!plan_.files.empty()) return judge_parts(now);
     if (plan_.two_node != 0) return;
-    if (plan_.device != 0 || plan_.disk_ms != 0) return judge_overlap(now);
+    if (plan_.device != 0 || plan_.witness_us != 0 || plan_.disk_ms != 0) return judge_overlap(now);
     for (NodeId id = 1; id < nodes_.size() && !disordered_; ++id) {
         const Node& node = nodes_[id];
         if (!node.notice.quorate || node.still || node.notice.ring.seq > node.excluded_by.seq) continue;
@@ -98,8 +98,8 @@ void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Ins
 
 // A ring of all may work for a while over bad links. The time of Progress counts from its end, once.
 void Promises::ring_left(NodeId node, Instant now) {
-    if (!suffered_ && nodes_[node].notice.members.size() == plan_.nodes && steady_from_ != Instant{} &&
-        now > steady_from_ - plan_.timeout() * 2) {
+    if (!suffered_ && plan_.witness_us == 0 && nodes_[node].notice.members.size() == plan_.nodes &&
+        steady_from_ != Instant{} && now > steady_from_ - plan_.timeout() * 2) {
         suffered_ = true;
         due_ = false;
         steady_.clear();
@@ -133,7 +133,9 @@ void Promises::find_steady_ring() {
     for (const Node& node : nodes_) {
         const Notice& notice = node.notice;
         const auto agrees = [&](NodeId id) { return nodes_[id].notice.quorate && nodes_[id].notice.ring == notice.ring; };
-        if (notice.quorate && notice.members.size() + 1 >= plan_.nodes && std::ranges::all_of(notice.members, agrees))
+        if (notice.quorate &&
+            (plan_.witness_us != 0 ? notice.members == plan_.keep : notice.members.size() + 1 >= plan_.nodes) &&
+            std::ranges::all_of(notice.members, agrees))
             steady_ = notice.members;
     }
     if (steady_.empty())

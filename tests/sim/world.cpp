@@ -158,6 +158,15 @@ void World::dispatch(Event event) {
         } else resume(n);
         return;
     }
+    case Event::Kind::to_witness: return witness_.on_request(event.node, *event.frame);
+    case Event::Kind::from_witness: {
+        SimNode& n = at(event.node);
+        if (!n.alive() || n.booting()) return;
+        if (n.paused_) return queue_.at(queue_.now() + milliseconds(100), event);
+        if (trace_ > 1) trace("node %u <- the witness, verdict %u", n.id_, (*event.frame)[3]);
+        n.node_->on_witness(*event.frame, queue_.now());
+        return settle(n);
+    }
     case Event::Kind::poll: return;
     }
 }

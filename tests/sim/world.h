@@ -20,6 +20,7 @@
 #include "tests/sim/plan.h"
 #include "tests/sim/promises.h"
 #include "tests/sim/quorum_worker.h"
+#include "tests/sim/witness.h"
 #include "tests/sim/worker.h"
 
 namespace motet::sim {
@@ -44,6 +45,7 @@ private:
     bool store_ring_sequence(std::uint64_t seq) override;
     std::uint64_t choose_ring_sequence(std::uint64_t least) override;
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
+    void to_witness(ByteView request) override;
     void read_quorum_state() override;
     void before_start() override {}
     bool all_submitted() override { return worker_->drained(); }
@@ -171,6 +173,7 @@ private:
     Observer observer_;
     Promises promises_;
     Arbiter arbiter_;
+    Witness witness_{plan_, queue_, mutator_};
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::vector<Processor> processors_;

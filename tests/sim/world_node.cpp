@@ -58,6 +58,8 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this)) world_.network_.send(id_, to, frame, false);
 }
 
+void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, request); }
+
 void SimNode::read_quorum_state() { node_->on_quorum_state(quorum_->state(), world_.queue_.now()); }
 
 void SimNode::loop_back(ByteView bytes) { world_.network_.send_self(id_, generation_, make_frame(bytes)); }
@@ -285,6 +287,8 @@ node::Config World::node_config(const SimNode& n) const {
     config.votequorum = file.by_list == 0;
     config.stay_alone = plan_.stay_alone();
     config.votes = file.votes_of({n.id_});
+    config.witness = file.witness ? "0" : "";
+    config.preferred = plan_.prefer;
     config.config_version = file.version;
     config.rule = config::derive(file.snapshot()).rule;
     return config;
@@ -427,7 +431,8 @@ void World::replace_worker(SimNode& n) {
 void World::take_step(const Step& step) {
     const auto in_range = [&](std::uint32_t node) { return node >= 1 && node <= plan_.nodes; };
     const bool about_client = step.act >= Act::join;
-    if (step.act != Act::partition && step.act != Act::heal && !in_range(step.node)) return;
+    const bool about_witness = step.act >= Act::witness_loss && step.act <= Act::witness_restore;
+    if (step.act != Act::partition && step.act != Act::heal && !about_witness && !in_range(step.node)) return;
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
     const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::replace_membership;
@@ -492,6 +497,7 @@ void World::take_step(const Step& step) {
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
     case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
+    case Act::witness_loss: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: witness_.take_step(step); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;
     case Act::replace_membership: replace_membership(at(step.node), microseconds(static_cast<std::int64_t>(step.a))); break;

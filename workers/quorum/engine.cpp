@@ -108,6 +108,7 @@ void QuorumEngine::values(metrics::ValueWriter& out) const {
     out.u32("stats.worker.quorum.files_differing", static_cast<std::uint32_t>(core_.differences()));
     if (core_.provider() != Provider::votequorum) return;
     if (core_.votes().settings().device.configured) out.u8("stats.worker.quorum.device_alive", core_.device_is_silent() ? 0 : 1);
+    if (core_.votes().settings().witness) out.u8("stats.worker.quorum.witness_alive", core_.witness_answers() ? 1 : 0);
     out.u32("stats.worker.quorum.votes", core_.votes().total_votes());
     out.u32("stats.worker.quorum.votes_expected", core_.votes().expected_votes());
     out.u32("stats.worker.quorum.votes_needed", core_.votes().quorum());

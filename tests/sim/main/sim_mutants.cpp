@@ -273,6 +273,10 @@ struct ForgetGrants : Mutator {
     explicit ForgetGrants(std::uint64_t) {}
     bool forgets_grants() override { return true; }
 };
+struct HastyWitness : Mutator {
+    explicit HastyWitness(std::uint64_t) {}
+    bool witness_skips_wait() override { return true; }
+};
 struct ShorterLeases : Mutator {
     explicit ShorterLeases(std::uint64_t) {}
     void heartbeat(wire::Heartbeat& beat) override { beat.lease_ms /= 3; }
@@ -338,6 +342,7 @@ int main(int argc, char** argv) {
         mutant<WrongNode>("a message reaches one worker as another node's", {"B1", "O6", "S1", "S2", "B4"}),
         mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}),
+        mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kWitnessSeeds),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),

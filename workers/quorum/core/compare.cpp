@@ -6,7 +6,7 @@
 namespace motet::quorum {
 
 Present Core::present(std::span<const NodeId> nodes) const {
-    return {nodes, (votes_.us().flags & wire::votequorum::kQdeviceCastVote) != 0};
+    return {nodes, (votes_.us().flags & wire::votequorum::kQdeviceCastVote) != 0 || votes_.witness_votes() != 0};
 }
 
 std::uint32_t Core::quorate_members() const { return quorate() ? static_cast<std::uint32_t>(decided_.members.size()) : 0; }

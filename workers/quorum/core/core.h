@@ -93,6 +93,7 @@ public:
     std::vector<std::string> troubles() const;   // for Health, beside the lack of quorum
     std::size_t differences() const { return comparison_.troubles().size() + (unsatisfied_file() != nullptr ? 1 : 0); }
     bool device_is_silent() const;
+    bool witness_answers() const { return has_witness_in(leases_.entries) || has_witness_in(leases_.pending); }
     std::uint64_t dropped() const { return dropped_; }
 
     // What a successor of this process has to know. restore() on a fresh core; false: not ours, nothing was changed.
@@ -140,6 +141,7 @@ private:
     void decide_by_list();
     // leases.cpp
     Decision by_leases() const;
+    static bool has_witness_in(std::span<const wire::LeaseTable::Entry> entries);
     Instant own_lease_ends() const;
     Instant look_due() const;
     void expire_leases(Instant now);

@@ -40,7 +40,7 @@ Decision Core::by_leases() const {
     std::vector<Vote> leases;
     for (const auto* entries : {&leases_.entries, &leases_.pending})
         for (const wire::LeaseTable::Entry& entry : *entries)
-            if (entry.node != kDeviceVoter && std::ranges::count(leases, entry.node, &Vote::voter) == 0)
+            if (std::ranges::count(leases, entry.node, &Vote::voter) == 0)
                 leases.push_back({entry.node, std::ranges::count(settled_, entry.node) != 0 ? 1U : 0U, entry.until,
                                   entries == &leases_.pending});
     if (settings_.provider == Provider::votequorum) return votes_.by_leases(std::move(leases), comparison_.other_rules());
@@ -49,7 +49,12 @@ Decision Core::by_leases() const {
                   std::move(leases));
 }
 
+bool Core::has_witness_in(std::span<const wire::LeaseTable::Entry> entries) {
+    return std::ranges::count(entries, kDeviceVoter, &wire::LeaseTable::Entry::node) != 0;
+}
+
 void Core::check_leases() {
+    votes_.witness_grants(has_witness_in(leases_.entries));
     if (settings_.provider == Provider::none || leases_.epoch == 0) return;
     if (quorate() && !by_leases().quorate()) {
         const auto missing = [this](NodeId member) {
@@ -58,6 +63,9 @@ void Core::check_leases() {
         std::string why = "no lease from node";
         for (const NodeId member : decided_.members)
             if (missing(member)) why += " " + std::to_string(member);
+        if (settings_.witness && missing(kDeviceVoter))
+            why = (why.ends_with("node") ? "no lease" : why + " and none") + " from the witness, which " +
+                  (witness_answers() ? "has chosen the other half" : "does not answer");
         if (missing(settings_.self)) why = "the membership process does not answer";
         lapse(leases_.ringless ? "this node has left its ring" : why);
         decided();

@@ -8,13 +8,14 @@ namespace motet::quorum {
 
 // What peers claim is bounded before it is added up: no claim may make many votes few.
 std::uint32_t Votes::votes_of(NodeId id) const {
+    if (id == kDeviceVoter) return 1;
     const Voter* const voter = find(id);
     return voter == nullptr ? 0 : std::min(voter->votes, kExpectedMax);
 }
 
 // The device grants no lease: its vote counts as long as it is cast.
 std::vector<Vote> Votes::with_device(std::vector<Vote> votes) const {
-    if ((us().flags & wire::votequorum::kQdeviceCastVote) != 0)
+    if ((us().flags & wire::votequorum::kQdeviceCastVote) != 0 && !settings_.witness)
         votes.push_back({kDeviceVoter, std::min(device_votes_, kExpectedMax)});
     return votes;
 }
@@ -42,11 +43,13 @@ Decision Votes::by_members() const {
     std::vector<Vote> votes;
     for (const Voter& voter : voters_)
         if (voter.state == NodeState::member) votes.push_back({voter.id, std::min(voter.votes, kExpectedMax)});
+    if (settings_.witness) votes.push_back({kDeviceVoter, witness_votes()});
+    const std::uint32_t all = std::max({us().expected_votes, floor_, 1U}) - (settings_.witness && !witness_grants_ ? 1 : 0);
     const Rules rules{.needed = quorum_,
                       .expected = us().expected_votes,
                       .tie_breaker = may_tie() ? preferred(low_, high_) : 0,
                       // All that were configured: what is left of a cluster that shrank may still be alive.
-                      .awaited = waiting_for_all() ? std::max(us().expected_votes, floor_) : 0,
+                      .awaited = waiting_for_all() ? all : 0,
                       .master_wins = device_master_wins()};
     return quorum::decide(rules, {}, with_device(std::move(votes)));
 }
@@ -54,14 +57,19 @@ Decision Votes::by_members() const {
 // A count that is under way is incomplete, so the rules from before it hold.
 Decision Votes::by_leases(std::vector<Vote> leases, std::vector<const VotingRule*> binding) const {
     const Counted counted = counting() ? counted_ : now();
-    for (Vote& lease : leases) lease.count = std::ranges::count(settled_, lease.voter) != 0 ? votes_of(lease.voter) : 0;
+    std::vector<NodeId> voters = settled_;
+    if (settings_.witness)
+        voters.push_back(kDeviceVoter);
+    else
+        std::erase_if(leases, [](const Vote& lease) { return lease.voter == kDeviceVoter; });
+    for (Vote& lease : leases) lease.count = std::ranges::count(voters, lease.voter) != 0 ? votes_of(lease.voter) : 0;
     const Rules rules{.needed = counted.quorum,
                       .expected = counted.expected_votes,
                       .tie_breaker = preferred(counted.low, counted.high),
                       .master_wins = device_master_wins(),
                       .self = settings_.self,
                       .binding = std::move(binding)};
-    return quorum::decide(rules, {settled_, uncounted_, counted.expected_votes < floor_}, with_device(std::move(leases)));
+    return quorum::decide(rules, {voters, uncounted_, counted.expected_votes < floor_}, with_device(std::move(leases)));
 }
 
 // With expected votes below those configured, a majority is a majority of this node's last quorate ring and no other. The

@@ -119,6 +119,8 @@ std::vector<std::string> Core::troubles() const {
         out.push_back(name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with it, " +
                       (settings_.provider == Provider::votequorum ? "run corosync-quorumtool -e " + std::to_string(votes_.expected_votes()) : "reload with a higher totem.config_version"));
     }
+    if (settings_.witness && !witness_answers())
+        out.emplace_back("the witness does not answer, so the next failure may cost quorum; look at motet-witness there, its firewall, and whether it has this cluster's key");
     if (device_is_silent())
         out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
     else if (settings_.provider == Provider::votequorum && votes_.settings().device.configured && (votes_.us().flags & wire_vq::kQdeviceCastVote) == 0)
@@ -154,7 +156,9 @@ std::string Core::status_json() const {
         return json.field("why", why).field("change", change).close().str();
     }
     const Settings& s = votes_.settings();
-    const Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
+    Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
+    if (s.witness && !quorate() && votes_.witness_votes() == 0 && votes_.total_votes() + 1 == votes_.quorum())
+        words.why += witness_answers() ? "; the witness gives no vote: the other half has it or may still have it, or was quorate later than this one" : "; the witness does not answer";
     const bool others = quorate() && std::ranges::any_of(comparison_.binding(), [&](const FileRule& file) { return file.rule != comparison_.rule(); });
     json.field("why", words.why).field("change", words.change + (others ? ", or of fewer under another file that is binding" : ""));
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());
@@ -164,11 +168,12 @@ std::string Core::status_json() const {
     json.open("features", '{').field("two_node", s.two_node).field("wait_for_all", s.wait_for_all);
     json.field("last_man_standing", s.last_man_standing).field("auto_tie_breaker", s.breaks_ties());
     json.field("allow_downscale", s.allow_downscale).field("expected_votes_tracking", s.expected_votes_tracking).close();
-    const auto info = votes_.info(0);
+    const auto info = s.witness ? std::nullopt : votes_.info(0);
     const std::uint32_t flags = votes_.us().flags;
     json.open("device", '{').field("configured", s.device.configured).field("registered", votes_.device_registered());
     json.field("alive", (flags & wire_vq::kQdeviceAlive) != 0).field("votes_for_us", (flags & wire_vq::kQdeviceCastVote) != 0);
     json.field("votes", info ? info->device_votes : 0).field("name", info ? info->device_name : "").close();
+    json.open("witness", '{').field("has_vote", s.witness).field("answers", witness_answers()).field("votes_for_us", votes_.witness_votes() != 0).close();
     std::vector<Voter> sorted(votes_.voters().begin(), votes_.voters().end());
     std::sort(sorted.begin(), sorted.end(), [](const Voter& a, const Voter& b) { return a.id < b.id; });
     json.open("nodes", '[');

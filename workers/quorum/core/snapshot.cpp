@@ -105,6 +105,7 @@ bool Core::restore(ByteView bytes) {
     if (Terms terms; format == kWithoutFiles && (!read_terms(in, terms) || !next.comparison_.restore_ranked(in)))
         return false;
     if (!next.votes_.restore(in)) return false;
+    next.votes_.witness_grants(has_witness_in(next.leases_.entries));
     next.ring_ = take_ring(in);
     for (auto* nodes : {&next.members_, &next.settled_, &next.joined_, &next.left_})
         if (!take(in, *nodes)) return false;

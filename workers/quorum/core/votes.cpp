@@ -80,7 +80,7 @@ std::uint32_t Votes::member_votes() const {
 }
 
 std::uint32_t Votes::total_votes() const {
-    return member_votes() + ((us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0);
+    return member_votes() + witness_votes() + ((us().flags & wire_vq::kQdeviceCastVote) != 0 ? bounded(device_votes_) : 0);
 }
 
 std::uint32_t Votes::node_votes_needed() const {
@@ -171,7 +171,8 @@ void Votes::take_decision(Effects& out) {
 
 void Votes::note_decision(Effects& out) const {
     const std::uint32_t total = total_votes();
-    const char* why = withheld_ ? ", but too few under another node's file" : !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
+    const char* why = withheld_ ? ", but too few under another node's file" : quorate_ && member_votes() < quorum_ && witness_votes() != 0 ? ", with that of the witness"
+                      : !quorate_ || total >= quorum_ ? "" : device_master_wins() ? ", because the master's device votes for this part" : ", by the tie breaker";
     out.note_quorum(quorate_, std::to_string(total) + " of " + std::to_string(us().expected_votes) + " votes present, " + std::to_string(quorum_) + " needed" + why);
 }
 
@@ -222,6 +223,12 @@ std::optional<VoteInfo> Votes::info(NodeId node) const {
     info.quorum = quorum_;
     info.device_votes = device_votes_;
     info.device_name = device_name_;
+    // Corosync's interface has one place for a voter that is no node. pcs reads it to tell whether a node may stop.
+    if (settings_.witness) {
+        info.device_votes = 1;
+        info.device_name = "Witness";
+        info.node.flags |= wire_vq::kQdeviceRegistered | (witness_grants_ ? wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote : 0);
+    }
     return info;
 }
 

@@ -101,6 +101,9 @@ public:
     // A file with last_man_standing is binding: its holders may be quorate with few votes, so this node is as careful as they are.
     void beside_last_man(bool on);
     void allow_tie() { tie_allowed_ = true; }   // in the count that is about to end
+    // Whether the lease of the witness counts. It gives quorum only at the count of a ring.
+    void witness_grants(bool on) { witness_grants_ = on; }
+    std::uint32_t witness_votes() const { return settings_.witness && witness_grants_ ? 1 : 0; }
     bool withheld() const { return withheld_; }
     // For members that have counted this node by another file so far.
     void repeat(Effects& out);
@@ -257,6 +260,7 @@ private:
     bool last_man_ = false;        // last_man_standing, as long as every node has one vote
     std::string device_name_;
     std::string registering_;      // the name on its way around, empty: none
+    bool witness_grants_ = false;  // not saved: it follows from the leases
     bool device_waits_ = false;
     Timer device_timer_, window_timer_;
 };

@@ -10,6 +10,7 @@ namespace {
 // The first format has of the settings only the node's own votes and the expected ones, the second does not know what members have claimed,
 // the third no ring that was left uncounted.
 constexpr std::uint32_t kFormat = 4, kWithoutUncounted = 3, kWithoutClaims = 2, kWithoutSettings = 1;
+constexpr std::uint8_t kWithWitness = 0x80;   // in the byte of the tie breaker
 constexpr std::int64_t kWaitMax = std::int64_t{1} << 60;  // so that no sum of a restored wait overflows
 
 void put_nodes(Writer& w, const std::vector<NodeId>& nodes) {
@@ -45,7 +46,7 @@ void Settings::save(Writer& out) const {
     for (const std::uint32_t n : {listed, votes, expected_votes, stored_expected_votes, device.votes}) out.u32(n);
     for (const bool b : {two_node, wait_for_all, last_man_standing, auto_tie_breaker, allow_downscale, expected_votes_tracking, device.configured, device.master_wins})
         out.u8(b ? 1 : 0);
-    out.u8(static_cast<std::uint8_t>(tie_breaker));
+    out.u8(static_cast<std::uint8_t>(tie_breaker) | (witness ? kWithWitness : 0));
     put_nodes(out, tie_breaker_nodes);
     for (const Duration d : {last_man_standing_window, device.timeout, device.sync_timeout}) out.u64(static_cast<std::uint64_t>(d.ns));
 }
@@ -56,7 +57,8 @@ bool Settings::restore(Reader& in) {
     for (std::uint32_t* n : {&listed, &votes, &expected_votes, &stored_expected_votes, &device.votes}) *n = in.u32();
     for (bool* b : {&two_node, &wait_for_all, &last_man_standing, &auto_tie_breaker, &allow_downscale, &expected_votes_tracking, &device.configured, &device.master_wins})
         *b = in.u8() != 0;
-    const std::uint8_t tie = in.u8();
+    const std::uint8_t both = in.u8(), tie = both & ~kWithWitness;
+    witness = both != tie;
     if (!take_nodes(in, tie_breaker_nodes)) return false;
     for (Duration* d : {&last_man_standing_window, &device.timeout, &device.sync_timeout}) {
         d->ns = static_cast<std::int64_t>(in.u64());

@@ -1,0 +1,152 @@
+// Draws a pair or two equal sites with a witness: one story for each of its promises, and random histories for Order.
+#include "tests/sim/story.h"
+
+namespace motet::sim {
+namespace {
+
+class Witnessed : Story {
+public:
+    explicit Witnessed(std::uint64_t seed) : Story(seed, 9) {}
+
+    Plan draw() {
+        plan_.stay_alone_ms = 0;
+        plan_.nodes = chance_.percent(60) ? 2 : 2 * number(2, 3);
+        plan_.prefer = number(1, plan_.nodes);
+        plan_.witness_us = number(100, chance_.percent(50) ? 2000 : 100'000);
+        winners_ = some(plan_.nodes, plan_.nodes / 2);
+        losers_ = without(up_to(plan_.nodes), winners_);
+        usual_loss_ = chance_.percent(50) ? 0 : 50'000;
+        lose(0, 0, usual_loss_);
+        pass(chance_.between(timeout_us_, 2 * timeout_us_));
+        switch (chance_.below(10)) {
+            case 0: half_dies(); break;
+            case 1: split(); break;
+            case 2: witness_fails(); break;
+            case 3: power_cut(); break;
+            case 4: short_cut(); break;
+            default: history(); break;
+        }
+        return finish();
+    }
+
+private:
+    static constexpr std::uint32_t kEvery = 1'000'000;
+
+    // `way`: 1 requests, 2 answers, 0 both.
+    void lose(NodeId node, std::uint32_t way, std::uint32_t loss) {
+        Step& step = add(Act::witness_loss, node);
+        step.other = way;
+        step.a = loss;
+    }
+
+    void trouble_witness() {
+        constexpr Act kActs[] = {Act::witness_stop, Act::witness_start, Act::witness_start, Act::witness_wipe,
+                                 Act::witness_restore};
+        if (chance_.percent(65))
+            add(kActs[chance_.below(std::size(kActs))]);
+        else
+            lose(number(0, plan_.nodes), number(0, 2), chance_.percent(50) ? 0 : number(2, 4) * kEvery / 4);
+    }
+
+    void goes_on_within(std::int64_t us) {
+        keep(winners_, kStandsUs + 1'000'000);
+        plan_.steady_from_us = now_us_ + us;
+        pass(3 * timeout_us_);
+    }
+
+    // The others come back behind a cut, and displace nobody, whatever happens to the disk of the witness.
+    void half_dies() {
+        const bool in_order = chance_.percent(30);
+        for (const NodeId node : losers_) add(in_order ? Act::leave_ring : Act::crash, node);
+        goes_on_within(timeout_us_ * 9 / 8 + 300'000 + 6 * std::int64_t{plan_.witness_us});
+        add(Act::partition).components = {losers_};
+        for (const NodeId node : losers_) add(Act::start, node);
+        pass(chance_.between(0, 2 * timeout_us_));
+        add(chance_.percent(50) ? Act::witness_wipe : Act::witness_restore);
+    }
+
+    void split() {
+        if (std::ranges::count(losers_, plan_.prefer) != 0) {
+            const std::uint32_t way = number(0, 2);
+            for (const NodeId node : losers_) lose(node, way, kEvery);
+        }
+        if (plan_.nodes == 2 && chance_.percent(40)) {
+            const Ids ends = shuffled(up_to(2));
+            add(Act::cut, ends[0]).other = ends[1];
+        } else {
+            add(Act::partition).components = {winners_};
+        }
+        goes_on_within(2 * timeout_us_);
+    }
+
+    // That costs nothing, and a witness that is back serves at the next death.
+    void witness_fails() {
+        for (std::uint32_t n = number(1, 6); n > 0; --n, pass(chance_.between(0, 2 * timeout_us_))) trouble_witness();
+        add(Act::witness_start);
+        lose(0, 0, usual_loss_);
+        pass(timeout_us_);
+        if (chance_.percent(50)) return half_dies();
+        keep(up_to(plan_.nodes), kStandsUs);
+        plan_.steady_from_us = kStandsUs;
+    }
+
+    // A half that was not in the last quorate ring starts first, and must leave the quorum to the other.
+    void power_cut() {
+        if (chance_.percent(30)) plan_.disk_ms = number(100, 3000);
+        const bool behind = chance_.percent(50);
+        for (const NodeId node : losers_) add(Act::crash, node);
+        pass(behind ? 2 * timeout_us_ : 0);
+        for (const NodeId node : winners_) add(Act::crash, node);
+        add(Act::witness_start);
+        add(Act::partition).components = {losers_};
+        for (const NodeId node : behind ? losers_ : Ids()) add(Act::start, node);
+        pass(chance_.between(0, 3 * timeout_us_));
+        for (const NodeId node : winners_) add(Act::start, node);
+        keep(winners_, now_us_ + 2 * timeout_us_);
+    }
+
+    void short_cut() {
+        keep(up_to(plan_.nodes), now_us_);
+        add(Act::partition).components = {winners_};
+        pass(number(1, 990) * std::int64_t{plan_.token_ms});
+        add(Act::heal);
+    }
+
+    void history() {
+        plan_.wait_for_all = chance_.percent(10);
+        if (chance_.percent(20)) plan_.disk_ms = number(100, 20'000);
+        for (std::uint32_t n = number(4, 14); n > 0; --n) {
+            const NodeId node = number(1, plan_.nodes);
+            switch (chance_.below(14)) {
+                case 0: add(Act::crash, node); break;
+                case 1: add(Act::leave_ring, node); break;
+                case 2:
+                    add(chance_.percent(50) ? Act::pause : Act::hang, node).a =
+                        number(1, 6000) * std::uint64_t{plan_.token_ms};
+                    break;
+                case 3:
+                case 4: add(Act::partition).components = {winners_}; break;
+                case 5: add(Act::partition).components = {some(plan_.nodes, number(1, plan_.nodes - 1))}; break;
+                case 6: add(Act::replace_membership, node).a = number(1000, 500'000); break;
+                case 7: add(Act::cut, node).other = node % plan_.nodes + 1; break;
+                case 8: add(Act::heal); break;
+                case 9:
+                    for (const NodeId each : up_to(plan_.nodes)) add(Act::start, each);
+                    break;
+                default: trouble_witness();
+            }
+            pass(chance_.between(0, chance_.percent(50) ? timeout_us_ / 4 : 2 * timeout_us_));
+        }
+        pass(2 * timeout_us_);
+        for (const NodeId each : up_to(plan_.nodes)) add(Act::start, each);
+    }
+
+    Ids winners_, losers_;
+    std::uint32_t usual_loss_ = 0;
+};
+
+}  // namespace
+
+Plan draw_witness(std::uint64_t seed) { return Witnessed(seed).draw(); }
+
+}  // namespace motet::sim

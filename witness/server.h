@@ -1,0 +1,13 @@
+// The process of a witness: one socket, and a voter for each cluster. It sends nothing but answers.
+#pragma once
+#include "witness/directory.h"
+
+namespace motet::witness {
+
+// Confines the process and serves until a signal ends it. `address`: numeric; empty: all.
+Error serve(const Directory& directory, const std::string& address, std::uint16_t port);
+
+// "last quorate ring 1c: nodes 1 2"
+std::string describe(const Record& record);
+
+}  // namespace motet::witness

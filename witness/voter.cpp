@@ -1,0 +1,112 @@
+#include "witness/voter.h"
+
+#include <algorithm>
+
+#include "membership/leases/lease.h"
+
+namespace motet::witness {
+namespace {
+
+using detector::GrantedLease;
+
+bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
+
+}  // namespace
+
+Voter::Voter(Record record, std::uint64_t session, Instant started)
+    : record_(std::move(record)), session_(session), started_(started), earlier_lease_(record_.lease) {}
+
+// Null: it may be a recording, was overtaken, or comes from a node that does not hear the answers.
+Voter::Client* Voter::accept(const Request& request, Instant now) {
+    if (request.echo.session != session_ || now - request.echo.at > request.lease / 4) return nullptr;
+    if (clients_.size() >= kNodesMax && !clients_.contains(request.node)) {
+        const auto gone = [&](const auto& each) {
+            return each.second.granted_until <= now && recent(each.first, now) == nullptr;
+        };
+        if (std::erase_if(clients_, gone) == 0) return nullptr;
+    }
+    Client& client = clients_[request.node];
+    const bool same_process = request.sent.session == client.last.sent.session;
+    if (same_process ? request.number <= client.last.number : request.echo.at <= client.heard) return nullptr;
+    // A new membership process speaks only when its node counts no lease of the one before.
+    if (request.released || !same_process) client.granted_until = {};
+    client.last = request;
+    client.heard = now;
+    return &client;
+}
+
+const Request* Voter::recent(NodeId node, Instant now) const {
+    const auto found = clients_.find(node);
+    return found != clients_.end() && now - found->second.heard <= found->second.last.lease / 2 ? &found->second.last
+                                                                                                : nullptr;
+}
+
+// A half whose nodes all say that they are this half. A node that has died says nothing, and so cannot win.
+bool Voter::is_candidate(const Request& request, Instant now) const {
+    return request.half && std::ranges::all_of(request.reached, [&](NodeId node) {
+               const Request* const other = recent(node, now);
+               return other != nullptr && other->reached == request.reached;
+           });
+}
+
+Voter::Rank Voter::rank(const Request& request, Instant now) const {
+    return {request.renews, is_candidate(request, now), request.preferred, ~request.reached.front()};
+}
+
+bool Voter::has_lost(const Request& request, Instant now) const {
+    if (request.majority) return false;
+    const Rank own = rank(request, now);
+    return std::ranges::any_of(clients_, [&](const auto& each) {
+        const Request& rival = each.second.last;
+        return !has(rival.reached, request.node) && is_candidate(rival, now) && rank(rival, now) > own;
+    });
+}
+
+// All members have to ask: while one of them still grants a lease to a node outside, that node has a majority, and would be
+// given a lease here too.
+bool Voter::may_confirm(const Request& request, Instant now) const {
+    if (now < started_ + GrantedLease::longest(std::max(earlier_lease_, request.lease))) return false;
+    bool up_to_date = false;
+    for (const NodeId member : request.ring) {
+        const Request* const other = recent(member, now);
+        if (other == nullptr || !other->asks || other->ring_seq != request.ring_seq || other->ring != request.ring)
+            return false;
+        up_to_date = up_to_date || other->quorate || has(record_.ring, member);
+    }
+    return up_to_date && std::ranges::none_of(clients_, [&](const auto& each) {
+               return !has(request.ring, each.first) && each.second.granted_until > now;
+           });
+}
+
+void Voter::note_lease(Client& client, Instant now) {
+    const Duration length = client.last.lease;
+    client.granted_until = std::max(client.granted_until, now + GrantedLease::longest(length));
+    Instant last = started_ + GrantedLease::longest(earlier_lease_);
+    for (const auto& [node, each] : clients_) last = std::max(last, each.granted_until);
+    if (length > record_.lease || last <= now + GrantedLease::longest(length)) record_.lease = length;
+}
+
+Answer Voter::on_request(const Request& request, Instant now) {
+    Answer answer{Verdict::stale, {session_, now}, request.sent, request.number, request.lease, request.ring_seq};
+    Client* const client = accept(request, now);
+    if (client == nullptr) return answer;
+    const bool newest =
+        request.ring_seq > record_.ring_seq || (request.ring_seq == record_.ring_seq && request.ring == record_.ring);
+    if (may_confirm(request, now))
+        answer.verdict = newest ? Verdict::confirmed : Verdict::behind;
+    else
+        answer.verdict = request.renews && !has_lost(request, now) ? Verdict::renewed : Verdict::refused;
+    if (answer.verdict == Verdict::behind) answer.ring_seq = record_.ring_seq;
+    if (answer.verdict < Verdict::renewed) return answer;
+
+    note_lease(*client, now);
+    // No node of a whole ring is behind, also if all have lost their sequences.
+    if (answer.verdict == Verdict::confirmed ||
+        (request.counted && (request.ring_seq >= record_.ring_seq || request.whole))) {
+        record_.ring = request.ring;
+        record_.ring_seq = std::max(record_.ring_seq, request.ring_seq);
+    }
+    return answer;
+}
+
+}  // namespace motet::witness

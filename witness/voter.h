@@ -1,0 +1,44 @@
+// The witness of one cluster: requests and the time go in, answers and a record for the disk come out. Pure.
+//
+// It renews the lease of every quorate node, except those of the losing half after a split. It confirms a ring of half of
+// the votes when no node outside holds a lease. docs/internals/decisions/012-a-witness.md has the reasons.
+#pragma once
+#include <map>
+#include <tuple>
+
+#include "libs/witness/messages.h"
+
+namespace motet::witness {
+
+class Voter {
+public:
+    // `session`: not that of another process of this witness. `started`: no earlier process has granted a lease since.
+    Voter(Record record, std::uint64_t session, Instant started);
+
+    // If record() has changed, it is stored before the answer leaves.
+    Answer on_request(const Request& request, Instant now);
+    const Record& record() const { return record_; }
+
+private:
+    struct Client {
+        Request last;
+        Instant heard, granted_until;
+    };
+    using Rank = std::tuple<bool, bool, bool, NodeId>;  // the higher one wins
+
+    Client* accept(const Request& request, Instant now);
+    const Request* recent(NodeId node, Instant now) const;
+    bool is_candidate(const Request& request, Instant now) const;
+    Rank rank(const Request& request, Instant now) const;
+    bool has_lost(const Request& request, Instant now) const;
+    bool may_confirm(const Request& request, Instant now) const;
+    void note_lease(Client& client, Instant now);
+
+    Record record_;
+    std::uint64_t session_;
+    Instant started_;
+    Duration earlier_lease_;
+    std::map<NodeId, Client> clients_;  // at most kNodesMax; a further node gets no lease until another's has ended
+};
+
+}  // namespace motet::witness
