@@ -54,6 +54,12 @@ Conflicts:      corosynclib-devel
 %description devel
 Headers, pkg-config files, manual pages of all functions and examples.
 
+%package witness
+Summary:        Tie breaker for clusters of Motet
+
+%description witness
+A voter outside the cluster. When a pair of nodes, or two equal sites, lose each other, it lets exactly one half go on.
+
 %prep
 %setup -q -c -T
 tar --strip-components=1 -xf %{SOURCE0}
@@ -112,6 +118,12 @@ if [ "$1" = 0 ]; then
     %{_libexecdir}/motet/motet-selinux remove || :
 fi
 
+%post witness
+systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.service || :
+
+%preun witness
+[ "$1" != 0 ] || systemctl disable --now motet-witness.service >/dev/null 2>&1 || :
+
 %post libs -p /sbin/ldconfig
 %postun libs -p /sbin/ldconfig
 
@@ -133,6 +145,14 @@ fi
 %{_mandir}/man8/*
 %{documents}
 %exclude %{documents}/examples
+%exclude %{_sbindir}/motet-witness
+%exclude %{_prefix}/lib/systemd/system/motet-witness.service
+%exclude %{_mandir}/man8/motet-witness.8*
+
+%files witness
+%{_sbindir}/motet-witness
+%{_prefix}/lib/systemd/system/motet-witness.service
+%{_mandir}/man8/motet-witness.8*
 
 %files libs
 %{_libdir}/*.so.*
