@@ -6,7 +6,7 @@ import re
 from harness import Checks, Cluster, schema
 
 # Corosync does not know these, so it shows them as text; or a file with them starts only one of the two engines.
-OWN = ("allow_unencrypted", "services.", "workers.", "sam.", "ipc.", "metrics.", "totem.rdma_", "totem.transport_next")
+OWN = ("allow_unencrypted", "services.", "workers.", "sam.", "ipc.", "metrics.", "totem.rdma_", "totem.transport_next", "quorum.witness.")
 NEWER_THAN_3_1_7 = ("totem.ip_dscp",)
 REFUSED = ("nozzle.", "uidgid.", "totem.interface.member.")
 

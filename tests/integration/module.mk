@@ -36,6 +36,7 @@ integration_tests = \
 	tests/integration/logs.py \
 	tests/integration/long_token.py \
 	tests/integration/lossy_links.py \
+	tests/integration/pair_with_witness.py \
 	tests/integration/manual_examples.py \
 	tests/integration/membership_death.py \
 	tests/integration/metrics.py \
@@ -112,6 +113,7 @@ EXTRA_DIST += \
 	tests/integration/harness/loopback.py \
 	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \
+	tests/integration/harness/outside_voter.py \
 	tests/integration/harness/namespaces.py \
 	tests/integration/harness/node.py \
 	tests/integration/harness/pacemaker.py \

@@ -71,6 +71,8 @@ def groups(cluster):
     device = {"net.host": "127.0.0.1", "net.algorithm": "lms", "net.tie_breaker": "highest", "heuristics.exec_x": "/bin/true", "votes": 1}
     device = {f"quorum.device.{name}": value for name, value in device.items()} | {"quorum.device.model": "net"}
     yield "a quorum device", one_by_one(changeable("quorum.device.") | device)
+    witness = {"port": cluster.network.port - 1, "host": "127.0.0.1", "id": "one", "prefer": 2}
+    yield "a witness", one_by_one({f"quorum.witness.{name}": value for name, value in witness.items()})
 
 
 def one_by_one(settings):
@@ -82,7 +84,7 @@ def state(node):
     out |= {name: value for name, value in schema.cmap(node, "runtime.members.").items() if name.endswith(".ip")}
     out |= {name: value for name, value in schema.cmap(node, "-m", "stats", "stats.srp.").items() if name.endswith("_timeout")}
     quorum, status = node.report("quorum"), node.status()
-    out |= {name: quorum.get(name) for name in ("quorate", "votes", "features", "device")}
+    out |= {name: quorum.get(name) for name in ("quorate", "votes", "features", "device", "witness")}
     out |= {name: status["membership"][name] for name in ("transport", "encrypted", "not_in_force")}
     out |= {f"link {where}": (link["address"], link["connected"]) for where, link in node.links().items()}
     return out | {"restart_needed_for": status["supervisor"]["restart_needed_for"]}

@@ -12,6 +12,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
+  pair      a pair gets a witness, another one, and none
   day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   database  the same under PostgreSQL with PAF and a client that writes
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
@@ -38,6 +39,7 @@ import database
 import day_two
 import fencing
 import package
+import pair
 import tutorial
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import back_to_corosync, succeeds, tool, works_again
@@ -404,7 +406,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,database,fencing,tools")
+    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,pair,database,fencing,tools")
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -426,7 +428,7 @@ def main() -> int:
     if unknown := set(steps) - {*parser.get_default("only").split(","), "releases", "units"}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
-    if set(steps) <= {"tutorial", "database", "fencing", "tools"}:
+    if set(steps) <= {"tutorial", "pair", "database", "fencing", "tools"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
@@ -462,6 +464,9 @@ def main() -> int:
             if old := last[suite]:
                 day_two.upgrade(checks, fresh, packages[suite], old)
                 tool("down", *day_two.NODES[:3], day_two.IMAGE)
+        if "pair" in steps:
+            pair.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
+            tool("down", *pair.MACHINES, day_two.IMAGE)
         if "database" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
             database.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"], old)
 

@@ -102,6 +102,7 @@ constexpr std::array kCommands{
             "--name --transport --directory --replace --start --drop-resources --dry-run", true},
     Command{"apply", run_apply, "[FILE]", "put an edited file into force on all nodes", "", kApplying, true},
     Command{"node", run_node, "[NODE]...", "change the nodes of the cluster", "add remove replace reset", kChanging, true},
+    Command{"witness", run_witness, "", "give the cluster a witness, or take it away", "add remove key", kChanging, true},
     Command{"key", run_key, "", "give all nodes a new key", "rotate", kChanging, true},
     Command{"cluster", run_cluster, "", "all nodes at once, with their Pacemaker", "status start stop restart", kChanging,
             true},

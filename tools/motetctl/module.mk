@@ -13,6 +13,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/services.cpp tools/motetctl/change/services.h \
 	tools/motetctl/change/soundness.cpp tools/motetctl/change/soundness.h \
 	tools/motetctl/change/device.cpp tools/motetctl/change/device.h \
+	tools/motetctl/change/witness.cpp tools/motetctl/change/witness.h \
 	tools/motetctl/change/by_hand.cpp tools/motetctl/change/by_hand.h \
 	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
@@ -29,7 +30,7 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 	tools/motetctl/lock/links.cpp tools/motetctl/lock/links.h \
 	tools/motetctl/lock/list.cpp tools/motetctl/lock/list.h \
 	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
-motetctl_LDADD = tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
+motetctl_LDADD = $(witness_objects) -lcrypto tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h
 motetctl_SOURCES += tools/motetctl/migrate/check.cpp tools/motetctl/migrate/check.h
 # Not libconfdb itself, which Corosync 3 lacks: "migrate --check" runs from the unpacked package, on Corosync's libraries.
@@ -48,6 +49,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/remote/surroundings.cpp tools/motetctl/remote/surroundings.h \
 	tools/motetctl/remote/pacemaker_tools.h \
 	tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \
+	tools/motetctl/remote/witness.cpp tools/motetctl/remote/witness.h \
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp

@@ -124,7 +124,7 @@ TEST_F(ChangeCases, ANodeOfAPairIsNotLeftAloneWithAnSbdThatWouldResetIt) {
     start({&a, &b, &c});
     a.diskless_sbd = b.diskless_sbd = c.diskless_sbd = true;
     ASSERT_EQ(run(a, {"node", "remove", c.name}).kind, Kind::done);
-    EXPECT_NE(said.find("give the pair an arbiter"), std::string::npos) << said;
+    EXPECT_NE(said.find("give the pair a witness, or an arbiter"), std::string::npos) << said;
     expect_refusal(a, {"cluster", "restart"}, "--allow-fencing");
     expect_refusal(a, {"node", "remove", b.name}, "--allow-fencing");
     EXPECT_EQ(run(a, {"cluster", "stop"}).kind, Kind::done);

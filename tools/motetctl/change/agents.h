@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/result.h"
 #include "tools/motetctl/change/quorum_rule.h"
 #include "tools/motetctl/change/settings.h"
 
@@ -48,6 +49,7 @@ struct Seen {
     std::string unfinished;  // the mark of a change that has not finished
 
     bool running = false, quorate = false, device_votes = false;
+    bool knows_witnesses = false;  // its membership process does
     NodeId id = 0;
     NodeIds ring;
     Settings in_force, loaded;  // the second has what waits for a restart, too
@@ -156,6 +158,8 @@ public:
     virtual ~Agents() = default;
     // All at once, to different hosts. `waiting` is shown if that takes long.
     virtual std::vector<Reply> ask(const std::vector<Call>& calls, const std::string& waiting) = 0;
+    // Sees to it that the witness of these settings has the key that follows from the cluster's, and answers.
+    virtual Status introduce(const Contents& /*files*/) { return Done{}; }
     virtual void pause(std::chrono::milliseconds time, const std::string& waiting) = 0;
     virtual std::chrono::milliseconds now() = 0;
 };

@@ -21,6 +21,7 @@ public:
                 survey_.those(step.reload, [&](const Machine& one) { return survey_.is_member(one.index); });
             !members.empty())
             run(std::ranges::min(members), "systemctl reload motet");
+        if (step.introduces) run(kHere, "motetctl witness key", "; give that line to motet-witness --add on the witness");
         if (!step.orders.empty() && !step.goal.watched.empty() && step.goal.without.empty())
             run(step.goal.watched[0], "motetctl quorum", ", until it counts all votes");
     }

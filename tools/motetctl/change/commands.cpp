@@ -6,8 +6,10 @@
 
 #include "tools/motetctl/change/create.h"
 #include "tools/motetctl/change/run.h"
+#include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/sessions.h"
 
 namespace motet::ctl {
@@ -44,6 +46,14 @@ constexpr const char* kNodeHelp =
 constexpr const char* kKeyHelp =
     "Usage: motetctl key rotate [OPTION]...\n"
     "Gives every node a new key, puts it into force, and deletes the earlier ones. No node leaves the ring.\n";
+constexpr const char* kWitnessHelp =
+    "Usage: motetctl witness add [OPTION]... HOST\n"
+    "       motetctl witness remove [OPTION]...\n"
+    "       motetctl witness key\n"
+    "add gives the cluster the witness on HOST, in the place of two_node, a quorum device or another witness.\n"
+    "key prints the line that motet-witness --add takes, for the witness in this node's file.\n"
+    "  --prefer NODE     the node whose half goes on after a split (default: the lowest id)\n"
+    "  --port PORT       of the witness (default: 5402)\n";
 constexpr const char* kClusterHelp =
     "Usage: motetctl cluster status|start|stop|restart [OPTION]...\n"
     "Shows, starts or stops all nodes with their Pacemaker. restart goes node by node, and moves the resources first.\n";
@@ -121,6 +131,8 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
     const Arguments given = parse(invocation.words, {{"dry-run"},
                                                      {"force"},
                                                      {"restart"},
+                                                     {"prefer", true},
+                                                     {"port", true},
                                                      {"lose-quorum"},
                                                      {"overwrite"},
                                                      {"stop-members"},
@@ -130,7 +142,9 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
     const Words& words = given.operands;
     const std::optional<Action> found = action_of(words);
     const Action action = found.value_or(Action::look);
-    if (given.has("help") || !found || !given.refused.empty() || (given.has("restart") && action != Action::apply)) {
+    const bool adds_witness = action == Action::witness && words.size() == 2;
+    if (given.has("help") || !found || ((given.has("prefer") || given.has("port")) && !adds_witness) ||
+        !given.refused.empty() || (given.has("restart") && action != Action::apply)) {
         std::fprintf(given.has("help") ? stdout : stderr, "%s%s", help, kOptions);
         return given.has("help") ? 0 : kUsage;
     }
@@ -147,7 +161,14 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
         request.text = *text;
         request.words = {std::filesystem::absolute(words[0], ignored)};
     }
-    for (std::size_t i = 1; i < words.size(); ++i) {
+    if (adds_witness) {
+        request.witness = words[1];
+        request.witness_port = given.value("port", "");
+        request.prefer = given.value("prefer", "");
+        for (const char* option : {"port", "prefer"})
+            if (given.has(option)) request.words.push_back(std::string("--") + option + "=" + given.value(option, ""));
+    }
+    for (std::size_t i = 1; i < words.size() && !adds_witness; ++i) {
         if (action == Action::remove || (action == Action::replace && i == 1)) {
             request.leaving.push_back(words[i]);
         } else if (const Result<config::NewNode> node = node_with_address(words[i])) {
@@ -159,6 +180,26 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
     }
     request.words.insert(request.words.begin(), name);
     return run_change(invocation, command, request);
+}
+
+int print_witness_key(const Invocation& invocation) {
+    Sessions sessions(invocation, true);
+    // An agent hands the key only to the holder of its lock.
+    change::Reply here =
+        sessions
+            .ask({{"", {.verb = change::Verb::lock, .text = "motetctl witness key"}}}, "Waiting for another change to end")
+            .at(0);
+    if (here.error.empty()) here = sessions.ask({{"", {.verb = change::Verb::look, .flag = true}}}, "Reading").at(0);
+    const change::File& file = here.seen.disk;
+    const std::string fault = !here.error.empty()   ? here.error
+                              : !file.fault.empty() ? file.fault
+                                                    : "this node's file names no witness; see motetctl witness add";
+    const Result<std::string> line =
+        file.settings && change::has_witness(*file.settings) ? witness_key({{}, *file.settings, file.key}) : Error{fault};
+    if (!line) return refuse(invocation, "witness key", line.error().text);
+    const std::string text =
+        invocation.json ? dumped({{"schema", kSchema}, {"command", "witness key"}, {"line", *line}}) + "\n" : *line;
+    return std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0 ? 0 : 1;
 }
 
 }  // namespace
@@ -190,6 +231,14 @@ int run_node(const Invocation& invocation) {
 int run_key(const Invocation& invocation) {
     return run(invocation, "key", kKeyHelp,
                [](const Words& words) { return words == Words{"rotate"} ? std::optional(Action::rotate) : std::nullopt; });
+}
+
+int run_witness(const Invocation& invocation) {
+    if (invocation.words == Words{"key"}) return print_witness_key(invocation);
+    return run(invocation, "witness", kWitnessHelp, [](const Words& words) {
+        const bool fits = words == Words{"remove"} || (words.size() == 2 && words[0] == "add" && is_host(words[1]));
+        return fits ? std::optional(Action::witness) : std::nullopt;
+    });
 }
 
 int run_cluster(const Invocation& invocation) {

@@ -8,6 +8,7 @@ namespace motet::ctl {
 int run_apply(const Invocation& invocation);
 int run_node(const Invocation& invocation);
 int run_key(const Invocation& invocation);
+int run_witness(const Invocation& invocation);
 int run_cluster(const Invocation& invocation);
 int run_cluster_status(const Invocation& invocation);
 

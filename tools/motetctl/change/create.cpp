@@ -36,6 +36,7 @@ constexpr const char* kCreateHelp =
     "  --directory DIR     write the files there, for a cluster that this machine is no node of (default: " MOTET_SYSCONFDIR
     "/motet)\n"
     "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
+    "  --witness HOST      a machine with motet-witness, which decides between the halves of a split\n"
     "  --dry-run           show what would be done\n"
     "  --replace           when the files are there already; the old ones are kept as *.old\n"
     "  --drop-resources    with --start: also where Pacemaker has resources; its CIB is put aside\n"
@@ -43,7 +44,7 @@ constexpr const char* kCreateHelp =
 
 struct CreateOptions {
     std::vector<std::string> nodes;  // as config::parse_new_node() takes them
-    std::string name = "motet", transport = "udps";
+    std::string name = "motet", transport = "udps", witness;
     std::string directory;  // where motet.yaml and authkey go; empty: motet's own
     bool replace = false;   // files that are there already
     bool start = false, dry_run = false, drop_resources = false;
@@ -99,12 +100,15 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
                (links > 1 ? " to " + std::to_string(5405 + links - 1) : std::string()) + " through between the nodes.\n\n";
     }
     return out + "Start " + (cluster.nodes.size() > 1 ? "every node" : "it") +
-           ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n";
+           ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n" +
+           (cluster.witness.empty() ? ""
+                                    : "\nThen give the witness its key:\n  motetctl witness add " + cluster.witness + "\n");
 }
 
 int start(const CreateOptions& options, const Invocation& invocation, const std::string& text) {
     change::Request request{.action = change::Action::create, .text = text, .dry_run = options.dry_run};
     request.words = {"create", "--start", "--name", options.name, "--transport", options.transport};
+    if (!options.witness.empty()) request.words.push_back("--witness=" + options.witness);
     request.words.insert(request.words.end(), options.nodes.begin(), options.nodes.end());
     if (options.replace) request.allowed = {change::Risk::overwrite, change::Risk::stop_members};
     if (options.drop_resources) request.allowed.insert(change::Risk::drop_resources);
@@ -112,7 +116,7 @@ int start(const CreateOptions& options, const Invocation& invocation, const std:
 }
 
 int create(const CreateOptions& options, const Invocation& invocation) {
-    config::NewCluster cluster{options.name, options.transport, {}};
+    config::NewCluster cluster{options.name, options.transport, {}, options.witness};
     for (const std::string& text : options.nodes) {
         Result<config::NewNode> node = node_with_address(text);
         if (!node) return complain(config::parse_new_node(text) ? kFailed : kUsage, node.error().text);
@@ -181,6 +185,7 @@ int run_create(const Invocation& invocation) {
     const Arguments given = parse(invocation.words, {{"name", true},
                                                      {"transport", true},
                                                      {"directory", true},
+                                                     {"witness", true},
                                                      {"replace"},
                                                      {"start"},
                                                      {"dry-run"},
@@ -195,6 +200,9 @@ int run_create(const Invocation& invocation) {
     options.name = given.value("name", options.name);
     options.transport = given.value("transport", options.transport);
     options.directory = given.value("directory", options.directory);
+    options.witness = given.value("witness", "");
+    if (given.has("witness") && !is_host(options.witness))
+        return complain(kUsage, "--witness needs a host name or an address");
     options.replace = given.has("replace");
     options.start = given.has("start");
     options.dry_run = given.has("dry-run");

@@ -99,7 +99,7 @@ void guard_file_under_sbd(const Survey& survey, const Settings& before, const Se
 
 std::string arbiter_advice(const Survey& survey) {
     const std::uint64_t watchdog = watchdog_s(survey);
-    return "give the pair an arbiter, with a " +
+    return "give the pair a witness, or an arbiter with a " +
            (watchdog == 0 ? "quorum.device.sync_timeout below SBD_WATCHDOG_TIMEOUT" : times_for(watchdog));
 }
 

@@ -5,6 +5,7 @@
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/node_files.h"
 #include "tools/motetctl/change/services.h"
+#include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
@@ -261,7 +262,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     guard(wanted, who);
     count_votes(before, wanted, who, stage);
     guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
-    key_ = fingerprint_of(wanted.key);
+    const bool new_key = std::exchange(key_, fingerprint_of(wanted.key)) != fingerprint_of(wanted.key);
 
     Indexes only_leaving = who.leaving, only_coming = who.named;
     std::erase_if(only_leaving, [&](Index machine) { return among(who.joining, machine); });
@@ -292,6 +293,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});
     plan_.stages.push_back(stage);
+    plan_witness(survey_, before, wanted, present_, new_key, plan_);
     // Only now: a removal that is called off must leave a node that boots into its cluster.
     if (!only_leaving.empty())
         plan_.stages.push_back(
@@ -325,7 +327,8 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
         if (!managed && !creates_ && one.seen.pacemaker.active && among(cast.joining, machine))
             plan_.notes.push_back("Pacemaker stays stopped on " + one.called() + ", as the cluster does not run it.");
     }
-    const bool pair = wanted.settings.nodes().size() == 2 && wanted.settings.get("quorum.device.model").empty();
+    const bool pair = wanted.settings.nodes().size() == 2 && wanted.settings.get("quorum.device.model").empty() &&
+                      !has_witness(wanted.settings);
     if (pair && &wanted == &course_.back() && !(cast.named.empty() && cast.gone.empty()) &&
         anywhere([](const Machine& one) { return one.seen.diskless_sbd; }))
         plan_.notes.emplace_back("sbd has no disk, and resets a node of a pair as soon as the other is gone; " +
@@ -440,6 +443,9 @@ void Changes::plan() {
         files_.guard(plan_);
     }
     for (const Wanted& wanted : course_) reload(&wanted == course_.data() ? before_ : (&wanted - 1)->settings, wanted);
+    // Also for the present witness, which may have been reinstalled.
+    if (!request_.witness.empty() && !plan_.continues)
+        plan_.witness = Contents{{}, course_.back().settings, course_.back().key};
     clean_up();
     plan_.proposed = files_.whole(kHere, course_[0], comments_);
 }

@@ -37,6 +37,7 @@ struct Step {
     Words emptied = {};
     bool returns = false;            // they only restart
     bool checks_prediction = false;  // its orders wait for the resources that were to go on after the last such stop
+    std::optional<Contents> introduces = {};  // their witness gets its key, if it can be reached
 };
 
 // If one of its steps fails, `undo` leads back to its beginning. Without that there is only the way on.
@@ -51,6 +52,7 @@ struct Plan {
     std::vector<Advice> advice;
     std::vector<Danger> dangers;
     Step checks{"Checking the change"};
+    std::optional<Contents> witness;  // has to answer before anything is changed
     std::vector<Stage> stages;
     Step last{""};  // when the marks have gone
     Indexes nodes;  // of the cluster afterwards

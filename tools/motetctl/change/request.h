@@ -10,7 +10,20 @@
 
 namespace motet::change {
 
-enum class Action : std::uint8_t { look, create, apply, add, remove, replace, reset, rotate, start, stop, restart };
+enum class Action : std::uint8_t {
+    look,
+    create,
+    apply,
+    add,
+    remove,
+    replace,
+    reset,
+    rotate,
+    witness,
+    start,
+    stop,
+    restart
+};
 
 // Each is allowed by the option of its name, and all by --force.
 enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing };
@@ -24,7 +37,8 @@ struct Request {
     std::optional<std::string> text = {};  // of the file to create or apply
     std::set<Risk> allowed = {};
     bool dry_run = false, restart = false;
-    std::string random = {};  // bytes for a new key
+    std::string random = {};                                   // bytes for a new key
+    std::string witness = {}, witness_port = {}, prefer = {};  // without a host, the witness is removed
 
     bool allows(Risk risk) const { return allowed.contains(risk); }
     Words with_options() const {

@@ -4,6 +4,7 @@
 
 #include "libs/base/assert.h"
 #include "tools/motetctl/change/by_hand.h"
+#include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
@@ -41,7 +42,8 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
         return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
     if (goal.quorate && !seen.quorate) return "it is not quorate";
     if (goal.device_votes && !seen.device_votes)
-        return "its quorum device does not vote; see corosync-qdevice-tool -s there";
+        return has_witness(seen.loaded) ? "it gets no vote of the witness; does it reach that UDP port?"
+                                        : "its quorum device does not vote; see corosync-qdevice-tool -s there";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
         return "it is not well" + trouble;
     return "";
@@ -65,6 +67,7 @@ private:
 
     Result<std::vector<Reply>> ask(const Step& step);
     Status check();
+    Status introduce(const Contents& files);
     Status reload(const Step& step);
     Status await(const Step& step);
     Status take(const Step& step);
@@ -122,7 +125,8 @@ Verdict Run::leave_to_hand() {
         console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
         return end(Kind::refused, why);
     }
-    Status good = take(step_for({kHere}, {.verb = Verb::fetch}, "Reading"));
+    Status good = plan_.witness ? introduce(*plan_.witness) : Done{};
+    if (good) good = take(step_for({kHere}, {.verb = Verb::fetch}, "Reading"));
     if (good) good = take(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
     if (!good) return end(Kind::refused, why + "\n" + good.error().text);
     console_.say(List::heading, "If the addresses are right, these steps need no ssh (the files can travel in any way):");
@@ -240,6 +244,12 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
     return replies;
 }
 
+Status Run::introduce(const Contents& files) {
+    Status good = agents_.introduce(files);
+    if (good) console_.say(List::done, "The witness " + files.settings.get(kWitnessHost) + " has its key, and answers.");
+    return good;
+}
+
 // A machine gets one order at a time.
 Status Run::check() {
     for (auto open = plan_.checks.orders; !open.empty();) {
@@ -300,6 +310,9 @@ Status Run::await(const Step& step) {
 Status Run::take(const Step& step) {
     if (step.checks_prediction && (request_.allows(Risk::drop_resources) || request_.allows(Risk::lose_quorum)))
         return Done{};
+    // To run the command again would make yet another key.
+    if (const Status good = step.introduces ? introduce(*step.introduces) : Done{}; !good)
+        plan_.missed.push_back("Not reached: " + good.error().text);
     if (Status good = await_takers(step); !good) return good;
     const auto replies = ask(step);
     if (!replies) return replies.error();
@@ -460,6 +473,8 @@ Verdict Run::go() {
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
     predict();
     if (const std::optional<Verdict> refusal = get_permission(!request_.dry_run)) return *refusal;
+    if (const Status good = plan_.witness && !request_.dry_run ? introduce(*plan_.witness) : Done{}; !good)
+        return end(Kind::refused, good.error().text, {{kHere, request_.with_options()}});
     marked_ = survey_.those(survey_.all(), [&](const Machine& one) {
         const auto joins = [&](const auto& check) { return check.first == one.index; };
         return one.locked && one.seen.reached() && (one.ours || std::ranges::any_of(plan_.checks.orders, joins));

@@ -6,6 +6,7 @@
 #include "libs/config/address.h"
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
+#include "tools/motetctl/change/witness.h"
 
 namespace motet::change {
 namespace {
@@ -18,9 +19,9 @@ std::string label_of(const config::NewNode& node) { return node.name.empty() ? n
 void fit_two_node(Settings& settings, const Settings& before) {
     const std::vector<Node> nodes = settings.nodes();
     if (nodes.size() != 2) return settings.set("quorum.two_node", "");
-    if (before.nodes().size() != 2 && settings.get("quorum.provider") == "corosync_votequorum" &&
-        nodes[0].votes == nodes[1].votes && settings.get("quorum.device.model").empty() &&
-        !settings.snapshot().flag("quorum.auto_tie_breaker", false))
+    if ((before.nodes().size() != 2 || has_witness(before)) && !has_witness(settings) &&
+        settings.get("quorum.provider") == "corosync_votequorum" && nodes[0].votes == nodes[1].votes &&
+        settings.get("quorum.device.model").empty() && !settings.snapshot().flag("quorum.auto_tie_breaker", false))
         settings.set("quorum.two_node", "1");
 }
 
@@ -42,6 +43,7 @@ private:
     Status add(const config::NewNode& node);
     Status remove();
     Status replace();
+    Status change_witness();
     Status take_keys();
     void take_versions();
 
@@ -82,6 +84,8 @@ Result<Node> Course::listed_as(const config::NewNode& node, NodeId id) const {
 void Course::exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named) {
     Settings settings = last();
     if (out) settings.remove(out->id);
+    if (out && settings.get("quorum.witness.prefer") == std::to_string(out->id))
+        settings.set("quorum.witness.prefer", in ? std::to_string(in->id) : "");
     if (in) settings.add(*in);
     if (const std::uint64_t expected = settings.snapshot().number_or("quorum.expected_votes", 0); expected != 0) {
         const std::uint64_t gone = out ? out->votes : 0;
@@ -193,6 +197,14 @@ Status Course::replace() {
     return Done{};
 }
 
+Status Course::change_witness() {
+    Result<std::vector<Settings>> course = witness_course(survey_, request_, before_);
+    if (!course) return course.error();
+    fit_two_node(course->back(), before_);
+    for (const Settings& settings : *course) all_.push_back({settings, "", false, {}});
+    return Done{};
+}
+
 // A new key goes out with the last reload, when all who leave have left. Every run makes its own, so whatever keys an
 // interrupted one has left, all nodes end with this one.
 Status Course::take_keys() {
@@ -253,6 +265,7 @@ Result<std::vector<Wanted>> Course::run() {
     if (request_.action == Action::apply) good = apply();
     if (request_.action == Action::remove) good = remove();
     if (request_.action == Action::replace) good = replace();
+    if (request_.action == Action::witness) good = change_witness();
     if (request_.action == Action::rotate) exchange(std::nullopt, std::nullopt, {});
     for (const config::NewNode& node : request_.coming)
         if (good && request_.action == Action::add) good = add(node);

@@ -120,7 +120,11 @@ Status Agent::look_at_engine(Seen& seen) {
     seen.file_changed = flag_of(supervisor, "file_changed", false);
     seen.not_in_force = text_of(membership, "not_in_force");
     seen.quorate = flag_of(quorum, "quorate", false);
-    seen.device_votes = quorum.is_object() && flag_of(quorum.value("device", Json()), "votes_for_us", false);
+    const auto votes = [&](const char* voter) {
+        return quorum.is_object() && flag_of(quorum.value(voter, Json()), "votes_for_us", false);
+    };
+    seen.device_votes = votes("device") || votes("witness");
+    seen.knows_witnesses = membership.contains("witness");
     for (const Json& member : list_of(membership, "members"))
         if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
     for (const Json& key : list_of(supervisor, "restart_needed_for"))

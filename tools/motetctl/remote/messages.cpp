@@ -113,6 +113,7 @@ struct Fields {
                                          {"running", &seen.running},
                                          {"quorate", &seen.quorate},
                                          {"device", &seen.device_votes},
+                                         {"knows_witnesses", &seen.knows_witnesses},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
                                          {"primary", &seen.has_primary},

@@ -7,6 +7,7 @@
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/witness.h"
 
 namespace motet::ctl {
 
@@ -14,6 +15,7 @@ class Sessions final : public change::Agents {
 public:
     // Not `lasting`: a connection for each order, which the agents of older releases serve too.
     Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
+    Status introduce(const change::Contents& files) override { return introduce_to_witness(files); }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
     void pause(std::chrono::milliseconds time, const std::string& waiting) override;

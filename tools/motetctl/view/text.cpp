@@ -15,6 +15,17 @@ constexpr std::size_t kTroublesShown = 10;
 
 std::string line(const char* label, const std::string& value) { return padded(label, 11) + value + "\n"; }
 
+std::string witness_line(const Answer& answer) {
+    const std::string host = text_of(section(answer, "membership"), "witness");
+    const Json quorum = section(answer, "quorum");
+    if (host.empty() || !quorum.is_object()) return "";
+    const Json witness = quorum.value("witness", Json());
+    return line("Witness", host + (!flag_of(witness, "answers", false)       ? ", does NOT answer"
+                                   : !flag_of(witness, "has_vote", false)    ? ", has no vote beside an odd number of votes"
+                                   : flag_of(witness, "votes_for_us", false) ? ", votes for this part"
+                                                                             : ", does not vote for this part"));
+}
+
 std::string member_lines(const Json& membership, const std::string& indent) {
     std::string out;
     for (const Json& member : list_of(membership, "members")) {
@@ -74,7 +85,7 @@ Printed print_status(const Answer& answer, bool json) {
         out += line("State", "unknown: membership does not run or has said nothing yet");
     } else {
         if (membership.contains("quorate") && membership["quorate"].is_boolean())
-            out += line("Quorate", (membership["quorate"].get<bool>() ? "yes: " : "NO: ") + text_of(quorum, "why", "no reason given"));
+            out += line("Quorate", (membership["quorate"].get<bool>() ? "yes: " : "NO: ") + text_of(quorum, "why", "no reason given")) + witness_line(answer);
         out += line("State", text_of(membership, "state", "unknown"));
         out += line("Ring", ring_of(membership));
         out += line("Transport", text_of(membership, "transport", "unknown") + (flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED"));
@@ -203,7 +214,7 @@ Printed print_quorum(const Answer& answer, bool json) {
         }
         out += line("Device", text + ", " + counted(number_of(device, "votes"), "vote"));
     }
-    out += "Nodes\n";
+    out += witness_line(answer) + "Nodes\n";
     const Json nodes = list_of(quorum, "nodes");
     const Json listed = list_of(section(answer, "membership"), "members");
     const auto removed = [&](const Json& node) {
