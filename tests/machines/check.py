@@ -39,8 +39,8 @@ import database
 import day_two
 import fencing
 import package
-import pair
 import tutorial
+import witness
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import back_to_corosync, succeeds, tool, works_again
 
@@ -465,8 +465,8 @@ def main() -> int:
                 day_two.upgrade(checks, fresh, packages[suite], old)
                 tool("down", *day_two.NODES[:3], day_two.IMAGE)
         if "pair" in steps:
-            pair.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
-            tool("down", *pair.MACHINES, day_two.IMAGE)
+            witness.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
+            tool("down", *witness.MACHINES, day_two.IMAGE)
         if "database" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
             database.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"], old)
 
