@@ -131,6 +131,11 @@ def other_file(case):
         return False
     if not _may_be_quorum(case.file, members):
         return True
+    # Corosync ends wait_for_all when the votes add up, also if a node is missing and another one brings more votes by a newer file.
+    missing = set(case.file.votes) - members
+    if case.has_option("wait_for_all") and missing:
+        if sum(case.world.loaded[node].votes.get(node, 0) for node in members) >= sum(case.file.votes.values()):
+            return True
     # corosync-qnetd gives no vote by ffsplit while its clients' node lists differ.
     lists = {frozenset(file.votes) for file in case.world.loaded.values()}
     if case.file.device == "ffsplit" and len(lists) > 1 and case.file.surplus(members) <= 0:
