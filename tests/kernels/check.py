@@ -5,7 +5,7 @@ A part is one cluster over one transport. Over knet it begins on Corosync and mi
 upgraded in place. Then it is saved, and each fault strikes a fresh copy. Right is: no acknowledged write is lost, no file system is
 mounted twice or damaged, and only the faulty node is fenced. ENGINE=corosync plays the faults on Debian's Corosync.
 
-The part `selinux` has cases of its own, which --faults does not select.
+The part `witness` is a pair that gets one under running sbd. The part `selinux` has cases of its own, which --faults does not select.
 """
 
 import argparse
@@ -21,13 +21,14 @@ import time
 from pathlib import Path
 
 import enforcing
+import witnessed
 from clusters import CLUSTERS
 from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
 LAST_RELEASE = "3b21c64"
-PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux"]
+PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness"]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
 PACKAGES += " psmisc e2fsprogs openssh-server"
 POST_JOIN_SECONDS = 30  # DLM fences nobody so soon after a node has joined
@@ -60,6 +61,8 @@ def make_systems(options):
         rack.vms("make", suite, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
     if options.only != ["selinux"]:
         rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
+    if "witness" in options.only:
+        rack.vms("make", HOME / "knet", HOME / "witness", *engine_of(options.packages))
     if any(part.endswith("udps") for part in options.only):
         rack.vms("make", HOME / "knet", HOME / "udps", *engine_of(options.previous or last_release()))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
@@ -153,11 +156,40 @@ class EnforcingPart(Part):
         return self.results
 
 
+class WitnessPart(Part):
+    def __init__(self, name, options):
+        self.name, self.options, self.results, label = name, options, [], "motet-witness"
+        self.rack, self.saved, self.logs = Rack(label, HOME, witnessed.PAIR), HOME / "saved" / label, HOME / "logs" / label
+        self.witness = witnessed.Witness(self.rack, HOME / "witness-host")
+        self.kind = lambda rack: witnessed.WitnessedPair(rack, self.witness)
+
+    def set_up(self, cluster):
+        self.witness.install(*self.options.packages.glob("witness/motet-witness_*.deb"))
+        self.rack.boot(HOME / "witness")
+        self.rack.on_all("systemctl stop motet")
+        cluster.set_up("knet", HOME / "writer")
+        self.rack.save(self.saved / "new")
+        return f"{cluster.check_data()} writes found"
+
+    def run(self):
+        try:
+            if (self.options.keep and (self.saved / "new").exists()) or self.case("set-up", self.set_up):
+                for name in self.options.faults:
+                    if name in witnessed.FAULTS:
+                        self.case(name, self.strike, witnessed.FAULTS[name])
+        finally:
+            self.witness.stop()
+            self.rack.down()
+            if not self.options.keep:
+                shutil.rmtree(self.saved, ignore_errors=True)
+        return self.results
+
+
 def parse():
     clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="CLUSTER/TRANSPORT")
-    faults = ["late-upgrade", *FAULTS]
+    faults = ["late-upgrade", *(FAULTS | witnessed.FAULTS)]
     parser.add_argument("--faults", nargs="*", choices=faults, default=faults, metavar="FAULT", help=" ".join(faults))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages of the last release; by default they are built")
@@ -177,7 +209,7 @@ def main():
         sys.exit("check-kernels: needs root on x86-64, and the packages qemu-system-x86, qemu-utils and mmdebstrap")
     HOME.mkdir(parents=True, exist_ok=True)
     make_systems(options)
-    parts = [(EnforcingPart if name == "selinux" else Part)(name, options) for name in options.only]
+    parts = [{"selinux": EnforcingPart, "witness": WitnessPart}.get(name, Part)(name, options) for name in options.only]
 
     def interrupt(number, _frame):
         Rack.interrupted = True
