@@ -28,6 +28,8 @@ public:
         return true;
     }
 
+    void hurry(Instant now) { due_ = now; }
+
 private:
     Links down_;
     Duration pause_ = kFirstPause;

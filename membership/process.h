@@ -148,6 +148,7 @@ private:
     std::optional<witness::KeySource> witness_keys_;
     std::optional<witness::Caller> witness_;
     bool witness_heard_ = false;
+    std::optional<bool> witness_over_ipv6_;   // as it has last answered
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.

@@ -73,7 +73,7 @@ void Process::ask_for_addresses() {
             named.emplace_back(settings_.self().id, link);
     }
     const config::WitnessSettings& witness = settings_.witness;
-    if (witness.host != witness.address && !node_->hears_witness(now_)) named.emplace_back(0, 0);
+    if (witness.host != witness.address && (witness.address.empty() || !node_->hears_witness(now_))) named.emplace_back(0, 0);
     std::ranges::sort(named);
     std::ranges::sort(up);
     std::ranges::set_difference(named, up, std::back_inserter(down));
@@ -82,8 +82,8 @@ void Process::ask_for_addresses() {
     Writer out(body);
     for (const auto& [peer, link] : down) {
         out.u32(peer);
-        // A witness that does not answer over IPv4 is tried over IPv6, and the reverse.
-        out.u8(peer != 0 ? static_cast<std::uint8_t>(link) : witness.address.find('.') != std::string::npos);
+        // A witness that has never answered over IPv4 is tried over IPv6, and the reverse.
+        out.u8(peer != 0 ? static_cast<std::uint8_t>(link) : witness_over_ipv6_.value_or(witness.address.find('.') != std::string::npos));
     }
     control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
 }
@@ -100,8 +100,10 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     listening_ = true;
     socket_ready_ = true;   // look at the new ones once
     if (!reached) return reached;
-    // A reload does not look the name up.
-    if (settings->witness.address.empty() && settings->witness.host == settings_.witness.host) settings->witness.address = settings_.witness.address;
+    if (settings->witness.host != settings_.witness.host) {
+        witness_over_ipv6_.reset();
+        lookups_.hurry(now_);
+    }
     settings_ = std::move(*settings);
     open_witness();
     node_->reconfigure(node_config(settings_));

@@ -17,7 +17,8 @@ void Process::open_witness() {
     witness_.reset();
     const config::WitnessSettings& wanted = settings_.witness;
     if (wanted.address.empty() || !witness_keys_) return;
-    Result<witness::Caller> caller = witness::Caller::open(*witness_keys_, wanted.id, wanted.address, wanted.port);
+    Result<witness::Caller> caller = witness::Caller::open(
+        *witness_keys_, witness::key_label(settings_.cluster_name, wanted.id), wanted.address, wanted.port);
     if (!caller) {
         MOTET_LOG(error, "the witness cannot be asked: %s", caller.error().text.c_str());
         return;
@@ -33,6 +34,7 @@ void Process::to_witness(ByteView request) {
 void Process::read_witness() {
     const std::optional<Bytes> answer = witness_ ? witness_->receive() : std::nullopt;
     now_ = loop::monotonic_now();
+    if (answer) witness_over_ipv6_ = settings_.witness.address.find('.') == std::string::npos;
     if (answer && lifecycle_->phase() < node::Lifecycle::Phase::leaving) node_->on_witness(*answer, now_);
 }
 

@@ -502,6 +502,10 @@ void Compiler::old_names() {
 }
 
 void Compiler::addresses() {
+    // A reload does not look the name of the witness up.
+    if (const auto last = input_.running ? input_.running->get(config::kWitnessAddress) : std::nullopt;
+        last && input_.running->get("quorum.witness.host") == snapshot_.get("quorum.witness.host"))
+        snapshot_.set(std::string(config::kWitnessAddress), std::string(*last));
     std::vector<HostName> hosts = host_names(snapshot_);
     if (hosts.empty()) return;
     // The time may not be enough for all, and only this node's are needed.
@@ -544,8 +548,8 @@ void Compiler::node_ids() {
 }
 
 void Compiler::relations() {
-    // pcs writes it back into the file of a pair, and sbd and DLM read it from cmap.
-    if (snapshot_.get("quorum.two_node") && config::derive(snapshot_).witness.configured()) snapshot_.set("quorum.two_node", "0");
+    // pcs writes it back into the file of a pair, and sbd and DLM read it from cmap. sbd does not notice a key that is deleted.
+    if (config::derive(snapshot_).witness.configured()) snapshot_.set("quorum.two_node", "0");
     for (const config::Finding& finding : config::check(snapshot_)) {
         if (finding.warning && finding.tolerable) continue;
         if (finding.warning) {

@@ -1,6 +1,7 @@
 // motet-witness: a voter outside the ring, for any number of clusters.
 #include <getopt.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <map>
@@ -70,8 +71,11 @@ int main(int argc, char** argv) {
     const witness::Directory directory(given['d']);
     if (given.contains('l')) return list(directory);
     if (given.contains('a')) {
+        const auto before = directory.clusters();
         const Result<std::string> name = directory.add(given['a']);
-        return name ? changed("Added", *name) : fail(name.error());
+        if (!name) return fail(name.error());
+        const bool again = before && std::ranges::count(*before, *name, &witness::KeyFile::name) != 0;
+        return changed(again ? "Key replaced" : "Added", *name);
     }
     if (!given.contains('r')) return fail(witness::serve(directory, given['b'], port));
     const Status removed = directory.remove(given['r']);

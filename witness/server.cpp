@@ -57,8 +57,14 @@ Result<Clusters> load(const Directory& directory) {
     for (const KeyFile& one : *files) {
         Result<Channel> channel = Channel::make(one.key);
         Result<UniqueFd> file = directory.open_record(one.name);
-        if (!channel || !file) return channel ? file.error() : channel.error();
-        const Record record = directory.record(one.name);
+        if (!channel) return channel.error();
+        Record record = directory.record(one.name);
+        if (!file) {
+            // A record that cannot be written may be old.
+            MOTET_LOG(error, "%s; mend that, and restart the witness", file.error().text.c_str());
+            record.ring.clear();
+            file = UniqueFd();
+        }
         MOTET_LOG(notice, "%s: %s", one.name.c_str(), describe(record).c_str());
         const std::uint64_t tag = channel->tag();
         clusters.emplace(tag, Cluster{one.name,
@@ -117,6 +123,7 @@ Error serve(const Directory& directory, const std::string& address, std::uint16_
         {.profile = sandbox::Profile::witness, .user = ::geteuid() == 0 ? "motet-witness" : "", .death_signal = 0});
     if (!confined) return confined.error();
     for (const std::string& one : confined->missing) MOTET_LOG(info, "not enforced: %s", one.c_str());
+    if (clusters->empty()) MOTET_LOG(warning, "no cluster's key is in the directory; see --add and --directory");
     MOTET_LOG(notice, "clusters served on UDP port %u: %zu", port, clusters->size());
 
     for (std::array<std::uint8_t, kDatagramMax> buffer{};;) {

@@ -3,6 +3,7 @@
 // It renews the lease of every quorate node, except those of the losing half after a split. It confirms a ring of half of
 // the votes when no node outside holds a lease. docs/internals/decisions/012-a-witness.md has the reasons.
 #pragma once
+#include <bitset>
 #include <map>
 #include <tuple>
 
@@ -23,8 +24,9 @@ private:
     struct Client {
         Request last;
         Instant heard, granted_until;
+        std::bitset<16> lost;  // of its last requests, which span a lease
     };
-    using Rank = std::tuple<bool, bool, bool, NodeId>;  // the higher one wins
+    using Rank = std::tuple<bool, bool, bool, bool, NodeId>;  // the higher one wins
 
     Client* accept(const Request& request, Instant now);
     const Request* recent(NodeId node, Instant now) const;

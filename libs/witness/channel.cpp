@@ -33,7 +33,7 @@ Result<KeySource> KeySource::make(ByteView cluster_key) {
 Result<std::string> KeySource::key_for(std::string_view id) const {
     std::array<std::uint8_t, kKeyDigits / 2> key{};
     if (!secret_.derive(as_bytes("motet-witness-of-" + std::string(id)), key))
-        return error("libcrypto derives no key from quorum.witness.id; make it shorter");
+        return error("libcrypto derives no key from totem.cluster_name and quorum.witness.id; make them shorter");
     return hex(as_text(key));
 }
 

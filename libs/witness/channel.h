@@ -12,7 +12,7 @@
 
 namespace motet::witness {
 
-inline constexpr std::size_t kDatagramMax = 256 + 2 * kNodesMax * sizeof(NodeId);
+inline constexpr std::size_t kDatagramMax = 256 + 2 * sizeof(NodeId) * kNodesMax;
 inline constexpr std::size_t kKeyDigits = 64;
 
 // What the keys of a cluster's witnesses are derived from. Nothing leads back to the cluster's key.
@@ -45,5 +45,8 @@ private:
     transport::sealed::Secret secret_;
     std::uint64_t tag_;
 };
+
+// What a key is derived for. Clusters that were made from one image may have the same key and the same id.
+inline std::string key_label(const std::string& cluster, const std::string& id) { return cluster + '/' + id; }
 
 }  // namespace motet::witness

@@ -29,9 +29,16 @@ with Cluster("mm", "udps", token=1000, start=False) as cluster:
     set_quorum(cluster, "two_node: 1\n")
     clients = [Witness(cluster, node.start().number) for node in cluster.nodes]
     began = wait_together(clients)
-    set_quorum(cluster, "two_node: 1\n" + SECTION.replace("}", "prefer: 2\n}"))
+    set_quorum(cluster, SECTION)
     one.run("corosync-cfgtool", "-R")
     shows(one, "the witness does not answer")
+    checks.that("two_node stays in cmap for sbd", "= 0" in one.run("corosync-cmapctl", "-g", "quorum.two_node").stdout)
+    set_quorum(cluster, "two_node: 1\n" + SECTION.replace("}", "prefer: 2\n}"))
+    one.run("corosync-cfgtool", "-R")
+    file, key = Path(one.config).read_text(), one.ctl("witness", "key").stdout.split()[1]
+    Path(one.config).write_text(file.replace("cluster_name: ", "cluster_name: twin"))
+    checks.that("a cluster of another name has another key", one.ctl("witness", "key").stdout.split()[1] != key)
+    Path(one.config).write_text(file)
     voter = OutsideVoter(cluster)
     for node in cluster.nodes:
         shows(node, "votes for this part")
@@ -43,6 +50,8 @@ with Cluster("mm", "udps", token=1000, start=False) as cluster:
     checks.that("it ends at SIGTERM", voter.stop() == 0)
     shows(two, "does NOT answer")
     next(voter.directory.glob("*.ring")).write_text("rubbish")
+    (voter.directory / "other.key").write_text("other " + "0" * len(key))
+    (voter.directory / "other.ring").mkdir()
     voter.start()
     wait_for("the ring on its new disk", lambda: "nodes 1 2" in voter.listed(), 30, voter.listed)
     checks.steady("none of that has cost anything", not upsets(clients, began), upsets(clients, began))
@@ -79,5 +88,5 @@ with Cluster("mm", "udps", token=1000, start=False) as cluster:
     checks.that("the way out is named", "corosync-quorumtool -e 1" in two.ctl("quorum").stdout, two.ctl("quorum").stdout)
     two.run("corosync-quorumtool", "-e", "1")
     shows(two, "votes for this part")
-    checks.that("then the other node is the one behind", voter.listed().endswith(": node 2\n"), voter.listed())
+    checks.that("then the other node is the one behind", ": node 2\n" in voter.listed(), voter.listed())
 checks.end()

@@ -68,7 +68,8 @@ private:
     void split() {
         if (std::ranges::count(losers_, plan_.prefer) != 0) {
             const std::uint32_t way = number(0, 2);
-            for (const NodeId node : losers_) lose(node, way, kEvery);
+            const bool lossy = chance_.percent(30);
+            for (const NodeId node : losers_) lose(node, lossy ? 0 : way, lossy ? kEvery * 3 / 4 : kEvery);
         }
         if (plan_.nodes == 2 && chance_.percent(40)) {
             const Ids ends = shuffled(up_to(2));

@@ -74,8 +74,9 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
 
     // The same in every run, so that a key which was carried there in between is the right one.
     constexpr std::size_t kIdDigits = 8;
-    after.set(kId, "w" + fingerprint_of(survey[survey.reference].seen.key_in_force + request.witness + request.witness_port)
-                             .substr(0, kIdDigits));
+    std::string source = survey[survey.reference].seen.key_in_force + request.witness + request.witness_port;
+    for (const Node& node : before.nodes()) source += node.first_address();
+    after.set(kId, "w" + fingerprint_of(source).substr(0, kIdDigits));
     if (!has_outside_voter(before)) return std::vector{after};
     // In between, no node asks anybody.
     Settings between = after;

@@ -26,6 +26,11 @@ Result<witness::KeySource> keys_of(const change::Contents& files) {
     return witness::KeySource::make(as_bytes(files.key.substr(0, config::kKeyBytesMax)));
 }
 
+std::string label_of(const change::Contents& files) {
+    const config::TotemSettings settings = config::derive(files.settings.snapshot());
+    return witness::key_label(settings.cluster_name, settings.witness.id);
+}
+
 // A request without an echo is answered, and changes nothing there.
 Result<bool> answers(const change::Contents& files, int calls) {
     const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
@@ -41,7 +46,7 @@ Result<bool> answers(const change::Contents& files, int calls) {
     for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
         std::array<char, NI_MAXHOST> text{};
         (void)getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-        const Result<witness::Caller> caller = witness::Caller::open(*keys, where.id, text.data(), where.port);
+        const Result<witness::Caller> caller = witness::Caller::open(*keys, label_of(files), text.data(), where.port);
         for (int call = 0; caller && call < calls; ++call) {
             caller->send(witness::encode(request));
             if (pollfd ready{caller->descriptor(), POLLIN, 0}; poll(&ready, 1, kCallMs) > 0 && caller->receive())
@@ -55,8 +60,7 @@ Result<bool> answers(const change::Contents& files, int calls) {
 
 Result<std::string> witness_key(const change::Contents& files) {
     const Result<witness::KeySource> keys = keys_of(files);
-    const Result<std::string> key =
-        keys ? keys->key_for(config::derive(files.settings.snapshot()).witness.id) : keys.error();
+    const Result<std::string> key = keys ? keys->key_for(label_of(files)) : keys.error();
     return key ? Result<std::string>(change::name_at_witness(files.settings) + " " + *key + "\n") : key;
 }
 
