@@ -9,10 +9,12 @@ namespace {
 
 using detector::GrantedLease;
 
-// Of 16 requests. A line that loses 5 % stays below this.
+// Of the requests of one lease. A line that loses 5 % stays below this.
 constexpr std::size_t kLostMax = 6;
 
 bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
+
+Losses with_missed(Losses lost, std::uint64_t missed) { return ~(~lost << std::min<std::uint64_t>(missed, lost.size())); }
 
 }  // namespace
 
@@ -33,9 +35,7 @@ Voter::Client* Voter::accept(const Request& request, Instant now) {
     if (same_process ? request.number <= client.last.number : request.echo.at <= client.heard) return nullptr;
     // A new membership process speaks only when its node counts no lease of the one before.
     if (request.released || !same_process) client.granted_until = {};
-    const std::uint64_t missed = same_process ? request.number - client.last.number - 1 : 0;
-    for (std::uint64_t n = 0; n < missed && n < client.lost.size(); ++n) (client.lost <<= 1).set(0);
-    client.lost <<= 1;
+    client.lost = with_missed(client.lost, same_process ? request.number - client.last.number - 1 : 0) << 1;
     client.last = request;
     client.heard = now;
     return &client;
@@ -58,7 +58,11 @@ bool Voter::is_candidate(const Request& request, Instant now) const {
 Voter::Rank Voter::rank(const Request& request, Instant now) const {
     // The cause of the split may be that half's network card, and it could not keep the lease that it has won.
     const bool lossy = std::ranges::any_of(clients_, [&](const auto& each) {
-        return has(request.reached, each.first) && each.second.lost.count() > kLostMax;
+        const auto& [node, client] = each;
+        const std::int64_t overdue =
+            (now - client.heard).ns / std::max<std::int64_t>(client.last.lease.ns / kRequestsPerLease, 1);
+        return has(request.reached, node) &&
+               with_missed(client.lost, static_cast<std::uint64_t>(overdue)).count() > kLostMax;
     });
     return {request.renews, is_candidate(request, now), !lossy, request.preferred, ~request.reached.front()};
 }

@@ -11,6 +11,8 @@
 
 namespace motet::witness {
 
+using Losses = std::bitset<kRequestsPerLease>;  // a node's last requests, the newest in bit 0
+
 class Voter {
 public:
     // `session`: not that of another process of this witness. `started`: no earlier process has granted a lease since.
@@ -24,7 +26,7 @@ private:
     struct Client {
         Request last;
         Instant heard, granted_until;
-        std::bitset<16> lost;  // of its last requests, which span a lease
+        Losses lost;
     };
     using Rank = std::tuple<bool, bool, bool, bool, NodeId>;  // the higher one wins
 

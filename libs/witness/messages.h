@@ -10,6 +10,8 @@
 
 namespace motet::witness {
 
+inline constexpr std::int64_t kRequestsPerLease = 16;
+
 // A process, and a moment by its clock. The other end only repeats it.
 struct Stamp {
     std::uint64_t session = 0;

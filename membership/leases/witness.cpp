@@ -7,7 +7,8 @@
 namespace motet::node {
 namespace {
 
-constexpr std::int64_t kRequestsPerLease = 16;
+using witness::kRequestsPerLease;
+
 // For the quorum worker to tell its clients that the lease has ended.
 constexpr Duration kTelling = milliseconds(250);
 // A witness must not be able to use up the ring sequences.
