@@ -90,6 +90,7 @@ void Promises::judge_parts(Instant now) {
 }
 
 void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now) {
+    if (plan_.votes_of(members) * 2 > plan_.votes_in_all()) nodes_[node].left_by_choice = {};  // it is back
     if (!kept(node, now)) return;
     for (const NodeId other : plan_.keep)
         if (!among(members, other))
