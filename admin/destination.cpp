@@ -21,8 +21,7 @@ bool Destination::step() {
     const auto read = shared_.spool.read(own.position);
     if (!read) {
         if (own.lost != own.lost_told)
-            MOTET_LOG(warning,
-                      "%llu lines were lost: %s did not take them, and the %llu MiB for what waits were not enough",
+            MOTET_LOG(warning, "%llu lines were lost: %s did not take them, and the buffer of %llu MiB was full",
                       static_cast<unsigned long long>(own.lost - own.lost_told), place_,
                       static_cast<unsigned long long>(spool::kCapacity >> 20U));
         own.lost_told = own.lost;
@@ -44,8 +43,7 @@ std::string Destination::stall(Duration interval) {
     const bool stands = std::exchange(seen_at_, position) == position && position != shared_.spool.head();
     stalled_ = stands ? stalled_ + interval : Duration{};
     if (stalled_ < kStallMax) return {};
-    return place_ +
-           std::string(" takes nothing. What belongs there waits in memory; look for a disk or a reader that hangs");
+    return place_ + std::string(" takes nothing. New entries wait in memory; look for a disk or a reader that hangs");
 }
 
 bool Destination::is_deleted(int fd) {

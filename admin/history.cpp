@@ -52,7 +52,7 @@ bool History::succeeded(int failure) {
     const std::string now = failure == 0 ? ""
                                          : std::string(name_) +
                                                " in the state directory cannot be written: " + std::strerror(failure) +
-                                               ". What belongs there waits in memory; make room, or mend the disk";
+                                               ". New entries wait in memory; make room, or mend the disk";
     const std::lock_guard lock(mutex_);
     if (std::exchange(trouble_, now).empty() && failure != 0) MOTET_LOG(error, "%s", now.c_str());
     return failure == 0;

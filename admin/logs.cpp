@@ -65,8 +65,8 @@ bool LogFiles::prepare() {
             MOTET_LOG(notice, "logging.logfile: %s is open now", path.c_str());
         else
             MOTET_LOG(warning,
-                      "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; it is "
-                      "tried again every %lld s",
+                      "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; the file "
+                      "is tried again every %lld s",
                       path.c_str(), std::strerror(opened.error), static_cast<long long>(kRetry.ms() / 1000));
     }
     return true;
@@ -84,7 +84,7 @@ bool LogFiles::take(const spool::Record& record) {
     if (file == files_.end() || !file->second.fd) return true;
     const int failure = write_once(file->second.fd.get(), spool::for_file(*line, shared_.time_style()), progress());
     if (!std::exchange(file->second.unwritable, failure != 0) && failure != 0)
-        MOTET_LOG(warning, "logging.logfile: %s cannot be written: %s. Its lines are lost until it can",
+        MOTET_LOG(warning, "logging.logfile: %s cannot be written: %s. Lines are lost until the file can be written again",
                   file->first.c_str(), std::strerror(failure));
     return true;
 }

@@ -231,7 +231,7 @@ int run(int argc, char** argv) {
     control::Message start;
     while (!receive(start)) poller->wait(kNever);
     if (start.type() != control::Type::start_admin || start.fds.size() != kStartFds)
-        fatal("its first message is not its start");
+        fatal("the supervisor's first message is not the start message");
     Server(*poller, start).run(starts);
 }
 

@@ -167,7 +167,7 @@ void Link::push(feed::Delivery type, std::span<const ByteView> pieces, std::uint
     for (const ByteView piece : pieces) waiting.payload.insert(waiting.payload.end(), piece.begin(), piece.end());
     backlog_bytes_ += waiting.payload.size() + sizeof(Waiting);
     backlog_.push_back(std::move(waiting));
-    if (backlog_bytes_ > kBacklogMax) broken_ = "it does not take its deliveries";
+    if (backlog_bytes_ > kBacklogMax) broken_ = "the worker does not take its deliveries";
 }
 
 void Link::push_backlog() {
@@ -241,7 +241,7 @@ bool Link::submit(node::Node& node, const Held& held, Instant now) {
             switch (node.submit(services_, submitted->body, guarantee, h.unit_first != 0, h.unit_last != 0, now, told, held.record.position_after)) {
                 case node::Submitted::taken: kept_ = held.record.position_after; return true;
                 case node::Submitted::no_room: return false;
-                case node::Submitted::refused: broken_ = "it submits what is not a message of its services"; return true;
+                case node::Submitted::refused: broken_ = "the worker submits a message that belongs to none of its services"; return true;
             }
             return true;
         }
@@ -255,7 +255,7 @@ bool Link::submit(node::Node& node, const Held& held, Instant now) {
 
 bool Link::take_operation(const feed::Submitted& submitted, std::uint64_t begin, std::uint64_t end) {
     if (!contains(services_, static_cast<std::uint32_t>(wire::Service::cfg))) {
-        broken_ = "it asks the daemon for what only the worker of cfg may ask";
+        broken_ = "the worker asks for an operation that is reserved for the worker of cfg";
     } else if (submitted.body.size() > feed::kOperationTextMax) {
         broken_ = "an operation has too long a text";
     } else if (static_cast<std::int64_t>(end - delivery_.page()->operated.load(std::memory_order_relaxed)) > 0) {   // else a predecessor has told it
@@ -282,12 +282,12 @@ bool Link::submit_sync(node::Node& node, const ring::Record& record, Instant now
     const feed::SubmitHeader& h = submitted->header;
     if (record.type == static_cast<std::uint16_t>(feed::Submit::sync_multicast)) {
         const node::Submitted result = node.submit_sync(services_, h.round, submitted->body, now);
-        if (result == node::Submitted::refused) broken_ = "it submits what is not a message of its services";
+        if (result == node::Submitted::refused) broken_ = "the worker submits a message that belongs to none of its services";
         return result != node::Submitted::no_room;
     }
     if (record.type != static_cast<std::uint16_t>(feed::Submit::sync_done)) broken_ = "a submission has an unknown type";
     else if (contains(services_, h.service)) node.sync_done(h.service, h.round, now);
-    else broken_ = "it ends a step of a service that is not its own";
+    else broken_ = "the worker ends a step of another worker's service";
     return true;
 }
 
@@ -339,7 +339,7 @@ std::size_t Link::take_over(NodeId self) {
         ring::Record record;
         const auto submitted = consumer_.next(record) == ring::Pull::record ? feed::decode_submit(record.payload) : std::nullopt;
         if (!submitted) {
-            broken_ = "its submit ring is not what it was";
+            broken_ = "the worker's submit ring no longer holds the records that were read from it";
             break;
         }
         taken_ = kept_ = record.position_after;
@@ -349,7 +349,7 @@ std::size_t Link::take_over(NodeId self) {
         }
         const auto header = wire::decode_service_header(submitted->body, false);
         if (!header || !contains(services_, header->service()) || header->size != submitted->body.size()) {
-            broken_ = "it submits what is not a message of its services";
+            broken_ = "the worker submits a message that belongs to none of its services";
             break;
         }
         if (defect("own messages not given")) continue;

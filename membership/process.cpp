@@ -64,8 +64,8 @@ Process::Ended Process::run() {
     // others' wait for this node gives sbd the time to reset it.
     while (!orphaned_ && misled_ == nullptr && turn()) {}
     if (misled_ != nullptr)
-        return {4, std::string("the membership process has died or hung under ") + misled_ + ", which could take that for a failure of the other nodes and "
-                   "fence them. This node stops instead, and should be fenced; reboot it if it is not"};
+        return {4, std::string("the membership process has died or hung under ") + misled_ + ", which could mistake a restart for a failure of the other nodes and "
+                   "fence them. This node stops instead, and should be fenced; if no fencing follows, reboot the machine"};
     return {0, {}};
 }
 

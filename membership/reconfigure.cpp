@@ -92,7 +92,7 @@ void Process::ask_for_addresses() {
 Status Process::reconfigure(const config::Snapshot& snapshot) {
     Result<config::TotemSettings> settings = config::totem_settings(snapshot, options_.node);
     if (!settings) return settings.error();
-    if (settings->self().id != settings_.self().id) return error("this node cannot become another one while it runs");
+    if (settings->self().id != settings_.self().id) return error("the id of this node cannot change while the node runs");
     if (settings->transport != settings_.transport) return error("the transport cannot change while the node runs");
     for (const int fd : transport_->descriptors()) poller_->remove(fd);
     const Status reached = reconfigure_transport(*settings);

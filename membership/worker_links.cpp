@@ -32,7 +32,7 @@ void Process::take_link(control::Message& message) {
     ::close(message.fds[1]);
     ::close(message.fds[2]);
     if (delivery && submit && (delivery->second() == nullptr || submit->second_capacity() == 0))
-        submit = error("it has no ring for synchronisation");
+        submit = error("the worker has no ring for synchronisation");
     if (!delivery || !submit) {
         ::close(message.fds[0]);
         MOTET_LOG(error, "the link of %s cannot be mapped: %s", name.c_str(),
@@ -88,7 +88,7 @@ void Process::watch_synchronisation() {
     if (link == nullptr || link->holding())
         step_watchdog_ = {};
     else if (step_watchdog_.is_overdue(awaited, link->cursor(), settings_.token + settings_.consensus, device, now_))
-        link->cut("it does not finish its part of a synchronisation");
+        link->cut("the worker does not finish its part of a synchronisation");
 }
 
 // Log lines may be lost, these must not be: nobody would replace a broken worker, or call the node ready.

@@ -270,7 +270,7 @@ std::string Compiler::remedy(const Key& key, const std::string& value) const {
 void Compiler::odd_text(const Setting& s, const std::string& full) {
     if (full.ends_with("_addr") || full == "totem.key") return;   // nothing of a key is shown
     if (const auto odd = find_odd(s.value)) {
-        problems_.warn(s.at, full, "\"" + visible(s.value.substr(0, 80)) + "\" has " + odd->what + "; remove it unless it is meant");
+        problems_.warn(s.at, full, "\"" + visible(s.value.substr(0, 80)) + "\" has " + odd->what + "; remove that character unless it belongs to the value");
     } else if (const std::size_t foreign = first_foreign_byte(s.value); !yaml_ && foreign != s.value.npos) {
         problems_.warn(s.at, full, foreign_byte_message(s.value, foreign));
     } else if (!yaml_ && (s.value.find(" #") != s.value.npos || s.value.find("\t#") != s.value.npos)) {
@@ -531,7 +531,7 @@ void Compiler::unresolved_names() {
         if (local ? *local == host.node : !input_.anywhere)
             problems_.fail_for_now(place(host.key()), host.key(), name + " is neither an IP address nor the name of a host" + remedy);
         else
-            problems_.warn(place(host.key()), host.key(), name + " does not resolve, and until it does node " + std::to_string(host.id) + " counts as down on this link" + remedy);
+            problems_.warn(place(host.key()), host.key(), name + " does not resolve, and until the name resolves node " + std::to_string(host.id) + " counts as down on this link" + remedy);
     }
 }
 
@@ -631,7 +631,7 @@ void Compiler::own_address() {
         // A link that is added is only down so long, which Health shows.
         const std::vector<std::string>& old = before->self().addresses;
         const bool added = std::ranges::all_of(old, [&](const std::string& own) { return own.empty() || std::ranges::count(settings->self().addresses, own) != 0; });
-        if (added && problems_.tolerant) problems_.warn(place(key), key, text + " is not an address of this machine yet; the link is down until it is");
+        if (added && problems_.tolerant) problems_.warn(place(key), key, text + " is not an address of this machine yet; the link is down until an interface has the address");
         else problems_.fail(place(key), key, text + " is not an address of this machine yet; give it to an interface first");
     }
 }

@@ -90,7 +90,7 @@ public:
 
 private:
     Error failure(const std::string& what,
-                  const char* why = "the file would not say what is meant; change it by hand") const {
+                  const char* why = "the edited file would not have the wanted settings; change the file by hand") const {
         return Error{printable(file_ + ": " + what + " cannot be changed: " + why)};
     }
 

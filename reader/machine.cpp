@@ -84,8 +84,8 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
         out.push_back({.warning = can_wait || !strict,
                        .key = "nodelist.node." + std::to_string(local) + ".ring" + std::to_string(link) + "_addr",
                        .text = self.addresses[link] + " is not an address of this machine now; " +
-                               (can_wait ? "the node is alone on this link until it is"
-                                         : "give it to an interface first, the node cannot join without it")});
+                               (can_wait ? "the node is alone on this link until an interface has the address"
+                                         : "give it to an interface first, the node cannot join without the address")});
     }
     key(snapshot, strict, out);
     log_files(snapshot, out);

@@ -52,9 +52,9 @@ constexpr const char* kUsage =
     "                     (default: " MOTET_SYSCONFDIR "/motet/motet.yaml, else " MOTET_SYSCONFDIR "/corosync/corosync.conf)\n"
     "  --node NAME-or-ID  the local node, where host name and address do not decide\n"
     "  --check            only tell what is wrong, in the file and with this machine's key, log files and addresses\n"
-    "  --as-start         judge as a start or a reload does, which only warn of what Corosync runs with\n"
+    "  --as-start         judge as a start or a reload does, which only warn of the faults that Corosync accepts\n"
     "  --snapshot-fd N    write the validated configuration to this descriptor\n"
-    "  --running          the descriptor holds the configuration of a running node that is to take this one over\n"
+    "  --running          the descriptor holds the present configuration of a node that is to reload this file\n"
     "  --report-fd N      write what the supervisor needs to know to this descriptor, the warnings too\n"
     "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
     "  --look-up          the same, but the second holds links that are down; their host names are looked up again\n"
@@ -156,7 +156,7 @@ Result<std::string> read_file(const std::string& path, std::size_t limit) {
         if (n < 0) {
             const int why = errno;
             close(fd);
-            return Error{"cannot be read: " + std::string(std::strerror(why)) + "; check the disk it is on"};
+            return Error{"cannot be read: " + std::string(std::strerror(why)) + "; check the disk that holds the file"};
         }
         if (n == 0) break;
         text.append(buffer, static_cast<std::size_t>(n));

@@ -130,7 +130,7 @@ Result<std::string> libexec_dir() {
         if (!executable(place + "/" + kReader)) continue;
         for (const ChildPlan& child : kChildren)
             if (!executable(place + "/" + child.program))
-                return error("%s/%s: not there or not executable. Install all of Motet, or point MOTET_LIBEXECDIR at it.",
+                return error("%s/%s: not there or not executable. Install all of Motet, or point MOTET_LIBEXECDIR at the directory of that program.",
                              place.c_str(), child.program);
         return place;
     }

@@ -227,7 +227,7 @@ void Supervisor::give_way() {
 Status Supervisor::resume(TakeOver& before) {
     if (Status loop = open_loop(); !loop) return loop;
     transfer(before);
-    if (!before.ok()) return error("the state of the supervisor before is damaged");
+    if (!before.ok()) return error("the state of the previous supervisor is damaged");
     logging::configure(node_.snapshot(), node_.options.log_level);
     if (Status spool = logging::open_spool(); !spool) return spool;
     if (Status children = children_.resume(); !children) return children;

@@ -32,7 +32,7 @@ int fail(const Error& why) {
 }
 
 int changed(const char* what, const std::string& name) {
-    std::printf("%s: %s. It takes effect with: systemctl restart motet-witness\n", what, name.c_str());
+    std::printf("%s: %s. The change takes effect with: systemctl restart motet-witness\n", what, name.c_str());
     return 0;
 }
 

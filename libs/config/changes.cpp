@@ -113,7 +113,7 @@ void hold_back_encryption(const Snapshot& running, const Snapshot& fresh, Merged
     if (needs_key == derive(fresh).needs_key() || fresh.get("totem.key")) return;
     hold_back(out.snapshot, std::string(kKeyfile), running.get(kKeyfile));
     if (needs_key && !running.get(kKeyfile))
-        out.findings.push_back({false, "totem.key", "is needed until the restart; leave it in the file so long"});
+        out.findings.push_back({false, "totem.key", "is needed until the restart; keep this setting in the file until then"});
 }
 
 // Names in the file were looked up for the family of addresses that the file asks for, or its transport.
@@ -176,7 +176,7 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
     if (held_back && derive(running).ip_version != derive(fresh).ip_version) hold_back_addresses(running, out.snapshot);
     if (const NodeId was = local_id(running), is = local_id(fresh); was != is && was != 0)
         out.findings.push_back({false, "nodelist", "this node would become node " + std::to_string(is) + " instead of " + std::to_string(was) +
-                                                       ", which is not possible while it runs; give it its id " + std::to_string(was) + " back"});
+                                                       ", which is not possible while it runs; give the node its id " + std::to_string(was) + " back"});
     if (const TotemSettings was = derive(running); was.transport == Transport::rdma) {
         if (addresses(running) != addresses(out.snapshot) && names_or_addresses(running) != names_or_addresses(out.snapshot))
             out.findings.push_back({false, "nodelist", "nodes and addresses cannot change over rdma while the node runs; restart motet on all nodes to use them"});

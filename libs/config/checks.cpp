@@ -139,7 +139,7 @@ void Checks::versions() {
 }
 
 void Checks::transport() {
-    if (has("totem.transport_next") && !knet()) fail("totem.transport_next", "only with transport knet, beside which the other one is spoken; remove it").ignore();
+    if (has("totem.transport_next") && !knet()) fail("totem.transport_next", "only with transport knet, beside which the node speaks this second transport; remove it").ignore();
     if (!rdma())
         for (const auto& [key, value] : in_.entries())
             if (const Key* known = find_key(key); known != nullptr && known->has(kRdmaOnly) && value != known->fallback)
@@ -187,7 +187,7 @@ void Checks::encryption() {
         warn(has("totem.crypto_cipher") ? "totem.crypto_cipher" : "totem.transport", "knet runs %s; keep its ports away from untrusted hosts",
              crypto.on() ? "authenticated but UNENCRYPTED" : "UNENCRYPTED and unauthenticated");
     if (settings_.knet.compression_model == "zstd")
-        warn("totem.knet_compression_model", "zstd must be the same on all nodes: libknet 1.25 and others crash when they receive it without using it; better lz4");
+        warn("totem.knet_compression_model", "zstd must be the same on all nodes: libknet 1.25 and other versions crash on a zstd packet unless they use zstd too; better lz4");
     key_and_pings();
     constexpr std::int64_t kRefusedBelow = 200;   // ms, by libknet from 1.27 on
     for (std::size_t i = 0; i < kLinksMax; ++i) {
@@ -283,7 +283,7 @@ void Checks::nodes() {
     const std::string beyond = "nodelist.node." + std::to_string(kNodesMax) + ".";
     const auto first = in_.entries().lower_bound(beyond);
     if (first != in_.entries().end() && first->first.starts_with(beyond))
-        fail("nodelist.node." + std::to_string(kNodesMax), "more than %u nodes; a ring has no room for them, remove some", kNodesMax);
+        fail("nodelist.node." + std::to_string(kNodesMax), "more than %u nodes; a ring has no room for more, remove some nodes", kNodesMax);
 
     std::uint64_t votes = 0;
     for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
@@ -460,7 +460,7 @@ void Checks::multicast() {
             fail("totem.interface.0.mcastaddr", "%s is not of the same family as the nodes' IPv%d addresses; change it or remove it", std::string(*written).c_str(), family_[0]);
         }
     } else if (settings_.cluster_name.empty()) {
-        fail("totem.cluster_name", "transport udp derives its multicast address from it and it is missing; write one, or a mcastaddr for interface 0");
+        fail("totem.cluster_name", "missing, and transport udp derives its multicast address from the name; write a name, or a mcastaddr for interface 0");
     }
 }
 
@@ -488,7 +488,7 @@ void Checks::quorum() {
              settings_.expected_votes, static_cast<unsigned long long>(sum));
     constexpr std::uint32_t kCorosyncMax = 509;
     if (settings_.expected_votes > kCorosyncMax)
-        warn("quorum.expected_votes", "%u votes are more than Corosync 3.1 can count (%u); use fewer if one of its nodes is to join", settings_.expected_votes, kCorosyncMax);
+        warn("quorum.expected_votes", "%u votes are more than Corosync 3.1 can count (%u); use fewer votes if a Corosync node is to join", settings_.expected_votes, kCorosyncMax);
     if (!in_.flag("quorum.last_man_standing", false)) return;
     if (!in_.flag("quorum.wait_for_all", true))
         warn("quorum.wait_for_all", "is 0 with last_man_standing: after restarts two parts of the cluster can become quorate; remove it");

@@ -56,8 +56,9 @@ std::optional<IgnoredFile> ignored_file(const std::string& in_use, const std::st
         !used || is_starter(in_use) ||
         std::tie(unused->st_mtim.tv_sec, unused->st_mtim.tv_nsec) > std::tie(used->st_mtim.tv_sec, used->st_mtim.tv_nsec);
     if (default_file(etc) == other)
-        return IgnoredFile{
-            other + " takes the place of " + in_use + " when motet starts. Restart motet to use it, or remove it", newer};
+        return IgnoredFile{other + " takes the place of " + in_use +
+                               " when motet starts. Restart motet to use the new file, or remove that file",
+                           newer};
     return IgnoredFile{other + " is ignored, because there is also " + in_use +
                            ". Remove one of the two; pcs, crmsh and Proxmox VE need corosync.conf",
                        newer};

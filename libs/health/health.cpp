@@ -35,7 +35,7 @@ std::string about_absent(const Json& membership, const Json& member) {
         number_of(membership.value("rejected", Json()), "unreachable_sender") > 0)
         return differs(
             " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
-            "lacks it");
+            "lacks this node");
     return node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why";
 }
 
@@ -88,7 +88,7 @@ Diagnosis diagnose(const Answer& answer) {
     std::vector<std::string>& all = out.troubles;
     for (const auto& [name, body] : answer)
         if (!body.body.empty() && body.age_ms > kHangNoticeMs)
-            all.push_back(name + " has not answered for " + duration(body.age_ms) + "; what is shown of it is that old");
+            all.push_back(name + " has not answered for " + duration(body.age_ms) + "; its values here are that old");
     for (const Json& child : list_of(supervisor, "children"))
         if (const std::string state = text_of(child, "state", "?"); state != "ready")
             all.push_back(text_of(child, "name", "?") + " is not ready: " + state);

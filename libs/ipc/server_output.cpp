@@ -65,7 +65,7 @@ bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_
         return true;
     }
     MOTET_EVENT(warning, cut_off_event(client.conn.pid),
-              "connection %llu of process %d is cut off: one message or change causes more events for user %u than he may have",
+              "connection %llu of process %d is cut off: one message or change causes more events for user %u than that user's share allows",
               static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.conn.uid);
     return false;
 }

@@ -50,7 +50,7 @@ void on_refused(int, siginfo_t* info, void* context) {
         std::size_t size = 0;
         for (const std::string_view part :
              {std::string_view("system call "), std::string_view(g_names[call]),
-              std::string_view(" was refused: it is not in the list of this process, which goes on without it\n")})
+              std::string_view(" was refused: the call is not in the list of this process; the process goes on\n")})
             size += part.copy(line + size, sizeof line - size);
         (void)!write(STDERR_FILENO, line, size);
     }

@@ -35,8 +35,8 @@ Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_g
                                                  MAP_SHARED | (none ? MAP_ANONYMOUS : 0), fd.get(), 0)
                                         : MAP_FAILED;
     if (mapped == MAP_FAILED)
-        return error("%s: cannot be written: %s; make room in that directory, or remove what is in its place", path.c_str(),
-                     std::strerror(failure != 0 ? failure : errno));
+        return error("%s: cannot be written: %s; make room in that directory, or remove whatever else has the file's name",
+                     path.c_str(), std::strerror(failure != 0 ? failure : errno));
     auto* page = static_cast<Page*>(mapped);
     Page fresh{};
     fresh.made_ns = last_grant.ns;

@@ -130,8 +130,8 @@ void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
     now_ = now;
     if (state.stalled && !heartbeats_.closed() && !ringless_) {
         heartbeats_.stay_alone(now + config_.stay_alone);
-        depart(wire::Departure::stalled,
-               "it stays alone for " + std::to_string(config_.stay_alone.ms()) + " ms, so that what runs here stops");
+        depart(wire::Departure::stalled, "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
+                                             " ms, so that the resources on this node stop");
         withdraw(now);
         if (started_) totem_.step_aside(now, *this);
     }

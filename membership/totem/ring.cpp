@@ -113,7 +113,7 @@ void Core::count_idle(std::uint32_t seq) {
     if (rests_here_) {
         held_ = unchanged_ > most || (quick() && sole_ == config_.self && sole_for_ >= kSoleHolds);
     } else {
-        // Of the visit that comes before the hold nobody knows more.
+        // One visit sooner than at the holder: the token passes this node for the last time before the holder keeps it.
         held_ = unchanged_ >= most || (quick() && sole_ != config_.self && sole_for_ >= kSoleHolds);
         if (!held_ && quick() && (unchanged_ + kIdleDoubt >= most || (sole_ != config_.self && sole_for_ + kSoleDoubt >= kSoleHolds)))
             restart(Timer::rest, kDoubtful);

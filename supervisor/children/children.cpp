@@ -173,7 +173,7 @@ void Children::on_message(std::size_t index, control::Message& message) {
     if (child.broken_rules) return;
     const Permission allowed = permission(plan_[index], !is_worker(index), message.type());
     if (allowed == Permission::refused)
-        on_forbidden(index, "sent message " + std::to_string(message.header.type) + ", which is not for it to send");
+        on_forbidden(index, "sent message " + std::to_string(message.header.type) + ", which this child may not send");
     if (allowed != Permission::granted) return;
     switch (message.type()) {
         case control::Type::hello: return on_hello(index, message.body);
@@ -280,7 +280,7 @@ void Children::transfer_times(TakeOver& t) { t(not_hung_before_, real_time_); }
 Status Children::resume() {
     const std::size_t had = children_.size();
     if (had < plan_.admin() || had > plan_.size() || quarters_.size() != had || state_.size() != had)
-        return error("the state of the supervisor before is damaged");
+        return error("the state of the previous supervisor is damaged");
     state_.have_outlasting(plan_.admin());
     children_.resize(plan_.size());
     for (std::size_t i = 0; i < had; ++i) watch(i);

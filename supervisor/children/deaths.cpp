@@ -130,9 +130,9 @@ void Children::note_exit(std::size_t index, const Ended& ended, bool expected) {
         MOTET_LOG(error, "%s (pid %d) was %s. This can be an attack: check this host", plan_[index].program,
                   static_cast<int>(child.process.pid), event.text.c_str());
     } else if (ended.signalled && ended.code == SIGSYS)
-        event.text = child.last_exit = ended.text +
-                                       "; the kernel's log does not name it. Where auditd runs: ausearch -m SECCOMP -p " +
-                                       std::to_string(child.process.pid);
+        event.text = child.last_exit =
+            ended.text + "; the kernel's log does not name the call. Where auditd runs: ausearch -m SECCOMP -p " +
+            std::to_string(child.process.pid);
     if (!expected) event.recorder = child.page.recorder();
     logging::note(std::move(event));
 }

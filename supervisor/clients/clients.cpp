@@ -409,7 +409,7 @@ Status Clients::resume(const RuntimeDir& runtime) {
         stores_.emplace_back();
     }
     if (stores_.size() != children_.plan().size() || listening_.size() != stores_.size())
-        return error("the state of the supervisor before is damaged");
+        return error("the state of the previous supervisor is damaged");
     access_.configure(node_.snapshot());
     for (std::size_t i = 0; i < listening_.size(); ++i)
         if (children_.plan()[i].socket != nullptr)

@@ -47,7 +47,7 @@ Result<UniqueFd> listen_for_metrics(RuntimeDir& runtime, const std::string& wher
     const int yes = 1;
     if (!fd || setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0 || ::listen(fd.get(), kListenQueue) != 0)
-        return error("metrics.listen: %s: %s. Choose another port, or stop who listens there.", where.c_str(), std::strerror(errno));
+        return error("metrics.listen: %s: %s. Choose another port, or stop the program that listens there.", where.c_str(), std::strerror(errno));
     return fd;
 }
 

@@ -142,7 +142,7 @@ void Reloads::on_ready(const loop::Ready& ready) {
 
 void Reloads::on_time() {
     if (run_ && node_.now >= run_->deadline()) run_->give_up();
-    if (node_.now >= taking_due_) on_taken({taking_, 0}, "membership has not confirmed it within 5 s");
+    if (node_.now >= taking_due_) on_taken({taking_, 0}, "membership has not confirmed the change within 5 s");
 }
 
 void Reloads::finish(const Task& task, Reading reading) {
@@ -219,7 +219,7 @@ void Reloads::switch_over(std::uint64_t number) {
     if (rekeyed && node_.key) last_changes_.push_back("the key is now " + fingerprint(node_.key));
     for (const std::string& change : last_changes_) MOTET_LOG(notice, "reload: %s", change.c_str());
     if (last_changes_.empty())
-        MOTET_LOG(notice, "%s: nothing that can change while the node runs has changed", node_.config_file.c_str());
+        MOTET_LOG(notice, "%s: no setting has changed that can change while the node runs", node_.config_file.c_str());
     if (!report.waiting.empty())
         MOTET_LOG(warning, "restart motet to use the new value of: %s", list_of(report.waiting).c_str());
     put_into_force_();

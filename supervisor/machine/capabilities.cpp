@@ -34,7 +34,8 @@ constexpr unsigned kCapabilitiesMax = 64;
 
 Status drop_unused_capabilities() {
     if (geteuid() != 0) return Done{};
-    if (capng_get_caps_process() != 0) return error("its capabilities cannot be read: %s", std::strerror(errno));
+    if (capng_get_caps_process() != 0)
+        return error("the supervisor's capabilities cannot be read: %s", std::strerror(errno));
     const bool bounds = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1;
     for (unsigned capability = 0; capability < kCapabilitiesMax; ++capability) {
         if (std::ranges::count(kUsed, capability) != 0) continue;
@@ -43,7 +44,7 @@ Status drop_unused_capabilities() {
             (void)capng_update(CAPNG_DROP, set, capability);
     }
     if ((bounds && capng_apply(CAPNG_SELECT_BOUNDS) != 0) || capng_apply(CAPNG_SELECT_CAPS) != 0)
-        return error("the capabilities that it does not use cannot be dropped: %s", std::strerror(errno));
+        return error("the supervisor's unused capabilities cannot be dropped: %s", std::strerror(errno));
     return Done{};
 }
 

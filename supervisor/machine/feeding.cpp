@@ -38,7 +38,7 @@ void Feeding::configure() {
     const auto real = static_cast<long long>(device_.timeout().ms() / 1000);
     MOTET_LOG(notice, "the watchdog %s is armed: without feeding it resets the machine after %lld s", device.c_str(), real);
     if (device_.stops_at_close())
-        MOTET_LOG(warning, "resources.watchdog_device: the driver of %s does not report \"magic close\", so it may stop when motet crashes. Load it with nowayout=1", device.c_str());
+        MOTET_LOG(warning, "resources.watchdog_device: the driver of %s does not report \"magic close\", so the watchdog may stop when motet crashes. Load the driver with nowayout=1", device.c_str());
     if (device_.timeout() != wished)
         MOTET_LOG(warning, "resources.watchdog_timeout: %s does not take %lld s and stays at %lld s", device.c_str(), static_cast<long long>(wished.ms() / 1000), real);
 }

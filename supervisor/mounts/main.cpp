@@ -93,7 +93,8 @@ std::string names(const Table& table) {
 
 std::string about_stale(const std::string& pid, const std::string& points) {
     return "process " + pid + " of Motet keeps " + points +
-           " mounted although this host has unmounted it, and would write to it when Motet stops. If it is GFS2 or OCFS2, "
+           " mounted although this host has unmounted it, and would write to it when Motet stops. If the file system is "
+           "GFS2 or OCFS2, "
            "or no other host has mounted it since, run nsenter -t " +
            pid +
            " -m umount MOUNTPOINT. Otherwise put this node in standby, power it off without a shutdown, and check the file "

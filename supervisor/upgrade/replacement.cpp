@@ -15,7 +15,7 @@ constexpr Duration kProbeMax = seconds(5), kQuietMax = seconds(12);
 
 void Replacement::begin() {
     if (probe_.pidfd || able_) return;
-    if (node_.program.empty()) return refuse("the name of its program is not known; is /proc mounted?");
+    if (node_.program.empty()) return refuse("the path of the program motet is not known; is /proc mounted?");
     Result<Process> probe = spawn({.program = node_.program, .arguments = {"--can-take-over", TakeOver::needed()}});
     if (!probe) return refuse(probe.error().text);
     MOTET_LOG(notice, "asked to replace this supervisor by %s", node_.program.c_str());
@@ -36,7 +36,7 @@ void Replacement::on_ready() {
     due_ = able_ ? node_.now + kQuietMax : kNever;
     if (!able_)
         refuse(node_.program + " cannot take over (" + ended.text +
-               "): another format, or broken. Restart motet to use it.");
+               "): another format, or broken. Restart motet to use the new program.");
 }
 
 // A reload that outlasts the wait is taken along.

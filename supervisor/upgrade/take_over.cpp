@@ -82,7 +82,7 @@ Result<UniqueFd> TakeOver::save() const {
     UniqueFd file(ring::memory_file("motet-take-over", MFD_CLOEXEC));
     if (!file) return error("memfd_create: %s", std::strerror(errno));
     // What the next one would refuse must not get there: it could only end.
-    if (!ok_ || bytes_.size() + sizeof kMagic + sizeof kFormat > kBytesMax) return error("its state is larger than another supervisor takes");
+    if (!ok_ || bytes_.size() + sizeof kMagic + sizeof kFormat > kBytesMax) return error("the supervisor's state is too large to hand over");
     Bytes all(kMagic, kMagic + sizeof kMagic);
     const auto* format = reinterpret_cast<const std::uint8_t*>(&kFormat);
     all.insert(all.end(), format, format + sizeof kFormat);
@@ -98,12 +98,12 @@ Result<UniqueFd> TakeOver::save() const {
 Result<TakeOver> TakeOver::load(int fd) {
     struct stat st {};
     if (fstat(fd, &st) != 0 || st.st_size < static_cast<off_t>(sizeof kMagic + sizeof kFormat) || st.st_size > static_cast<off_t>(kBytesMax))
-        return error("the state of the supervisor before is not there");
+        return error("the state of the previous supervisor is not there");
     Bytes all(static_cast<std::size_t>(st.st_size));
-    if (pread(fd, all.data(), all.size(), 0) != st.st_size) return error("the state of the supervisor before cannot be read");
+    if (pread(fd, all.data(), all.size(), 0) != st.st_size) return error("the state of the previous supervisor cannot be read");
     std::uint64_t format = 0;
     std::memcpy(&format, all.data() + sizeof kMagic, sizeof format);
-    if (std::memcmp(all.data(), kMagic, sizeof kMagic) != 0 || format != kFormat) return error("the state of the supervisor before has another format");
+    if (std::memcmp(all.data(), kMagic, sizeof kMagic) != 0 || format != kFormat) return error("the state of the previous supervisor has another format");
     all.erase(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(sizeof kMagic + sizeof kFormat));
     return TakeOver(std::move(all));
 }

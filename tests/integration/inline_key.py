@@ -32,7 +32,7 @@ def knows(pid: int, secret: bytes) -> bool:
 def reload_changes_nothing(checks: Checks, node: Node, name: str) -> None:
     before = len(node.log())
     os.kill(node.daemon(), signal.SIGHUP)
-    said = node.wait_log("nothing that can change while the node runs has changed", 10, before)
+    said = node.wait_log("no setting has changed that can change while the node runs", 10, before)
     new = node.log()[before:]
     checks.that(f"{name}: a reload of the same file changes nothing", said and "totem.key" not in new, new[-500:])
 

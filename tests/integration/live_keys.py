@@ -28,7 +28,7 @@ def timers(checks, node):
     checks.that("the log tells who changed what", node.wait_log("changed by a client: totem.token: 1000 -> 5000", LOG_S), node.log()[-500:])
     for what, args, said in (("a value out of range", ("totem.consensus", "u32", "1"), "totem.consensus"),
                              ("a value that another key forbids", ("totem.join", "u32", "7000"), "less than totem.join"),
-                             ("a wrong type", ("totem.token", "str", "5000"), "its type"),
+                             ("a wrong type", ("totem.token", "str", "5000"), "another type"),
                              ("a word that is none", ("logging.debug", "str", "perhaps"), "logging.debug")):
         since, before = len(node.log()), get(node, args[0])
         p = tool(node, "-s", *args)

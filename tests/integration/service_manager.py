@@ -74,7 +74,7 @@ def what_comes_later(checks: Checks) -> None:
         checks.that("the log file is one warning", node.log().count(" warning motet-admin: logging.logfile") == 1, node.log())
         checks.that(
             "the port is one error that says what to do",
-            node.log().count("Choose another port, or stop who listens there") == 1,
+            node.log().count("Choose another port, or stop the program that listens there") == 1,
             node.log(),
         )
         os.mkdir(folder)

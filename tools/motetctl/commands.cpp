@@ -38,7 +38,7 @@ int complain(const std::string& why, int status) {
 }
 
 int refuse_words(const Invocation& invocation) {
-    return complain(invocation.words[0] + ": this command takes no words of its own; see motetctl --help", kUsage);
+    return complain(invocation.words[0] + ": this command takes no arguments; see motetctl --help", kUsage);
 }
 
 int show(const Invocation& invocation, const char* request, Printed (*view)(const Answer&, bool json)) {
@@ -176,11 +176,11 @@ std::string help() {
     }
     return out +
            "Options:\n"
-           "  --json              the same as JSON (schema: motetctl-json(5))\n"
-           "  --runtime-dir DIR   of the daemon (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR
+           "  --json              print JSON (schema: motetctl-json(5))\n"
+           "  --runtime-dir DIR   the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR
            ")\n"
            "  --timeout SECONDS   how long to wait for the daemon (default: 2.5)\n"
-           "  --version, --help   behind a command with options of its own, --help tells those\n"
+           "  --version, --help   after a command, --help lists the options of that command\n"
            "Exit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
 }
 

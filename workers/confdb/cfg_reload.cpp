@@ -17,7 +17,7 @@ void reply(ConnId conn, std::uint64_t request, Code code, Output& out) {
     out.reply(conn, request, {&piece, 1});
 }
 
-constexpr const char* kBusyThere = "another reload is under way there; repeat it when that has ended";
+constexpr const char* kBusyThere = "another reload is under way there; reload again when that reload has ended";
 constexpr std::string_view kNoReport = "motet has not reported whether the new configuration is in force";
 
 std::string number(std::uint64_t n) { return std::to_string(n); }
@@ -87,7 +87,7 @@ void Reload::on_ring(std::span<const NodeId> members, std::span<const NodeId> co
     }
     if (!question_) return;
     if (question_->stage == Stage::preparing && question_->agreed) {
-        out.say(Say::notice, "reload: the ring has changed before all nodes had answered; nothing is changed by it");
+        out.say(Say::notice, "reload: the ring has changed before all nodes had answered; the reload changes nothing");
         if (question_->rekeyed) return keep_key(out);
         const bool ours = question_->asker == self_ || concerned();
         out.operate(Operation::discard, question_->ticket, {});
@@ -166,7 +166,7 @@ void Reload::open_again(NodeId asker, std::uint64_t asked_number, Output& out) {
     q.same_links = 0xff;
     cancelled_ = false;
     start_clock();
-    out.say(Say::notice, "reload: node " + number(asker) + " asks those who have joined in the middle of a change of the key");
+    out.say(Say::notice, "reload: node " + number(asker) + " asks the nodes that have joined in the middle of a change of the key");
     if (q.applied_here) read(out);   // else as soon as it is
 }
 
@@ -213,7 +213,7 @@ void Reload::on_step(NodeId from, const ReloadMessage& message, Output& out) {
         return;
     case ReloadStep::applied:
         if (q.stage != Stage::applying) return;
-        if (!message.good) not_carried_out("node " + number(from) + " could not carry it out: " + std::string(message.text), out);
+        if (!message.good) not_carried_out("node " + number(from) + " could not carry out the reload: " + std::string(message.text), out);
         q.done.insert(from);
         return stage_done(out);
     case ReloadStep::switched: return;
@@ -265,7 +265,7 @@ std::string Reload::late() const {
 void Reload::on_late(Output& out) {
     Question& q = *question_;
     if (q.stage == Stage::preparing) return refuse("no answer in time from node " + late() + "; look for its motet-config or motet there", out);
-    not_carried_out("node " + late() + " has not reported that it has the new key. It is used without waiting any longer; restart motet there if that node leaves the ring", out);
+    not_carried_out("node " + late() + " has not reported that it has the new key. The new key is used without waiting any longer; restart motet there if that node leaves the ring", out);
     if (!q.applied_here) out.reload_ends(Code::failed_operation, kNoReport);
     if (!q.applied_here && q.stage == Stage::switching) out.operate(Operation::switch_key, q.ticket, {});
     q.applied_here = true;
@@ -292,13 +292,13 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
         // For the daemon the key of the decision is the present one.
         if (q.own.good && q.own.rekeyed && q.own.key_check != decided) {
             q.own.good = false;
-            q.own.text = "the key has changed once more before the last one was in use; reload again when it is";
+            q.own.text = "the key has changed once more before the last new key was in use; reload again when that key is in use";
         }
         q.own.rekeyed = true;
         q.own.key_check = decided;
     }
     if (const std::string why = why_not_to_repeat(); !why.empty()) {
-        out.say(Say::warning, "reload: it is not repeated any more, because " + why + "; reload again when the files agree");
+        out.say(Say::warning, "reload: the request is not repeated any more, because " + why + "; reload again when the files agree");
         repeats_ = 0;
         q.own = {};   // a vote without a text withdraws the question
     }
@@ -392,7 +392,7 @@ void Reload::repeat_later(const std::string& why, Output& out) {
     out.operate(Operation::discard, question_->ticket, {});
     close(out);
     if (repeats_ == kRepeatsAwaited && again)
-        out.say(Say::notice, "reload: it is repeated for an hour, and takes effect when every node has this config_version");
+        out.say(Say::notice, "reload: the request is repeated for an hour, and takes effect when every node has this config_version");
     if (repeats_ == kRepeatsMax) out.say(Say::error, "reload: given up after an hour: " + why);
     if (repeats_ >= kRepeatsAwaited) answer_all(Code::invalid_param, out);
     repeats_ = again ? repeats_ + 1 : 0;
@@ -408,7 +408,7 @@ void Reload::decide(Output& out) {
         return files_disagree() && !question_->rekeyed ? repeat_later(why, out) : refuse(why, out);
     for (const NodeId node : question_->members)
         if (std::find(question_->own.nodes.begin(), question_->own.nodes.end(), node) == question_->own.nodes.end())
-            return refuse("node " + number(node) + " is a member of the ring and not in the new nodelist; stop it first", out);
+            return refuse("node " + number(node) + " is a member of the ring and not in the new nodelist; stop that node first", out);
     for (const auto& [node, vote] : question_->votes) question_->rekeyed |= vote.rekeyed;
     commit(out);
 }
@@ -468,7 +468,7 @@ void Reload::on_applied(std::uint64_t ticket, bool good, std::string_view why, O
     Question& q = *question_;
     q.applied_here = true;
     out.reload_ends(good ? Code::ok : Code::invalid_param, why);
-    if (!good) out.say(Say::error, "reload: what was agreed could not be carried out here: " + std::string(why));
+    if (!good) out.say(Say::error, "reload: the agreed change could not be carried out here: " + std::string(why));
     if (q.stage == Stage::preparing) return read(out);
     if (q.stage == Stage::switching) return switch_here(out);
     if (q.agreed) return send(ReloadStep::applied, good, why, out);
@@ -595,7 +595,7 @@ void Reload::on_time(Instant now, Output& out) {
         cancelled_ = true;
         return;
     }
-    not_carried_out("decided, but node " + late() + " has not reported that it carried it out", out);
+    not_carried_out("decided, but node " + late() + " has not reported that it carried out the reload", out);
     if (!q.applied_here) out.reload_ends(Code::failed_operation, kNoReport);
     const bool rekeyed = q.rekeyed;
     const std::string failure = q.failure;

@@ -74,8 +74,8 @@ bool LiveKeys::permits(std::string_view flat, const Value* value) const {
         change.emplace(key, std::nullopt);
     } else {
         const std::string text = value->bytes.size() <= config::kValueMax ? text_of(*value) : std::string();
-        if (value->bytes.size() > config::kValueMax) return refused("it is longer than a value of the configuration can be");
-        if (typed(flat, text).type != value->type) return refused("its type is not that of the key; see motet.yaml(5) and cmap_keys(7)");
+        if (value->bytes.size() > config::kValueMax) return refused("the value is longer than a value of the configuration can be");
+        if (typed(flat, text).type != value->type) return refused("the value has another type than the key; see motet.yaml(5) and cmap_keys(7)");
         change.emplace(key, text);
     }
     if (value != nullptr && flat.starts_with(kSubsystems) && shared_.store.find(flat) == nullptr && has_many_subsystem_keys(shared_.store))

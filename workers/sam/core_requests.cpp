@@ -114,7 +114,7 @@ Core::App* Core::admit(const Client& client, const wire::Enrol& enrol, ConnId co
     const bool full = apps_.size() >= kAppsMax;
     if (full || !within_share(pools::kApplications, client.uid, [](const App&) { return std::size_t{1}; }, 1)) {
         const std::string bound = full ? std::to_string(kAppsMax) : "user " + std::to_string(client.uid) + "'s share of";
-        out.note(clean(enrol.name) + ": more than " + bound + " applications; this one is supervised by its parent alone");
+        out.note(clean(enrol.name) + ": more than " + bound + " applications; this application is supervised by its parent alone");
         return out.close(conn, Close::orderly), nullptr;
     }
     const AppId id = ++next_;

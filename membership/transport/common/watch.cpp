@@ -23,12 +23,12 @@ std::string errno_text(int why) {
 const char* remedy(int why) {
     switch (why) {
         case EPERM:
-        case EACCES: return "; a firewall on this node refuses it: allow UDP to the peer's port";
+        case EACCES: return "; a firewall on this node refuses the packets: allow UDP to the peer's port";
         case ENOBUFS: return "; the interface's queue is full: look at its speed and queue length";
         case ENETUNREACH:
         case EHOSTUNREACH:
-        case EADDRNOTAVAIL: return "; there is no way to it: look at the interface and its routes";
-        case EMSGSIZE: return "; the path takes smaller packets only; it is measured again";
+        case EADDRNOTAVAIL: return "; there is no route to the peer: look at the interface and its routes";
+        case EMSGSIZE: return "; the path takes smaller packets only; its MTU is measured again";
         default: return "";
     }
 }
@@ -57,7 +57,7 @@ LinkWatch::Cause LinkWatch::cause_now(const LinkSample& sample, Instant now) con
 std::string LinkWatch::describe(Cause cause, Instant now) const {
     const std::string peer = std::to_string(state_.peer);
     switch (cause) {
-        case Cause::never_up: return "nothing has been heard of node " + peer + " on it since the start";
+        case Cause::never_up: return "nothing has been heard of node " + peer + " on this link since the start";
         case Cause::answered: return "node " + peer + " answers";
         case Cause::silent: {
             const Duration silence = now - std::max(heard_, ponged_);
@@ -68,7 +68,7 @@ std::string LinkWatch::describe(Cause cause, Instant now) const {
         case Cause::one_way: return "we hear node " + peer + ", node " + peer + " does not hear us";
         case Cause::send_errors: return "sending fails: " + errno_text(state_.last_send_errno) + remedy(state_.last_send_errno);
         case Cause::unauthenticated:
-            return "packets from its address do not authenticate: its key, crypto_cipher or crypto_hash is not ours; compare them, or somebody forges packets";
+            return "packets from its address do not authenticate: its key, crypto_cipher or crypto_hash differs from this node's, or somebody forges packets; compare the two nodes' settings";
         case Cause::disabled: return "switched off";
     }
     return {};

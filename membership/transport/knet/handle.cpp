@@ -216,13 +216,13 @@ Status Handle::set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot)
     const int why = errno;
     explicit_bzero(&c, sizeof c);
     if (result == 0) return Done{};
-    return error("knet: %s with %s and %s cannot be set up: %s. Is the plug-in of crypto_model %s installed, and the algorithm known to it?",
+    return error("knet: %s with %s and %s cannot be set up: %s. Is the plug-in of crypto_model %s installed, and does the plug-in know the algorithm?",
                  crypto.model.c_str(), crypto.cipher.c_str(), crypto.hash.c_str(), result == -2 ? "refused by the library" : std::strerror(why),
                  crypto.model.c_str());
 }
 
 Status Handle::install(const Crypto& crypto, const Key& key) {
-    if (installed_ != 0 || installed_clear_) return error("another key is being switched to already; finish that first");
+    if (installed_ != 0 || installed_clear_) return error("a change of the key is under way already; finish that change first");
     if (!crypto.on()) {
         installed_clear_ = true;
         if (knet_handle_crypto_rx_clear_traffic(handle_, KNET_CRYPTO_RX_ALLOW_CLEAR_TRAFFIC) != 0) return failed("accepting clear traffic");
@@ -278,7 +278,7 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
     if (!to) return to.error();
     if (knet_link_set_config(handle_, id, n, KNET_TRANSPORT_UDP, &from->storage, &to->storage, KNET_LINK_FLAG_TRAFFICHIPRIO) == 0) return Done{};
     return error("cannot open link %u at %s port %u: %s; %s", n, self.addresses[n].c_str(), link.port, std::strerror(errno),
-                 errno == EADDRINUSE ? "another program, perhaps another node on this machine, has it"
+                 errno == EADDRINUSE ? "another program, perhaps another node on this machine, has the port"
                                      : "check the address, the port and the permissions");
 }
 

@@ -234,7 +234,7 @@ Status Knet::reconfigure(const Configs& all, int key) {
     if (!set) {
         (void)handle_.set_parameters(before);
         if (const Status back = handle_.set_nodes(before, &wanted); !back)
-            MOTET_LOG(error, "knet: the links cannot be put back to what they were: %s", back.error().text.c_str());
+            MOTET_LOG(error, "knet: the earlier settings of the links cannot be restored: %s", back.error().text.c_str());
         if (rekey) (void)forget_old_key();
         return set;
     }
@@ -387,7 +387,7 @@ void Knet::doubt(NodeId peer, Instant now) {
     if (config_.mode == KnetConfig::Mode::active || std::ranges::count(links_, peer, &LinkState::peer) < 2) return;
     Way& way = ways_[peer];
     if (way.detour.doubt(now))
-        MOTET_LOG(warning, "packets to or from node %u get lost again and again, so all links to it are used for %lld s. \"motetctl links\" shows which one loses them",
+        MOTET_LOG(warning, "packets to or from node %u get lost again and again, so all links to that node are used for %lld s. \"motetctl links\" shows which link loses packets",
                   peer, static_cast<long long>(way.detour.lasts().ms() / 1000));
     if (!std::exchange(way.all_links, true)) handle_.set_mode(peer, KnetConfig::Mode::active);
 }
@@ -412,8 +412,8 @@ void Knet::search_paths(Instant now) {
     // It counts only when the running measurement has ended, which on such a path takes hours.
     handle_.restart_path_measurement(config_);
     if (paths_.limit() != 0)
-        MOTET_LOG(warning, "a path drops large packets without a word, or many of all sizes; packets of %u bytes are used for a while. "
-                  "Set the MTU of the interface, or totem.knet_mtu, to what the path takes", paths_.limit());
+        MOTET_LOG(warning, "a path drops large packets and sends no ICMP error, or loses many packets of all sizes; packets of %u bytes are used for a while. "
+                  "Set the MTU of the interface, or totem.knet_mtu, to the MTU of the path", paths_.limit());
 }
 
 // After a measurement has failed libknet uses a link only when the next one has succeeded. Where packets get lost that takes
@@ -426,7 +426,7 @@ void Knet::renew_unused_links(Instant now) {
     if (now - unused_since_ < kUnusedMax * 2) return handle_.restart_path_measurement(config_);
     unused_since_ = kNever;
     for (std::size_t i = 0; i < links_.size(); ++i)
-        if (unused(links_[i])) renew_link(i, "libknet has failed to measure its path", now);
+        if (unused(links_[i])) renew_link(i, "libknet has failed to measure the MTU of the link", now);
 }
 
 void Knet::renew_stale_links(Instant now) {

@@ -223,7 +223,7 @@ void Link::on_event(const Event& event, Instant now) {
         case Event::Kind::join_failed:
             if (!std::exchange(join_said_, true))
                 MOTET_LOG(notice, "link %u: the fabric offers no multicast group (%d): %s", config_.number, event.status,
-                          config_.multicast == Multicast::required ? "nothing can be sent to all until it does; rdma_multicast: auto would send to each node"
+                          config_.multicast == Multicast::required ? "nothing can be sent to all nodes until the group exists; rdma_multicast: auto would send to each node"
                                                                    : "frames are sent to each node");
             fabric_->leave();
             lose_group();
@@ -333,7 +333,7 @@ void Link::end_session_in_time(Instant now) {
 void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
     const bool ahead = receipt.incarnation == incarnation_ && receipt.frames > sealer_->counter(config_.number);
     if (!ahead && receipt.incarnation <= std::max(incarnation_, outrun_by_)) return;
-    MOTET_LOG(warning, "link %u: node %u has had datagrams of this node that it has not sent yet: was this machine restored from a snapshot? It goes on under new keys",
+    MOTET_LOG(warning, "link %u: node %u confirms more datagrams than this node has sent: was this machine restored from a snapshot? This node goes on under new keys",
               config_.number, peer.id);
     outrun_by_ = std::max(outrun_by_, receipt.incarnation);
     // Other peers may have had some more, and a key without salt stays the same: begin far behind all of it.

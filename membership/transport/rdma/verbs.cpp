@@ -158,7 +158,7 @@ Result<Opened> Verbs::open_all() {
     service.set_port(config_.port);
     if (rdma_create_id(channel_, &listener_, nullptr, RDMA_PS_UDP) != 0) return failed("connection manager");
     if (rdma_bind_addr(listener_, reinterpret_cast<sockaddr*>(&service.storage)) != 0 || rdma_listen(listener_, kListenBacklog) != 0)
-        return error("%s: port %u of the connection manager: %s; another program, perhaps another node on this machine, has it",
+        return error("%s: port %u of the connection manager: %s; another program, perhaps another node on this machine, has the port",
                      config_.address.c_str(), config_.port, std::strerror(errno));
     set_nonblocking(main_->verbs->async_fd);
     descriptors_ = {channel_->fd, completions_->fd, main_->verbs->async_fd};

@@ -46,7 +46,7 @@ Result<UniqueFd> open_socket(const Address& bind_to, std::uint8_t dscp, const ch
     if (::bind(s.get(), bind_to.get(), bind_to.length) != 0) {
         const int why = errno;
         const unsigned port = ntohs(reinterpret_cast<const sockaddr_in&>(bind_to.storage).sin_port);
-        const char* remedy = why == EADDRINUSE      ? "another program, perhaps another node on this machine, has it"
+        const char* remedy = why == EADDRINUSE      ? "another program, perhaps another node on this machine, has the port"
                              : why == EADDRNOTAVAIL ? "no interface of this machine has that address: check the node's ring0_addr"
                                                     : "check the address, the port and the permissions";
         return error("cannot bind %s port %u for %s: %s; %s", bind_to.text().c_str(), port, purpose, std::strerror(why), remedy);

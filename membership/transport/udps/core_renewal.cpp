@@ -20,8 +20,8 @@ void Core::on_receipt(const Peer& peer, std::uint8_t link, ByteView bytes) {
     const bool ahead = receipt->frames > sealer_.counter(kFrames) || receipt->pings > sealer_.counter(link);
     if (receipt->incarnation == own && (!ahead || receipt->salt != salt_mark(sealer_.session()))) return;
     MOTET_LOG(warning,
-              "udps: node %u has had datagrams of this node that it has not sent yet: was this machine restored from a "
-              "snapshot? It goes on under new keys",
+              "udps: node %u confirms more datagrams than this node has sent: was this machine restored from a snapshot? "
+              "This node goes on under new keys",
               peer.id);
     renew(receipt->incarnation);
 }

@@ -58,7 +58,7 @@ Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp, bo
     }
     if (bound != 0) {
         const int why = errno;
-        const char* remedy = why == EADDRINUSE ? "another program, perhaps another node on this machine, has it"
+        const char* remedy = why == EADDRINUSE ? "another program, perhaps another node on this machine, has the port"
                                                : "check the address, the port and the permissions";
         return error("cannot open link %u at %s port %u: %s; %s", link, own.text().c_str(),
                      ntohs(reinterpret_cast<const sockaddr_in&>(own.storage).sin_port), std::strerror(why), remedy);

@@ -548,7 +548,7 @@ const std::vector<Broken>& broken_files() {
         {"no votes at all", true, nodes("  - nodeid: 1\n    ring0_addr: 192.0.2.1\n    quorum_votes: 0\n"), 7, "nodelist", "give quorum_votes"},
         {"not this machine", true, nodes("  - nodeid: 9\n    ring0_addr: 192.0.2.9\n"), 7, "is not in the nodelist", "choose a node with --node"},
         {"two nodes of this machine", true, nodes("  - nodeid: 1\n    ring0_addr: 127.0.0.1\n  - nodeid: 2\n    ring0_addr: 127.0.0.2\n"), 7, "several nodes", "choose one with --node"},
-        {"no group address", true, udp(""), 2, "totem.cluster_name", "write one, or a mcastaddr"},
+        {"no group address", true, udp(""), 2, "totem.cluster_name", "write a name, or a mcastaddr"},
         {"unicast as group", true, udp("  interface:\n    - mcastaddr: 192.0.2.200\n"), 6, "totem.interface.0.mcastaddr", "use one from 239.192.0.0"},
         {"word as group", true, udp("  interface:\n    - mcastaddr: everybody\n"), 6, "totem.interface.0.mcastaddr", "use one from 239.192.0.0"},
         {"group of another family", true, udp("  interface:\n    - mcastaddr: ff15::1\n"), 6, "totem.interface.0.mcastaddr", "change it or remove it"},

@@ -139,8 +139,8 @@ TEST(Editor, SectionsAndItemsComeAndGoWithTheirKeys) {
 
 TEST(Editor, WhatCannotBeDoneIsSaidWithoutTheValue) {
     const std::string conf = "totem {\n}\n", refusal =
-                                                 "motet.yaml: totem.key cannot be changed: the file would not say what is "
-                                                 "meant; change it by hand";
+                                                 "motet.yaml: totem.key cannot be changed: the edited file would not have "
+                                                 "the wanted settings; change the file by hand";
     for (const std::string& value :
          {std::string("a\ntoken: 1"), std::string("a {"), std::string(" a"), std::string(600, 'k')})
         EXPECT_EQ(with(conf, {{"totem.key", value}}), refusal);

@@ -30,9 +30,9 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     const std::string text = explain({here()});
     EXPECT_TRUE(has(text, "Ring 1.d has the members 1 2.")) << text;
     EXPECT_TRUE(has(text, "Node 3 fell silent: last heard 1043 ms before.")) << text;
-    EXPECT_TRUE(has(text, "What it has recorded is not known here")) << text;
+    EXPECT_TRUE(has(text, "That node's events are not known here")) << text;
     EXPECT_TRUE(has(text, "has been quorate since")) << text;
-    EXPECT_TRUE(has(text, "It followed the change of the ring above.")) << text;
+    EXPECT_TRUE(has(text, "The cause was the change of the ring above.")) << text;
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 
@@ -59,7 +59,7 @@ TEST(MotetctlWhy, FindsTheCauseOnTheNodeThatLeft) {
 TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
     const std::string text = explain({here(), {.node = 3, .place = "c", .events = {}, .silent = true}}, {{3, "gamma"}});
     EXPECT_TRUE(has(text, "Node 3 (gamma) fell silent")) << text;
-    EXPECT_TRUE(has(text, "It does not answer now.")) << text;
+    EXPECT_TRUE(has(text, "That node does not answer now.")) << text;
     History w = here();
     w.events[2] =
         event(500'000, "membership", "view", "1 left: 3 (last heard 3 ms before); a leave was announced 2 ms before");
@@ -90,7 +90,7 @@ TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
         .place = "c",
         .events = {event(599'000, "cpg", "exit", "exit code 0"), event(599'010, "motet", "stop", "stopped")}};
     const std::string known = explain({w, there});
-    EXPECT_TRUE(has(known, "  Node 3:\n    It recorded:\n")) << known;
+    EXPECT_TRUE(has(known, "  Node 3:\n    That node recorded:\n")) << known;
     EXPECT_FALSE(has(known, "exit code 0")) << known;
 }
 
@@ -108,7 +108,7 @@ TEST(MotetctlWhy, QuorumDatesFromItsChangeAndEndsWithTheRun) {
     EXPECT_FALSE(has(explain({w}), "repeated"));
     EXPECT_FALSE(has(explain({w}, {}, {.down = true}), "has been quorate"));
     w.events.push_back(event(700'000, "motet", "start", "motet 0.1.0 starts as node 1, configuration f"));
-    EXPECT_TRUE(has(explain({w}), "has NOT been quorate") && has(explain({w}), "It recorded no stop")) << explain({w});
+    EXPECT_TRUE(has(explain({w}), "has NOT been quorate") && has(explain({w}), "No stop was recorded")) << explain({w});
 }
 
 TEST(MotetctlWhy, AWarningOfAStartIsNoSignOfACrash) {

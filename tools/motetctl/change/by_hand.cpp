@@ -23,7 +23,7 @@ public:
             run(std::ranges::min(members), "systemctl reload motet");
         if (step.introduces) run(kHere, "motetctl witness key", "; give that line to motet-witness --add on the witness");
         if (!step.orders.empty() && !step.goal.watched.empty() && step.goal.without.empty())
-            run(step.goal.watched[0], "motetctl quorum", ", until it counts all votes");
+            run(step.goal.watched[0], "motetctl quorum", ", until the node counts all votes");
     }
 
     Words lines;
@@ -83,7 +83,7 @@ private:
             run(machine, order.for_now ? "systemctl stop corosync-qdevice" : "systemctl disable --now corosync-qdevice");
         else if (!order.flag)
             run(machine, order.units.engine ? "systemctl stop motet" : "systemctl stop pacemaker",
-                order.names.size() > 1 ? ", at the same moment as on the others, or the resources move" : "");
+                order.names.size() > 1 ? ", at the same moment as on the other nodes, or the resources move" : "");
     }
 
     void add(Index machine, const Order& order) {

@@ -24,28 +24,28 @@ constexpr int kUsage = 2;
 constexpr std::chrono::minutes kAnswerLimit{5};  // the nodes are locked meanwhile
 constexpr const char* kOptions =
     "  --dry-run         show the change and check it on every node, but change nothing\n"
-    "  --stop-members    also where members of the ring stop, and without a question\n"
-    "  --lose-quorum     also where it costs quorum, or could leave two quorate parts\n"
-    "  --overwrite       also where it replaces a newer file, edits, or a node's own settings\n"
-    "  --drop-resources  also where resources cannot move, or a new node has some of its own\n"
-    "  --allow-fencing   also where Pacemaker would fence a node, or could not\n"
-    "  --force           all of these\n"
-    "Other nodes are reached by ssh, as root or with sudo. Run it again if it was interrupted.\n";
+    "  --stop-members    allow a change that stops members of the ring, and do not ask first\n"
+    "  --lose-quorum     allow a change that costs quorum, or could leave two quorate parts\n"
+    "  --overwrite       allow a change that replaces a newer file, edits, or a node's own settings\n"
+    "  --drop-resources  allow a change that stops resources which cannot move, or drops a new node's resources\n"
+    "  --allow-fencing   allow a change that gets a node fenced or reset, or adds a node that nothing can fence\n"
+    "  --force           allow all five\n"
+    "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.\n";
 constexpr const char* kApplyHelp =
     "Usage: motetctl apply [OPTION]... [FILE]\n"
-    "Gives every node this node's configuration as it is on disk, or FILE, and its key, and puts them into force.\n"
-    "  --restart         also restart the nodes, where a setting needs that\n";
+    "Copies this node's configuration file, or FILE, and the cluster's key to every node, and puts both into force.\n"
+    "  --restart         also restart the nodes, if a setting needs a restart\n";
 constexpr const char* kNodeHelp =
     "Usage: motetctl node add [OPTION]... NODE...\n"
     "       motetctl node remove [OPTION]... NAME-or-ID...\n"
     "       motetctl node replace [OPTION]... NAME-or-ID [NODE]\n"
     "       motetctl node reset [OPTION]...\n"
     "  NODE              NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link.\n"
-    "                    Without it, replace sets up a new machine with the name and the addresses of the old one\n"
-    "reset takes this machine out of service without telling any other, so that it can join a cluster.\n";
+    "                    Without NODE, replace gives the new machine the name and the addresses of the old machine\n"
+    "reset takes this machine out of service without telling the other nodes, so that the machine can join a cluster.\n";
 constexpr const char* kKeyHelp =
     "Usage: motetctl key rotate [OPTION]...\n"
-    "Gives every node a new key, puts it into force, and deletes the earlier ones. No node leaves the ring.\n";
+    "Gives every node a new key, puts it into force, and deletes the earlier keys. No node leaves the ring.\n";
 constexpr const char* kWitnessHelp =
     "Usage: motetctl witness add [OPTION]... HOST\n"
     "       motetctl witness remove [OPTION]...\n"
@@ -53,7 +53,7 @@ constexpr const char* kWitnessHelp =
     "add gives the cluster the witness on HOST, in the place of two_node, a quorum device or another witness.\n"
     "key prints the line that motet-witness --add takes, for the witness in this node's file.\n"
     "  --prefer NODE     the node whose half goes on after a split (default: the lowest id)\n"
-    "  --port PORT       of the witness (default: 5402)\n";
+    "  --port PORT       the UDP port of the witness (default: 5402)\n";
 constexpr const char* kClusterHelp =
     "Usage: motetctl cluster status|start|stop|restart [OPTION]...\n"
     "Shows, starts or stops all nodes with their Pacemaker. restart goes node by node, and moves the resources first.\n";

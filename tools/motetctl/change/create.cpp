@@ -31,15 +31,15 @@ constexpr const char* kCreateHelp =
     "Usage: motetctl create [OPTION]... NODE...\n"
     "Writes motet.yaml and the cluster's key for a new cluster, and tells what to do next.\n"
     "  NODE                NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link\n"
-    "  --name NAME         of the cluster (default: motet)\n"
+    "  --name NAME         the name of the cluster (default: motet)\n"
     "  --transport NAME    udps, for Motet nodes (default), or knet, which Corosync nodes can join\n"
-    "  --directory DIR     write the files there, for a cluster that this machine is no node of (default: " MOTET_SYSCONFDIR
+    "  --directory DIR     write the files there, if this machine is not one of the nodes (default: " MOTET_SYSCONFDIR
     "/motet)\n"
     "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
     "  --witness HOST      a machine with motet-witness, which decides between the halves of a split\n"
     "  --dry-run           show what would be done\n"
-    "  --replace           when the files are there already; the old ones are kept as *.old\n"
-    "  --drop-resources    with --start: also where Pacemaker has resources; its CIB is put aside\n"
+    "  --replace           replace files that are there already, and keep the old files as *.old\n"
+    "  --drop-resources    with --start: take a machine whose Pacemaker has resources, and put its CIB aside\n"
     "Example: motetctl create --name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3\n";
 
 struct CreateOptions {
@@ -130,9 +130,10 @@ int create(const CreateOptions& options, const Invocation& invocation) {
     const auto own = std::find_if(cluster.nodes.begin(), cluster.nodes.end(),
                                   [&host](const config::NewNode& node) { return has_address(node, host); });
     if (own == cluster.nodes.end() && !elsewhere)
-        return complain(kFailed, "this machine (" + host.name +
-                                     ") has none of these addresses; run it on one of the nodes, or name a folder for the "
-                                     "files with --directory");
+        return complain(kFailed,
+                        "this machine (" + host.name +
+                            ") has none of these addresses; run this command on one of the nodes, or name a folder for the "
+                            "files with --directory");
 
     const std::string text = config::motet_yaml(cluster);
     if (options.start) return start(options, invocation, text);

@@ -50,7 +50,8 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
             {Risk::lose_quorum, "restarting the quorum device would cost quorum: " + rule.count(present, false)});
     else if (!missed.empty() && rule.is_quorum(missed, true))
         plan.dangers.push_back(
-            {Risk::lose_quorum, "the nodes that were not reached could be quorate by the old arbiter beside the others"});
+            {Risk::lose_quorum,
+             "the nodes that were not reached could be quorate by the old arbiter beside the other nodes"});
 }
 
 }  // namespace

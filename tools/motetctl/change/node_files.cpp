@@ -59,10 +59,11 @@ void NodeFiles::guard_origin(Plan& plan) const {
         (agree(course_[0].settings, as_seen_by(kHere, before_)) && source_of(survey_, request_).key_fingerprint == key))
         return;
     const std::string other = survey_[survey_.reference].called();
-    plan.dangers.push_back({Risk::overwrite,
-                            behind ? other + " has a newer file (config_version " + std::to_string(before_.version()) + ")"
-                                   : "this node is outside the quorate ring, whose settings or key it would replace",
-                            Advice{survey_.reference, {"apply"}}});
+    plan.dangers.push_back(
+        {Risk::overwrite,
+         behind ? other + " has a newer file (config_version " + std::to_string(before_.version()) + ")"
+                : "this node is outside the quorate ring, and the change would replace that ring's settings or key",
+         Advice{survey_.reference, {"apply"}}});
 }
 
 void NodeFiles::guard(Plan& plan) const {

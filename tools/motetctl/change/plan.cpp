@@ -258,7 +258,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     for (const Index machine : who.leaving)
         if (who.ids.contains(machine) && !among(who.joining, machine))
             plan_.refusal =
-                survey_[machine].called() + " would become another node; run the command on one that keeps its id";
+                survey_[machine].called() + " would become another node; run the command on a node that keeps its id";
     guard(wanted, who);
     count_votes(before, wanted, who, stage);
     guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
@@ -325,7 +325,8 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
             plan_.notes.push_back("Pacemaker is not installed on " + one.called() +
                                   "; install it, and run motetctl cluster start.");
         if (!managed && !creates_ && one.seen.pacemaker.active && among(cast.joining, machine))
-            plan_.notes.push_back("Pacemaker stays stopped on " + one.called() + ", as the cluster does not run it.");
+            plan_.notes.push_back("Pacemaker stays stopped on " + one.called() +
+                                  ", as the cluster does not run Pacemaker.");
     }
     const bool pair = wanted.settings.nodes().size() == 2 && wanted.settings.get("quorum.device.model").empty() &&
                       !has_witness(wanted.settings);
@@ -361,7 +362,7 @@ void Changes::restart(const Cast& cast) {
     if (keys.empty()) return;
     const bool apart = !go_one_by_one(nodes);
     if (apart && !cast.joining.empty()) {
-        plan_.refusal = "a new node would not meet the others before they have restarted for " + joined(keys) +
+        plan_.refusal = "a new node would not meet the other nodes before they have restarted for " + joined(keys) +
                         "; change one thing at a time";
         if (request_.action != Action::apply) plan_.advice.push_back({kHere, {"cluster", "restart"}});
     }
@@ -371,7 +372,7 @@ void Changes::restart(const Cast& cast) {
         Request restarting = request_;
         restarting.restart = true;
         plan_.dangers.push_back({Risk::stop_members,
-                                 "a node that restarts for " + joined(keys) + " would not meet the others",
+                                 "a node that restarts for " + joined(keys) + " would not meet the other nodes",
                                  Advice{kHere, restarting.with_options()}});
     }
     if (!request_.restart) return;
@@ -403,7 +404,7 @@ void Changes::clean_up() {
     if (!names.empty() && plan_.pacemaker)
         stage.steps.push_back(step_for({*plan_.pacemaker}, {.verb = Verb::forget, .names = names}, "Telling Pacemaker"));
     for (const std::string& name : plan_.pacemaker ? Words() : names)
-        plan_.notes.push_back("Pacemaker still knows " + name + "; when it runs: crm_node --force --remove " +
+        plan_.notes.push_back("Pacemaker still knows " + name + "; when Pacemaker runs: crm_node --force --remove " +
                               ctl::quoted(name));
 
     const bool rekeyed =
@@ -435,7 +436,8 @@ void Changes::plan() {
     }
     for (const std::string& word : request_.leaving)
         if (!before_.node_called(word))
-            plan_.notes.push_back(word + " was removed before. The last steps are repeated, in case that was interrupted.");
+            plan_.notes.push_back(word +
+                                  " was removed before. The last steps are repeated, in case the removal was interrupted.");
     if (!creates_) {
         present_ = survey_.ring();
         key_ = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
@@ -497,9 +499,10 @@ Plan plan_for(const Survey& survey, const Request& request) {
     if (std::ranges::any_of(survey.machines, [](const Machine& one) { return one.seen.proxmox; })) {
         plan.refusal = kUnderProxmox;
     } else if (!creates && request.action != Action::reset && survey.settings().nodes().empty()) {
-        plan.refusal = here.disk.path.empty()
-                           ? "this machine has no configuration; run it on a node of the cluster, or see motetctl create"
-                           : here.disk.fault;
+        plan.refusal =
+            here.disk.path.empty()
+                ? "this machine has no configuration; run this command on a node of the cluster, or see motetctl create"
+                : here.disk.fault;
     } else if (request.action == Action::reset || request.action >= Action::start) {
         plan_services(survey, request, plan);
     } else {

@@ -54,7 +54,7 @@ std::string danger_of(const QuorumStep& step) {
     const bool device = step.after.device == 0, held_back = step.before.waits_for_all && !step.ring.empty();
     if ((step.before != step.after || step.new_key) && !step.missed.empty() && step.before.needed != 0 && !held_back &&
         step.before.is_quorum(step.missed, device, true))
-        return "the nodes that were not reached could be quorate by their old file beside the others: " +
+        return "the nodes that were not reached could be quorate by their old file beside the other nodes: " +
                std::to_string(step.before.votes_of(step.missed, device)) + " votes, " +
                std::to_string(step.before.needed_at_start) + " needed";
     return {};

@@ -42,7 +42,7 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
         return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
     if (goal.quorate && !seen.quorate) return "it is not quorate";
     if (goal.device_votes && !seen.device_votes)
-        return has_witness(seen.loaded) ? "it gets no vote of the witness; does it reach that UDP port?"
+        return has_witness(seen.loaded) ? "the node gets no vote of the witness; does it reach the witness's UDP port?"
                                         : "its quorum device does not vote; see corosync-qdevice-tool -s there";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
         return "it is not well" + trouble;
@@ -122,7 +122,7 @@ Verdict Run::leave_to_hand() {
         return *refusal;
     }
     if (request_.dry_run) {
-        console_.say(List::notes, "Without --dry-run it writes the new files and prints steps that need no ssh.");
+        console_.say(List::notes, "Without --dry-run the command writes the new files and prints steps that need no ssh.");
         return end(Kind::refused, why);
     }
     Status good = plan_.witness ? introduce(*plan_.witness) : Done{};
@@ -381,7 +381,7 @@ Status Run::look_back() {
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
         if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))
-            errors.push_back(is.called() + ": something has started it again; see journalctl -u corosync");
+            errors.push_back(is.called() + ": something has started Motet again; see journalctl -u corosync");
     }
     return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }
@@ -403,13 +403,13 @@ Verdict Run::execute() {
         quiet_ = true;
         for (const Step& step : stage.undo)
             if (const Status back = take(step); !back)
-                return end(Kind::unfinished, good.error().text + "\nIt could not be taken back: " + back.error().text,
-                           again);
+                return end(Kind::unfinished,
+                           good.error().text + "\nThe change could not be taken back: " + back.error().text, again);
         for (const Step& step : stage.undo)
             for (const auto& [machine, order] : step.orders)
                 if (order.contents)
-                    console_.say(List::notes, "What was not in force on " + survey_[machine].called() + " is kept as " +
-                                                  survey_[machine].seen.disk.path + ".old.");
+                    console_.say(List::notes, "The file that was not in force on " + survey_[machine].called() +
+                                                  " is kept as " + survey_[machine].seen.disk.path + ".old.");
         if (&stage == plan_.stages.data() && mark(false, true)) return end(Kind::undone, good.error().text);
         return end(Kind::unfinished, good.error().text + "\nThe last step was taken back.", again);
     }
@@ -436,7 +436,7 @@ void Run::tell_rest() {
         const bool device = !seen.loaded.get("quorum.device.model").empty() && !seen.device_votes && !seen.qdevice.active;
         if (!seen.reached())
             console_.say(List::missed, "Not reached: " + one.called() + ": " + seen.problem +
-                                           (services ? "" : "\nWhen it can be reached, run motetctl apply."));
+                                           (services ? "" : "\nWhen the node can be reached, run motetctl apply."));
         else if (survey_[machine].stranger())
             console_.say(
                 List::missed,

@@ -122,7 +122,7 @@ bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& pla
         return !agree(own, ours);
     });
     if (odd.empty()) return false;
-    plan.refusal = "the file or key on " + survey.names(odd) + " is not what the cluster has";
+    plan.refusal = "the file or key on " + survey.names(odd) + " differs from the cluster's";
     const bool edited_here = std::ranges::count(odd, kHere) != 0 && (survey.is_member(kHere) || !reference.running) &&
                              survey.here().disk.settings && survey.here().disk.settings->version() >= ours.version();
     plan.advice.push_back({edited_here ? kHere : survey.reference, {"apply"}});
@@ -167,7 +167,7 @@ void plan_reset(const Survey& survey, Plan& plan) {
     const Seen& here = survey.here();
     if (here.ring.size() > 1)
         plan.dangers.push_back(
-            {Risk::stop_members, "this machine is in a ring with others, which is left by motetctl node remove"});
+            {Risk::stop_members, "this machine is in a ring with other nodes; take it out with motetctl node remove"});
     else if (!here.resources.empty() && here.pacemaker.active && here.quorate)
         plan.dangers.push_back({Risk::drop_resources, "Pacemaker runs here with the resources " + joined(here.resources)});
     else
@@ -176,7 +176,7 @@ void plan_reset(const Survey& survey, Plan& plan) {
     if (NodeIds others = here.ring; here.quorate && others.erase(here.id) != 0 && !others.empty()) {
         if (const ctl::QuorumRule rule = ctl::rule_of(here.loaded.snapshot()); !rule.is_quorum(others, here.device_votes))
             plan.dangers.push_back(
-                {Risk::lose_quorum, "the others would lose quorum: " + rule.count(others, here.device_votes)});
+                {Risk::lose_quorum, "the other nodes would lose quorum: " + rule.count(others, here.device_votes)});
     }
     plan.stages.push_back(
         {.steps = {
@@ -265,7 +265,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         if (survey.quorate())
             plan.dangers.push_back(
                 {Risk::stop_members,
-                 "a restarted node would not meet the others, so all nodes and their resources stop together"});
+                 "a restarted node would not meet the other nodes, so all nodes and their resources stop together"});
         if (const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.seen.reached(); });
             !absent.empty() && !managed.empty())
             plan.dangers.push_back(

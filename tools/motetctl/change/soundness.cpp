@@ -34,7 +34,7 @@ void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>
 
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected) {
     if (cluster.size() > 1 && node.unused())
-        return {{Kind::files, "it does not have the cluster's files; run motetctl apply"}};
+        return {{Kind::files, "the node does not have the cluster's files; run motetctl apply"}};
     std::vector<Flaw> out;
     add_of_units(node, expected, out);
     if (!node.running) return out;

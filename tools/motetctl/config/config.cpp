@@ -21,9 +21,9 @@ constexpr const char* kHelp =
     "Usage: motetctl config COMMAND\n"
     "  explain [KEY]...   what a key means, its range, default and when a change takes effect; a section: all its keys\n"
     "  check [FILE] [--node NAME-or-ID]\n"
-    "                     tell everything that is wrong with a file, and what this machine lacks to start with it;\n"
+    "                     tell everything that is wrong with a file, and what this machine lacks for a start;\n"
     "                     with --node for another node than this machine\n"
-    "  needs [FILE]       what puts the file into force here: exit status 0 nothing, 10 a reload, 11 a restart; 1 it has a fault\n"
+    "  needs [FILE]       what the file needs on this node: exit status 0 nothing, 10 a reload, 11 a restart, 1 a correction\n"
     "  convert FILE       print corosync.conf as motet.yaml, or motet.yaml as corosync.conf\n"
     "  default            a commented file with every default\n";
 
@@ -35,7 +35,7 @@ int become_reader(std::vector<std::string> arguments) {
     for (std::string& argument : arguments) argv.push_back(argument.data());
     argv.push_back(nullptr);
     execv(program.c_str(), argv.data());
-    std::fprintf(stderr, "motetctl: %s: %s. Install all of Motet, or point MOTET_LIBEXECDIR at it.\n", program.c_str(), std::strerror(errno));
+    std::fprintf(stderr, "motetctl: %s: %s. Install all of Motet, or point MOTET_LIBEXECDIR at the directory of that program.\n", program.c_str(), std::strerror(errno));
     return kNothing;
 }
 

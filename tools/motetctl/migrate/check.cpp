@@ -21,8 +21,10 @@ namespace {
 constexpr std::chrono::seconds kLookLimit{80};
 constexpr const char* kMigrateHelp =
     "Usage: motetctl migrate --check\n"
-    "Looks at this node of Corosync: its file and key, the quorum without it, and what runs on Corosync's libraries.\n"
-    "Prints the steps that move it to Motet, and changes nothing. Exit status 0: it can be moved; 1: not yet.\n";
+    "Looks at this node of Corosync: its file and key, the quorum without this node, and what runs on Corosync's "
+    "libraries.\n"
+    "Prints the steps that move the node to Motet, and changes nothing. Exit status 0: the node can be moved; 1: not "
+    "yet.\n";
 
 bool has_client_library(const std::filesystem::path& process) {
     constexpr std::array kLibraries{"/libcpg.so",    "/libcmap.so",       "/libcfg.so",
@@ -102,7 +104,7 @@ int run_migrate(const Invocation& invocation) {
     if (!given.has("check") || !given.operands.empty() || !given.refused.empty())
         return std::fputs(kMigrateHelp, stderr), 2;
     if (geteuid() != 0)
-        return std::fputs("motetctl: only root sees the key and all processes; run it as root\n", stderr), 1;
+        return std::fputs("motetctl: only root sees the key and all processes; run this command as root\n", stderr), 1;
     migrate::Steps steps;
     if (is_down(invocation.runtime_dir)) {
         const migrate::Machine machine = this_machine();

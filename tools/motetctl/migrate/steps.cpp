@@ -9,7 +9,7 @@ namespace {
 void judge_ring(const Machine& machine, Steps& out) {
     if (machine.version.find("version '3.1") == std::string::npos)
         out.obstacles.emplace_back(
-            "corosync -v does not show version 3.1, and others have other defaults; install 3.1 first");
+            "corosync -v does not show version 3.1, and other versions have other defaults; install 3.1 first");
     const Votes votes = machine.votes.value_or(Votes());
     const std::string shortfall = "without this node the others have " + std::to_string(votes.others) + " of the " +
                                   std::to_string(votes.needed) + " votes that quorum needs";
@@ -17,7 +17,8 @@ void judge_ring(const Machine& machine, Steps& out) {
         out.notes.emplace_back("this machine has no corosync.conf, so it is in no cluster");
     else if (!machine.runs)
         out.notes.emplace_back(
-            "Corosync does not run here, so what was stopped with it is not in the steps; start that too");
+            "Corosync does not run here, so the steps lack the services that were stopped with Corosync; start those "
+            "services too");
     else if (!machine.votes)
         out.notes.emplace_back("corosync-quorumtool shows no votes; make sure that the others can do without this node");
     else if (votes.nodes == 1 && votes.total >= votes.needed)
@@ -26,7 +27,7 @@ void judge_ring(const Machine& machine, Steps& out) {
         out.condition =
             shortfall + ", and the cluster has no more; first stop Pacemaker, or pve-ha-lrm and pve-ha-crm, on ALL nodes";
     else if (votes.others < votes.needed)
-        out.obstacles.push_back(shortfall + "; bring back the missing nodes, or the quorum device on all of them");
+        out.obstacles.push_back(shortfall + "; bring back the missing nodes, or the quorum device on all nodes");
 }
 
 // Those that are stopped by name, each with a blank before it. sbd refuses that, and follows Corosync.

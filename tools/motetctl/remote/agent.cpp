@@ -179,7 +179,8 @@ Status Agent::lock(const std::string& holder) {
                      "; this needs root, or a user whom sudo lets run motetctl without a password"};
     for (int tries = 0; flock(file.get(), LOCK_EX | LOCK_NB) != 0; poll(nullptr, 0, kLockPauseMs))
         if (const Result<std::string> other = read_file(path); ++tries == kLockTries)
-            return Error{"another change is under way (" + (other ? *other : "") + "); run this one when it has ended"};
+            return Error{"another change is under way (" + (other ? *other : "") +
+                         "); run this command when that change has ended"};
     if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), holder.data(), holder.size(), 0);
     lock_ = std::move(file);
     return Done{};
@@ -217,7 +218,7 @@ Status Agent::check(const Order& order, const Seen& seen) const {
 }
 
 Status Agent::write(const Order& order, const Seen& seen) {
-    if (text_ != known_text_) return Error{path_ + " has changed since it was looked at; is somebody editing it?"};
+    if (text_ != known_text_) return Error{path_ + " has changed since motetctl read it; is somebody editing the file?"};
     const Contents contents = order.contents.value_or(Contents());
     const Result<Prepared> files = prepare(seen.disk, contents, order.node);
     if (!files) return files.error();

@@ -127,7 +127,8 @@ Result<Prepared> prepare(const File& own, const change::Contents& contents, Node
         const Result<Edited> next = edits.empty() ? Edited{out.text, true} : edited(out.text, out.path, edits);
         if (!next) return next.error();
         if (next->text == out.text) return out;
-        if (round == kEditRounds) return Error{out.path + " does not say what was written into it; edit it by hand"};
+        if (round == kEditRounds)
+            return Error{out.path + " does not have the wanted settings after the edit; edit the file by hand"};
         out.text = next->text;
     }
 }

@@ -76,9 +76,10 @@ Status introduce_to_witness(const change::Contents& files) {
         if (const Outcome done = run_one(ssh, kSshLimit); done.status != 0) {
             if (const Status written = write_secret(path, *line); !written) return written.error();
             return Error{"the witness " + where.host + " does not answer on UDP port " + std::to_string(where.port) +
-                         ", and ssh cannot give it its key: " + done.complaint() +
+                         ", and ssh cannot deliver the witness's key: " + done.complaint() +
                          "\nInstall the package motet-witness there, carry " + path +
-                         " to it, and run there:\n  motet-witness --add " + name + " && systemctl restart motet-witness"};
+                         " to that machine, and run there:\n  motet-witness --add " + name +
+                         " && systemctl restart motet-witness"};
         }
         heard = answers(files, kCallsAfter);
     }

@@ -24,7 +24,7 @@ constexpr const char* kKeys = "o overview  m members  s services  g groups  e ev
 constexpr const char* kHelp =
     "Usage: motetctl top [--once] [--interval SECONDS]\n"
     "A live view of this node and its cluster; the keys stand in its last line.\n"
-    "  --once       prints it once\n"
+    "  --once       prints the view once\n"
     "  --interval   seconds between two looks (default: 1)\n";
 
 volatile std::sig_atomic_t g_ended = 0;

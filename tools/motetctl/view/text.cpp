@@ -38,7 +38,7 @@ std::string member_lines(const Json& membership, const std::string& indent) {
 // Lines about what a reader of old pages must know.
 std::string silence(const char* name, const Json& child) {
     if (child.is_null() || flag_of(child, "responding", true)) return {};
-    return std::string(name) + " has not answered for " + duration(number_of(child, "age_ms")) + "; what is shown of it is that old\n";
+    return std::string(name) + " has not answered for " + duration(number_of(child, "age_ms")) + "; its values here are that old\n";
 }
 
 Printed as_json(Json body) {

@@ -92,12 +92,12 @@ std::string advice_text(const Measured& m, const Advice& a) {
         case Advice::Verdict::fits: out += "\nThis fits. Smallest safe token time: " + smallest + "\n"; break;
         case Advice::Verdict::long_:
             out += "\nLonger than this cluster needs. Smallest safe token time: " + smallest +
-                   "\n  With it the others stand still for about " + shown_ms(a.smallest_cut_off_ms) +
+                   "\n  With that time the other nodes stand still for about " + shown_ms(a.smallest_cut_off_ms) +
                    " when a node is cut off.\n";
             break;
     }
     if (a.verdict != Advice::Verdict::fits)
-        out += "  To change it: totem.token in the configuration, then motetctl apply.\n";
+        out += "  To change the time: totem.token in the configuration, then motetctl apply.\n";
     if (m.for_ms < kDay_ms) out += "  Measured for less than a day: backups and updates may bring longer waits.\n";
     return out;
 }

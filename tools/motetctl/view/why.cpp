@@ -91,12 +91,13 @@ std::string capital(std::string text) {
 
 std::string about_node(const std::vector<History>& all, std::int64_t node, std::int64_t time_ms) {
     const History* there = history_of(all, node);
-    if (there == nullptr) return "    What it has recorded is not known here; motetctl why --all asks it over ssh.\n";
+    if (there == nullptr) return "    That node's events are not known here; motetctl why --all fetches them over ssh.\n";
     if (there->silent)
-        return "    It does not answer now. When it runs again, motetctl why --all tells what it has recorded.\n";
+        return "    That node does not answer now. When it runs again, motetctl why --all shows its events.\n";
     const std::string recorded = causes(*there, time_ms);
-    if (!recorded.empty()) return "    It recorded:\n" + recorded;
-    return "    It recorded no start and no end of a process then: look at the network between the nodes, or whether the "
+    if (!recorded.empty()) return "    That node recorded:\n" + recorded;
+    return "    That node recorded no start and no end of a process then: look at the network between the nodes, or "
+           "whether the "
            "machine "
            "stood still.\n";
 }
@@ -175,7 +176,7 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                                      ? ""
                                      : causes(all.front(), number_of(all.front().events.back(), "time_ms"), kOwnBeforeMs);
         return "Motet does not run here, so this node has no quorum." +
-               (last.empty() ? "\n" : " At the end it recorded:\n" + last);
+               (last.empty() ? "\n" : " At the end Motet recorded:\n" + last);
     }
     const Json* decision = last_decision(all.front().events);
     const bool quorate = flag_of(present.quorum, "quorate", decision != nullptr && flag_of(*decision, "quorate", false));
@@ -191,8 +192,8 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                       ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
         ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
-        out += "  It followed the change of the ring above.\n";
-    return out + now + "  What would change it: motetctl quorum.\n";
+        out += "  The cause was the change of the ring above.\n";
+    return out + now + "  What would change the decision: motetctl quorum.\n";
 }
 
 // A time in which a node was not in this node's ring, or this node did not run or had no quorum.
@@ -223,7 +224,7 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
             const bool orderly = text_of(*last, "kind") == "stop";
             out.push_back({number_of(*last, "time_ms"), at, orderly ? "Motet was down here" : "Motet was down here at most",
                            orderly ? causes(here, number_of(*last, "time_ms") - kCauseAfterMs, 0)
-                                   : "    It recorded no stop: it was killed, or the machine went down.\n"});
+                                   : "    No stop was recorded: Motet was killed, or the machine went down.\n"});
         }
         if (kind != "log") last = &event;
         if (kind == "quorum" && flag_of(event, "quorate", false)) end(kQuorum, at);

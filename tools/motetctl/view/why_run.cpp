@@ -22,7 +22,7 @@ constexpr const char* kHelp =
     "Usage: motetctl why [--all] [--hours N] [FILE]...\n"
     "The last change of the ring and of quorum, and the last client that was disconnected, with their causes.\n"
     "Then who was away lately, for how long and why. It works while Motet is down.\n"
-    "  --hours  how far that goes back (default: 24)\n"
+    "  --hours  how far back to list absences (default: 24)\n"
     "  --all    asks the other nodes too, over ssh\n"
     "  FILE     what `motetctl --json events` printed on another node\n";
 

@@ -116,7 +116,7 @@ std::vector<std::string> Core::troubles() const {
         const Words words = explain(*file, present(members_), settings_.provider);
         out.push_back(words.why + "; quorum needs " + words.change);
     } else if (const FileRule* gone = comparison_.held_by_nobody()) {
-        out.push_back(name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with it, " +
+        out.push_back(name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with that file, " +
                       (settings_.provider == Provider::votequorum ? "run corosync-quorumtool -e " + std::to_string(votes_.expected_votes()) : "reload with a higher totem.config_version"));
     }
     if (settings_.witness && !witness_answers())
@@ -158,7 +158,7 @@ std::string Core::status_json() const {
     const Settings& s = votes_.settings();
     Words words = other_file != nullptr ? overruled : lapsed_ ? kLapsed : explain(votes_);
     if (s.witness && !quorate() && votes_.witness_votes() == 0 && votes_.total_votes() + 1 == votes_.quorum())
-        words.why += witness_answers() ? "; the witness gives no vote: the other half has it or may still have it, or was quorate later than this one" : "; the witness does not answer";
+        words.why += witness_answers() ? "; the witness gives no vote: the other half has or may still have the vote, or was quorate later than this half" : "; the witness does not answer";
     const bool others = quorate() && std::ranges::any_of(comparison_.binding(), [&](const FileRule& file) { return file.rule != comparison_.rule(); });
     json.field("why", words.why).field("change", words.change + (others ? ", or of fewer under another file that is binding" : ""));
     json.open("votes", '{').field("expected", votes_.expected_votes()).field("total", votes_.total_votes()).field("quorum", votes_.quorum());

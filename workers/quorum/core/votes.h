@@ -230,8 +230,8 @@ private:
     std::vector<NodeId> members_;
     std::vector<NodeId> settled_;     // members of the last ring whose votes were counted
     std::vector<NodeId> continuing_;  // those of them that came with this node all the way since
-    // The members of rings with newcomers that others may have counted since, although this node has not. A tie or lowered
-    // expected votes are then judged by another ring there.
+    // The members of each ring with newcomers for which this node has sent its votes, but has not finished the count. Other
+    // members may have finished that count, and would judge a tie or lowered expected votes by that ring.
     std::vector<NodeId> uncounted_;
     std::uint32_t quorum_ = 0, device_votes_ = 0;
     std::uint32_t floor_ = 0;      // expected votes as configured or set by hand: what wait_for_all waits for

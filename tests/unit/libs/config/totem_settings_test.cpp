@@ -207,7 +207,7 @@ TEST(TotemSettings, ARingCanMoveFromKnetToUdps) {
     EXPECT_TRUE(settings(s).next_udps);
     EXPECT_TRUE(settings(s).needs_key());
     s.set("totem.transport", "udpu");
-    EXPECT_EQ(failure(s), "totem.transport_next: only with transport knet, beside which the other one is spoken; remove it");
+    EXPECT_EQ(failure(s), "totem.transport_next: only with transport knet, beside which the node speaks this second transport; remove it");
 }
 
 TEST(TotemSettings, PacketsCanBeMarked) {

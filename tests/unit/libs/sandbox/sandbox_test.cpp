@@ -78,7 +78,7 @@ void expect_refused(Profile profile, const Attempts& attempts) {
         EXPECT_TRUE(exited(status, 0)) << name << ": wait status " << status;
         const std::string line(text, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
         if (can_name_refusals()) {
-            EXPECT_EQ(line, std::string("system call ") + name + " was refused: it is not in the list of this process, which goes on without it\n");
+            EXPECT_EQ(line, std::string("system call ") + name + " was refused: the call is not in the list of this process; the process goes on\n");
         }
     }
 }

@@ -51,7 +51,7 @@ TEST(CfgReload, AMemberMissingInTheNewNodelistStopsIt) {
     ring[1].request(1, Request::reload);
     ring.run();
     EXPECT_EQ(ring[1].code(1), Code::invalid_param);
-    EXPECT_TRUE(ring[2].said("node 3 is a member of the ring and not in the new nodelist; stop it first"));
+    EXPECT_TRUE(ring[2].said("node 3 is a member of the ring and not in the new nodelist; stop that node first"));
 }
 
 TEST(CfgReload, ANewKeyIsSentWithOnlyAfterAllHaveItAndTheOldForgottenAfterAllSendWithTheNew) {

@@ -66,7 +66,7 @@ TEST_F(ReloadRequest, FailsWhereAnotherNodeCannotCarryItOut) {
         ring.run();
         EXPECT_EQ(ring[1].code(rekeyed ? 2 : 1), Code::failed_operation);
     }
-    EXPECT_TRUE(ring[1].said("node 3 could not carry it out: the port is taken"));
+    EXPECT_TRUE(ring[1].said("node 3 could not carry out the reload: the port is taken"));
     EXPECT_FALSE(ring[1].said("in force on all nodes"));
 }
 
