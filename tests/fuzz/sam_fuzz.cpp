@@ -1,4 +1,5 @@
 // Applications under supervision: parents, standbys and administrators of several users, in any order. See engine_rig.h.
+#include "libs/metrics/value_reader.h"
 #include "tests/fuzz/engine_rig.h"
 #include "workers/sam/engine.h"
 
