@@ -44,6 +44,18 @@ logrotatedir = $(sysconfdir)/logrotate.d
 dist_logrotate_DATA = etc/packaging/logrotate/motet
 motetdatadir = $(datadir)/motet
 dist_motetdata_DATA = etc/packaging/one-node.yaml
+# The starter file names this page, and cannot change: it is recognised by its checksum.
+dist_doc_DATA += etc/packaging/installation.md
+
+# The manual keeps the layout of the source tree, so that its links work.
+manual = docs tests/sim/README.md
+manual_files = $$(cd $(srcdir) && find $(manual) -type f)
+install-data-local:
+	for file in $(manual_files); do \
+		$(MKDIR_P) "$(DESTDIR)$(docdir)/$${file%/*}" && $(INSTALL_DATA) "$(srcdir)/$$file" "$(DESTDIR)$(docdir)/$$file" || exit 1; \
+	done
+uninstall-local:
+	for file in $(manual_files); do rm -f "$(DESTDIR)$(docdir)/$$file"; done
 
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
 

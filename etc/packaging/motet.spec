@@ -71,11 +71,7 @@ tar --strip-components=1 -xf %{SOURCE0}
 %install
 %make_install noinst_PROGRAMS=
 rm -f %{buildroot}%{_libdir}/*.la
-mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d %{buildroot}%{documents}
-mkdir -p %{buildroot}%{documents}/docs
-cp -R docs/README.md docs/guide docs/reference docs/internals %{buildroot}%{documents}/docs
-# The starter file names this path, and it is recognised by its checksum.
-ln -s docs/guide/installation.md %{buildroot}%{documents}
+mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
 
 %pre
 # In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""The manual has no dead link or anchor, and only its page about upgrades speaks of commits and of other releases."""
+"""The manual has no dead link or anchor, also where it is installed, and only its page about upgrades speaks of commits and of
+other releases."""
+import posixpath
 import re
 import sys
 from collections.abc import Iterator
@@ -7,11 +9,15 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 UPGRADING = TOP / "docs/guide/upgrading.md"
+PACKAGING = TOP / "etc/packaging"
+DOCDIR = "usr/share/doc/motet/"
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 # Both digits and letters, or every long number would be one.
 HASH = re.compile(r"(?<![\w-])g?(?=[0-9a-f]*[0-9])(?=[0-9a-f]*[a-f])[0-9a-f]{7,40}(?![\w-])")
 RELEASE_ROW = re.compile(r"^\| [0-9.]+ \| [0-9a-f]+ \|$", re.M)
 RELATIVE = re.compile(r"\b(?:this|older)\s+releases?\b", re.I)
+
+Copy = dict[str, Path]  # the name of each file in a copy of the manual, and its source
 
 
 def prose(page: Path) -> str:
@@ -24,13 +30,47 @@ def anchors(page: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in re.findall(r"^#+ (.*)", prose(page), re.M)}
 
 
-def dead_links(page: Path) -> Iterator[str]:
-    """Relative links that lead nowhere."""
-    for link in LINK.findall(prose(page)):
-        name, _, anchor = link.partition("#")
-        target = page.parent / name if name else page
-        if "://" not in link and (not target.exists() or (anchor and anchor not in anchors(target))):
-            yield link
+def dead_links(files: Copy) -> Iterator[tuple[Path, str]]:
+    """Relative links that lead to no file or folder of this copy, or to no heading there."""
+    for path, page in files.items():
+        for link in LINK.findall(prose(page)) if path.endswith(".md") else ():
+            name, _, anchor = link.partition("#")
+            target = posixpath.normpath(posixpath.join(posixpath.dirname(path), name)) if name else path
+            if target in files:
+                found = not anchor or anchor in anchors(files[target])
+            else:
+                found = "://" in link or any(other.startswith(target + "/") for other in files)
+            if not found:
+                yield page, link
+
+
+def words_after(beginning: str, *files: Path) -> list[str]:
+    """The rest of each line that begins so."""
+    return [word for file in files for rest in re.findall(rf"^{beginning}(.*)", file.read_text(), re.M) for word in rest.split()]
+
+
+def installed() -> Copy:
+    """What `make install` puts into the folder of documents. The rpm has the same."""
+    makefiles = TOP / "GNUmakefile.am", PACKAGING / "module.mk"
+    files = {posixpath.basename(name): TOP / name for name in words_after(r"dist_doc_DATA \+?=", *makefiles)}
+    for name in words_after("manual =", *makefiles):
+        files |= {str(file.relative_to(TOP)): file for file in (TOP / name, *(TOP / name).rglob("*")) if file.is_file()}
+    return files
+
+
+def packaged() -> Copy:
+    """What Debian's package makes of that: it removes files, adds links, and compresses what has more than 4 KiB."""
+    rules = PACKAGING / "debian/rules"
+    removed = {word.removeprefix("debian/tmp/") for word in words_after(r"\trm ", rules)}
+    spared = [word.removeprefix("-X") for word in words_after(r"\tdh_compress ", rules)]
+    files = {}
+    for name, file in installed().items():
+        compressed = file.stat().st_size > 4096 and not any(part in DOCDIR + name for part in spared)
+        if DOCDIR + name not in removed:
+            files[name + (".gz" if compressed else "")] = file
+    links = [word.removeprefix(DOCDIR) for word in words_after("(?!#)", PACKAGING / "debian/motet.links")]
+    files["copyright"] = PACKAGING / "debian/copyright"
+    return files | {link: files[target] for target, link in zip(links[::2], links[1::2]) if target in files}
 
 
 def hashes(page: Path) -> list[str]:
@@ -42,8 +82,12 @@ def main() -> int:
     """A line for each rule."""
     pages = sorted([*TOP.glob("*.md"), *TOP.glob("docs/**/*.md")])
     everything = pages + sorted(TOP.glob("docs/man/*"))
+    in_tree = {str(file.relative_to(TOP)): file for file in installed().values() if file.parent != PACKAGING}
     found = {
-        "every relative link leads somewhere": [(page, link) for page in pages for link in dead_links(page)],
+        "every page is installed": [(page, "left out") for page in everything if page not in installed().values()],
+        "every relative link leads somewhere": list(dead_links(in_tree)),
+        "every link works after make install": list(dead_links(installed())),
+        "every link works in Debian's package": list(dead_links(packaged())),
         "only the table of releases names commits": [(page, word) for page in everything for word in hashes(page)],
         "only upgrading.md speaks of this or an older release": [
             (page, words) for page in everything if page != UPGRADING for words in RELATIVE.findall(page.read_text())
