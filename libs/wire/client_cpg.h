@@ -30,7 +30,7 @@ enum class Request : std::uint16_t {
     iteration_end = 10,  // u64 iteration; reply
     finalize = 11,    // empty; reply; then the worker closes
     multicast_sync = 12, // MulticastRequest + payload; reply (zero-copy sends)
-    position = 13,    // empty; reply: Reply + PositionReply
+    position = 13,    // empty; reply: Reply + PositionReply + AbandonedReply, which release 0.4 lacks
 };
 
 struct Name {
@@ -76,7 +76,12 @@ struct Reply {
 // A place in the total order, for fencing tokens.
 struct PositionReply {
     std::uint64_t ring_seq = 0;     // of the last ring that clients were told
-    std::uint64_t holders = 0;      // joins of groups under kLockHolders since then; the same on all its members
+    std::uint64_t holders = 0;      // joins of groups under kLockHolders since then; the same on all its members. A ring of
+                                    // one node does not count from 0
+};
+// Of the lock's queue that the connection has joined.
+struct AbandonedReply {
+    std::uint64_t age_ms = 0;       // for at least so long no member has gone without leaving, but with its node
 };
 struct MemberEntry {
     std::uint32_t nodeid = 0, pid = 0, reason = 0;

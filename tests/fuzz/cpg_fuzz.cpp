@@ -103,7 +103,7 @@ void peer(Rig& rig) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     Draw draw({data, size});
-    Rig rig([](worker::Host& host) { return std::make_unique<cpg::CpgEngine>(kSelf, host); },
+    Rig rig([](worker::Host& host) { return std::make_unique<cpg::CpgEngine>(kSelf, host, [] { return Instant{}; }); },
             {static_cast<std::uint32_t>(wire::Service::cpg)}, draw);
     rig.form_ring();
     while (draw.more()) {

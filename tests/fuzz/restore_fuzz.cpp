@@ -34,7 +34,7 @@ struct Service {
 Service make(std::uint8_t whose, worker::Host& host) {
     const worker::Settings settings{.self = kSelf, .incarnation = 1, .services = 0, .config = base_configuration()};
     switch (whose) {
-        case 0: return {std::make_unique<cpg::CpgEngine>(kSelf, host), {2}};
+        case 0: return {std::make_unique<cpg::CpgEngine>(kSelf, host, [] { return Instant{}; }), {2}};
         case 1: return {std::make_unique<quorum::QuorumEngine>(settings, host), {3, 5}};
         case 2: return {std::make_unique<sam::SamEngine>(settings, host, sam::Files{}), {}};
         default: return {std::make_unique<confdb::Engine>(settings, host), {0, 1}};

@@ -10,6 +10,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
+#include "libs/base/time.h"
 #include "libs/wire/client_cpg.h"
 #include "libs/wire/fencers.h"
 
@@ -32,6 +33,9 @@ public:
     // not from inside this call; nor may any other call of Output enter the core again.
     enum class Close { violation, orderly };
     virtual void close(ConnId conn, Close why) = 0;
+    // A member of a lock's queue has gone without leaving, so its command may still run. The caller has the clock.
+    virtual void lock_abandoned(std::string_view /*queue*/) {}
+    virtual Duration since_lock_abandoned(std::string_view /*queue*/) { return {}; }
 };
 
 struct Holdings {

@@ -137,6 +137,7 @@ void State::on_procleave(NodeId from, const wire::cpg::ProcChange& change, bool 
     }
     drop_member(*group, *member);
     const Reason reason = change.reason == static_cast<std::uint32_t>(Reason::leave) ? Reason::leave : Reason::process_down;
+    if (reason != Reason::leave && change.group.text().starts_with(client::kLockQueues)) out.lock_abandoned(change.group.text());
     const Change left{from, change.pid, reason};
     notify(*group, {}, {&left, 1}, out);
     if (own) own_leave(*group, change.pid);

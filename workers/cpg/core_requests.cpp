@@ -43,7 +43,8 @@ void State::on_request(ConnId id, Request type, std::uint64_t request, ByteView 
             if (!payload.empty()) break;
             const client::Reply ok{static_cast<std::uint32_t>(Code::ok)};
             const client::PositionReply position{announced_ring_.seq, lock_holders_};
-            const std::array<ByteView, 2> pieces{bytes_of(ok), bytes_of(position)};
+            const client::AbandonedReply abandoned{static_cast<std::uint64_t>(out.since_lock_abandoned(conn.group.text()).ms())};
+            const std::array<ByteView, 3> pieces{bytes_of(ok), bytes_of(position), bytes_of(abandoned)};
             return out.reply(id, request, pieces);
         }
         case Request::iteration_start: return on_iteration_start(id, conn, request, payload, out);

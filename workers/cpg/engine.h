@@ -1,5 +1,8 @@
 // The cpg core in the frame all workers share: every call of one side is one call of the other.
 #pragma once
+#include <array>
+
+#include "libs/loop/loop.h"
 #include "libs/wire/service.h"
 #include "libs/worker/engine.h"
 #include "workers/cpg/core.h"
@@ -8,7 +11,10 @@ namespace motet::cpg {
 
 class CpgEngine final : public worker::Engine, private Output {
 public:
-    CpgEngine(NodeId self, worker::Host& host) : host_(host), core_(self) {}
+    // Only the reply to a pure request depends on `clock`.
+    CpgEngine(NodeId self, worker::Host& host, Instant (*clock)() = loop::monotonic_now) : host_(host), core_(self), clock_(clock) {
+        abandoned_.fill(clock_());  // a predecessor's times are not known
+    }
 
     void on_sync_started() override { core_.on_sync_started(*this); }
     void on_init(const feed::Init& init) override;
@@ -45,9 +51,17 @@ private:
     }
     void event(ConnId conn, wire::cpg_client::Event type, std::span<const ByteView> pieces) override;
     void close(ConnId conn, Close why) override;
+    void lock_abandoned(std::string_view queue) override { abandoned(queue) = clock_(); }
+    Duration since_lock_abandoned(std::string_view queue) override { return clock_() - abandoned(queue); }
+    Instant& abandoned(std::string_view queue) { return abandoned_[std::hash<std::string_view>{}(queue) % kAbandonedSlots]; }
+
+    // Locks that share a slot wait for each other's killed contenders too, for a second at most.
+    static constexpr std::size_t kAbandonedSlots = 1024;
 
     worker::Host& host_;
     Core core_;
+    Instant (*clock_)();
+    std::array<Instant, kAbandonedSlots> abandoned_;
 };
 
 }  // namespace motet::cpg
