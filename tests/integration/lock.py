@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """motetctl lock runs commands one at a time with rising tokens, as flock(1) does on one machine, and ends a command whose lock may be
-lost before the next begins. lock_faults.py has the faults of the network and of whole nodes."""
+lost before the next begins. lock_faults.py has the faults of the network and of whole nodes, lock_holders.py stops and pairs."""
 
 import contextlib
 import json
@@ -11,7 +11,8 @@ import signal
 import time
 from pathlib import Path
 
-from harness import Checks, Cluster, Member, alive, binary, tree, wait_for
+from harness import TOP, Checks, Cluster, Member, alive, binary, tree, wait_for
+from harness.processes import name_of
 
 MEMBER, READER = 60001, 60002
 CONFIG = f"""quorum: {{provider: corosync_votequorum}}
@@ -157,9 +158,34 @@ def nothing_outlives():
     cluster.node(3).resume()
     cluster.wait_members(3, seconds=60)
 
-    holder = lock(1, BUSY.replace("sleep 60", "sleep 0.3"))
-    followed = ended(holder)[0] == 0 and ended(lock(2, "note follows; sleep 0.2"))[0] == 0
-    checks.that("what a command leaves behind ends with it", followed and noted()[-1][0] == "follows" and in_turn(), noted()[-5:])
+
+def left_running():
+    holder = holding(1, "(sleep 0.5; note late) & note ends; exit 3")
+    statuses = [ended(lock(2, "note follows")), ended(holder)]
+    finished = statuses == [(0, ""), (3, "")] and [word for word, _, _ in noted()[-3:]] == ["ends", "late", "follows"]
+    checks.that("what a command has started finishes under the lock", finished, (statuses, noted()[-3:]))
+
+    status, complaint = ended(lock(1, BUSY.replace("sleep 60", "sleep 0.3"), "--linger", 0.2))
+    followed = status == 0 and ended(lock(2, "note follows; sleep 0.2"))[0] == 0
+    checks.that("what outlasts --linger is killed", followed and noted()[-1][0] == "follows" and in_turn(), noted()[-5:])
+    checks.that("and named in one line", complaint.count("\n") == 1 and "sh (pid " in complaint, complaint)
+
+    def lingering(*options):
+        job = holding(3, "sleep 60 & note ends", "--linger", "forever", *options)
+        wait_for("the first process to end", lambda: [name_of(pid) for pid in tree(job.pid)[2:]] == ["sleep"], 30)
+        return job
+
+    holder = lingering()
+    checks.that("--linger forever keeps the lock", ended(lock(2, "note wrong", "--timeout", 0.3)) == (1, ""))
+    holder.terminate()
+    status, complaint = ended(holder)
+    checks.that("until motetctl is asked to end, which names the rest too", status == 0 and "sleep (pid " in complaint, complaint)
+    holder = lingering("--lease", 1)
+    cluster.node(3).pause()
+    status, complaint = ended(holder)
+    cluster.node(3).resume()
+    cluster.wait_members(3, seconds=60)
+    checks.that("a lock that is lost meanwhile is no success", status == 75 and "may have been lost" in complaint, (status, complaint))
 
 
 def beside_release_0_3():
@@ -189,14 +215,29 @@ def restarts():
     checks.that("tokens go on rising after a restart of all", ran and in_turn(), noted()[-3:])
 
 
+def raising_tokens():
+    """As the manual page says."""
+    seen = 5000 << 32 | 0xFFFFFFFF
+    page = Path(TOP, "docs/man/motetctl-lock.8").read_text().replace("\\(aq", "'").replace("\\-", "-")
+    line = next(line for line in page.splitlines() if "ringid_" in line)
+    cluster.node(3).stop()
+    ring_file = next(Path(cluster.dir).rglob("ringid_3"))
+    cluster.must(2, "sh", "-c", line.replace("TOKEN", str(seen)).replace("/var/lib/motet/ringid_NODEID", str(ring_file)))
+    cluster.node(3).start().wait_members(2)
+    ran = ended(lock(2, "note raised"))[0] == 0
+    checks.that("a number on one node's disk raises the tokens of all", ran and int(noted()[-1][2]) > seen, noted()[-1])
+
+
 with Cluster(3, extra=CONFIG) as cluster:
     notes = Path(cluster.write("notes", ""))
     notes.chmod(0o666)
     one_at_a_time()
     like_flock()
     nothing_outlives()
+    left_running()
     beside_release_0_3()
     if IS_ROOT:
         roles()
     restarts()
+    raising_tokens()
 checks.end()

@@ -3,6 +3,7 @@
 
 #include "tools/motetctl/lock/names.h"
 #include "tools/motetctl/lock/queue.h"
+#include "tools/motetctl/lock/rivals.h"
 
 namespace motet::ctl::lock {
 namespace {
@@ -11,11 +12,12 @@ constexpr Process kSelf{2, 20}, kEarlier{3, 30}, kLater{1, 10};
 constexpr Instant kNow = Instant{} + seconds(100);
 constexpr Lease kGood{.quorate = true, .ring = 8, .since = kNow - seconds(50), .until = kNow + seconds(6)};
 
-Queue joined_behind(std::vector<Process> members) {
+Queue joined_behind(std::vector<Process> members, Instant abandoned = {}) {
     members.push_back(kSelf);
     Queue queue(kSelf);
-    queue.on_view({members, {}, {{kSelf, true}}}, kNow);
+    queue.on_view({members, {}, {{kSelf, true}}});
     queue.on_ring(kGood.ring);
+    if (queue.needs_abandoned()) queue.on_abandoned(abandoned);
     return queue;
 }
 
@@ -27,29 +29,41 @@ TEST(LockQueue, NothingIsTakenBeforeTheOwnJoin) {
 
 TEST(LockQueue, OnlyEarlierMembersComeFirst) {
     Queue queue = joined_behind({kEarlier});
-    queue.on_view({{kLater, kSelf, kEarlier}, {}, {{kLater, true}}}, kNow);
+    queue.on_view({{kLater, kSelf, kEarlier}, {}, {{kLater, true}}});
     EXPECT_EQ(queue.turn(kGood, kNow), Turn::taken);
-    queue.on_view({{kLater, kSelf}, {{kEarlier, true}}, {}}, kNow);
+    queue.on_view({{kLater, kSelf}, {{kEarlier, true}}, {}});
+    queue.on_abandoned({});
     EXPECT_EQ(queue.turn(kGood, kNow), Turn::ours);
 }
 
 TEST(LockQueue, AnEarlierMemberThatVanishesGetsTimeToEndItsCommand) {
     Queue queue = joined_behind({kEarlier});
-    queue.on_view({{kSelf}, {{kEarlier, false}}, {}}, kNow);
+    EXPECT_FALSE(queue.needs_abandoned());
+    queue.on_view({{kSelf}, {{kEarlier, false}}, {}});
+    EXPECT_EQ(queue.turn(kGood, kNow + kGrace), Turn::settling);
+    ASSERT_TRUE(queue.needs_abandoned());
+    queue.on_abandoned(kNow);
     EXPECT_EQ(queue.turn(kGood, kNow + kEnding), Turn::settling);
     EXPECT_EQ(queue.turn(kGood, kNow + kGrace), Turn::ours);
 }
 
-TEST(LockQueue, ALaterMemberThatVanishesCostsNothing) {
+TEST(LockQueue, ANewcomerWaitsForAMemberThatVanishedBeforeItCame) {
+    const Queue queue = joined_behind({}, kNow - kEnding);
+    EXPECT_EQ(queue.turn(kGood, kNow), Turn::settling);
+    EXPECT_EQ(queue.turn(kGood, kNow - kEnding + kGrace), Turn::ours);
+}
+
+TEST(LockQueue, AMemberThatVanishesBehindTheFirstCostsNothing) {
     Queue queue = joined_behind({});
-    queue.on_view({{kLater, kSelf}, {}, {{kLater, true}}}, kNow);
-    queue.on_view({{kSelf}, {{kLater, false}}, {}}, kNow);
+    queue.on_view({{kLater, kSelf}, {}, {{kLater, true}}});
+    queue.on_view({{kSelf}, {{kLater, false}}, {}});
+    EXPECT_FALSE(queue.needs_abandoned());
     EXPECT_EQ(queue.turn(kGood, kNow), Turn::ours);
 }
 
 TEST(LockQueue, AMemberFromAnotherRingMayHoldTheLock) {
     Queue queue = joined_behind({});
-    queue.on_view({{kLater, kSelf}, {}, {{kLater, false}}}, kNow);
+    queue.on_view({{kLater, kSelf}, {}, {{kLater, false}}});
     EXPECT_EQ(queue.turn(kGood, kNow), Turn::join_anew);
 }
 
@@ -66,6 +80,35 @@ TEST(LockQueue, TheLeaseMustBeGood) {
     EXPECT_EQ(with([](Lease& lease) { lease.ring += 4; }), Turn::settling);
     EXPECT_EQ(with([](Lease& lease) { lease.since = kNow - kEnding; }), Turn::settling);
     EXPECT_EQ(with([](Lease& lease) { lease.until = kNow; }), Turn::settling);
+}
+
+Rivals meeting(Process self, const char* token, Process other) {
+    Rivals rivals(self, token);
+    rivals.on_view({{self, other}, {}, {{other, false}}});
+    return rivals;
+}
+
+TEST(LockRivals, OfTwoThatMeetExactlyTheLowerEnds) {
+    for (const auto& [lower, higher] : {std::pair{"41", "42"}, {"99", "100"}, {"7", "7"}}) {
+        Rivals loser = meeting(kSelf, lower, kEarlier), winner = meeting(kEarlier, higher, kSelf);
+        for (Rivals* each : {&loser, &winner}) {
+            EXPECT_TRUE(each->take_duty_to_tell());
+            EXPECT_FALSE(each->take_duty_to_tell());
+            EXPECT_FALSE(each->outranked());
+            each->on_token(kSelf, lower);
+            each->on_token(kEarlier, higher);
+        }
+        EXPECT_TRUE(loser.outranked()) << lower;
+        EXPECT_FALSE(winner.outranked()) << higher;
+    }
+}
+
+TEST(LockRivals, OneThatJoinsByItselfEndsNobody) {
+    Rivals rivals = meeting(kSelf, "5", kLater);
+    rivals.on_view({{kSelf}, {{kLater, false}}, {}});
+    rivals.on_view({{kLater, kSelf}, {}, {{kLater, true}}});
+    rivals.on_token(kLater, "6");
+    EXPECT_FALSE(rivals.outranked());
 }
 
 TEST(LockNames, LongOnesFitAGroupAndStayApart) {

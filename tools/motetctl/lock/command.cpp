@@ -22,8 +22,9 @@ constexpr const char* kHelp =
     "  -w, --timeout SECONDS     wait at most so long\n"
     "  -E, --conflict-exit-code STATUS  exit status if -n or -w fails because the lock is held (1)\n"
     "  --at-least SECONDS        keep the lock so long, also if the command ends sooner\n"
+    "  --linger SECONDS|forever  time for the processes that the command leaves running; then they are killed (10)\n"
     "  --lease SECONDS           end the command if the node does not answer for so long (20)\n"
-    "  --untraced                do not attach to the command, so that a debugger can\n"
+    "  --untraced                do not attach to the command, as debuggers and sanitizers need\n"
     "  --list                    show who holds and who waits\n"
     "Exit status: the command's; 75 if it was ended because the lock may be lost.\n";
 
@@ -108,10 +109,11 @@ int serve() {
     return 0;
 }
 
-bool read_number(const Arguments& given, const char* option, double least, double most, double& value) {
+bool read_number(const Arguments& given, const char* option, double least, double most, double& value,
+                 const char* or_else = "") {
     if (!given.has(option)) return true;
     if (std::istringstream in(given.value(option)); in >> value && in.eof() && value >= least && value <= most) return true;
-    std::fprintf(stderr, "motetctl: lock: --%s needs a number from %.0f to %.0f\n", option, least, most);
+    std::fprintf(stderr, "motetctl: lock: --%s needs a number from %.0f to %.0f%s\n", option, least, most, or_else);
     return false;
 }
 
@@ -124,6 +126,7 @@ int run(const Invocation& invocation) {
                                    {"timeout", true, 'w'},
                                    {"conflict-exit-code", true, 'E'},
                                    {"at-least", true},
+                                   {"linger", true},
                                    {"lease", true},
                                    {"untraced"},
                                    {"list"},
@@ -142,9 +145,12 @@ int run(const Invocation& invocation) {
     const bool named = words.size() >= 2 && !words[0].empty() && words[0].size() <= kNameMax;
     if (given.has("serve") || given.has("list") ? !words.empty() : !named) return std::fputs(kHelp, stderr), kUsage;
     constexpr double kDay = 86400, kYear = 365 * kDay;
-    double lease = 20, timeout = 0, at_least = 0, conflict = kFailed;
+    double lease = 20, timeout = 0, at_least = 0, linger = 10, conflict = kFailed;
+    const bool lingers_forever = given.value("linger") == "forever";
     if (!read_number(given, "lease", 1, kDay, lease) || !read_number(given, "timeout", 0, kYear, timeout) ||
-        !read_number(given, "at-least", 0, kYear, at_least) || !read_number(given, "conflict-exit-code", 0, 255, conflict))
+        !read_number(given, "at-least", 0, kYear, at_least) ||
+        !read_number(given, "conflict-exit-code", 0, 255, conflict) ||
+        (!lingers_forever && !read_number(given, "linger", 0, kYear, linger, ", or the word forever")))
         return kUsage;
 
     // The command is to reach the same node.
@@ -158,8 +164,12 @@ int run(const Invocation& invocation) {
     }
     if (given.has("timeout")) waiting.timeout = duration_of(timeout);
     if (given.has("nonblock")) waiting.timeout = Duration{};
-    const Job job{
-        words[0], {words.begin() + 1, words.end()}, duration_of(lease), duration_of(at_least), !given.has("untraced")};
+    const Job job{.name = words[0],
+                  .command = {words.begin() + 1, words.end()},
+                  .lease = duration_of(lease),
+                  .at_least = duration_of(at_least),
+                  .linger = lingers_forever ? std::nullopt : std::optional(duration_of(linger)),
+                  .trace = !given.has("untraced")};
     return wait_and_run(job, waiting, runtime_dir);
 }
 

@@ -49,6 +49,11 @@ cs_error_t Contender::look(Turn& turn, Instant limit) {
     cs_error_t result = quorum_link_.read(lost);
     if (result == CS_OK) result = quorum_link_.lease(lease_, limit);
     if (result == CS_OK) result = queue_link_.read(&*queue_);
+    if (result == CS_OK && queue_->needs_abandoned()) {
+        GroupLink::Position position;
+        result = queue_link_.position(position, limit);
+        queue_->on_abandoned(position.abandoned);
+    }
     if (result != CS_OK) return result;
     turn = queue_->turn(lease_, boot_time());
     older_process_.reset();
@@ -77,22 +82,20 @@ cs_error_t Contender::take(Turn& turn, Instant limit) {
     result = holder_link_.position(position, limit);
     if (result != CS_OK || position.ring != lease_.ring) return result;
     token_ = token_at(position);
+    rivals_.emplace(holder_link_.self(), token_);
     turn = Turn::ours;
     return CS_OK;
 }
 
-cs_error_t Contender::keep(bool renew, Instant limit) {
-    Lease renewed = lease_;
+cs_error_t Contender::keep() {
     bool lost = false;
-    cs_error_t result = renew ? quorum_link_.lease(renewed, limit) : CS_OK;
-    // Behind the answer: quorum that was lost and has come back is no renewal.
-    if (result == CS_OK) result = quorum_link_.read(lost);
+    cs_error_t result = quorum_link_.read(lost);
     if (result == CS_OK) result = queue_link_.read(nullptr);
-    if (result == CS_OK) result = holder_link_.read(nullptr);
+    if (result == CS_OK) result = holder_link_.read(nullptr, &*rivals_);
     if (result != CS_OK) return result;
-    if (lost || !renewed.quorate) return CS_ERR_NOT_EXIST;
-    lease_ = renewed;
-    return CS_OK;
+    if (lost || !lease_.quorate) return CS_ERR_NOT_EXIST;
+    if (rivals_->outranked()) return CS_ERR_EXIST;
+    return rivals_->take_duty_to_tell() ? holder_link_.send(token_) : CS_OK;
 }
 
 void Contender::leave() {

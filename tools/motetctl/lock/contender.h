@@ -19,8 +19,12 @@ public:
     // From Turn::ours on.
     const std::string& token() const { return token_; }
     Instant until() const { return lease_.until; }
-    // An error if the lock may be lost. With `renew` it asks for a later until(), and waits up to `limit`.
-    cs_error_t keep(bool renew, Instant limit);
+    // Asks for a later until(), which counts once keep() has succeeded behind it: quorum that was lost and has come back is
+    // no renewal. After CS_ERR_TIMEOUT the next call goes on waiting for the same answer.
+    cs_error_t renew(Instant limit) { return quorum_link_.lease(lease_, limit); }
+    // Does not wait. An error if the lock may be lost: CS_ERR_NOT_EXIST for lack of quorum, CS_ERR_EXIST for a holder with
+    // a higher token.
+    cs_error_t keep();
 
     // Without this the next in the queue waits for kGrace.
     void leave();
@@ -36,6 +40,7 @@ private:
     GroupLink queue_link_, holder_link_;
     QuorumLink quorum_link_;
     std::optional<Queue> queue_;
+    std::optional<Rivals> rivals_;  // from Turn::ours on
     bool queued_ = false;
     Lease lease_;
     std::optional<Process> older_process_;

@@ -15,6 +15,7 @@
 #include <map>
 #include <sstream>
 
+#include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
 
 namespace motet::ctl::lock {
@@ -22,9 +23,15 @@ namespace {
 
 constexpr int kCannotRun = 127, kSignalled = 128;
 
+struct Listed {
+    pid_t pid = 0;
+    std::string name;
+    bool zombie = false;
+};
+
 // By their parents. None if /proc belongs to another namespace, whose numbers mean other processes here.
-std::multimap<pid_t, pid_t> processes() {
-    std::multimap<pid_t, pid_t> children;
+std::multimap<pid_t, Listed> processes() {
+    std::multimap<pid_t, Listed> children;
     std::error_code ignored;
     if (std::filesystem::read_symlink("/proc/self", ignored) != std::to_string(getpid())) return children;
     for (std::filesystem::directory_iterator at("/proc", ignored), end; at != end; at.increment(ignored)) {
@@ -34,11 +41,28 @@ std::multimap<pid_t, pid_t> processes() {
         stat << std::ifstream(at->path() / "stat").rdbuf();
         const std::string text = stat.str();
         // The program's name ends at the last parenthesis; state and parent follow.
-        std::istringstream fields(text.substr(text.rfind(')') + 1));
+        const std::size_t name = text.find('(') + 1, name_end = text.rfind(')');
+        std::istringstream fields(text.substr(name_end + 1));
         char state = 0;
-        if (pid_t parent = 0; fields >> state >> parent) children.emplace(parent, pid);
+        if (pid_t parent = 0; fields >> state >> parent)
+            children.emplace(parent, Listed{pid, text.substr(name, name_end - name), state == 'Z'});
     }
     return children;
+}
+
+// Each before its children.
+std::vector<Listed> descendants() {
+    std::multimap<pid_t, Listed> children = processes();
+    std::vector<Listed> found;
+    for (std::vector<pid_t> parents{getpid()}; !parents.empty();) {
+        const pid_t parent = parents.back();
+        parents.pop_back();
+        while (const auto child = children.extract(parent)) {
+            found.push_back(child.mapped());
+            parents.push_back(child.mapped().pid);
+        }
+    }
+    return found;
 }
 
 // Without root a traced program would not get the rights of set-user-ID. A seccomp filter may kill for the attempt.
@@ -70,16 +94,19 @@ int shell_status(int wait_status) {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : kSignalled + WTERMSIG(wait_status);
 }
 
-void signal_descendants(int number) {
-    std::multimap<pid_t, pid_t> children = processes();
-    for (std::vector<pid_t> parents{getpid()}; !parents.empty();) {
-        const pid_t parent = parents.back();
-        parents.pop_back();
-        while (const auto child = children.extract(parent)) {
-            kill(child.mapped(), number);
-            parents.push_back(child.mapped());
-        }
+std::string name_descendants() {
+    constexpr std::size_t kNamedMax = 5;
+    std::string names;
+    std::size_t count = 0;
+    for (const Listed& each : descendants()) {
+        if (each.zombie || ++count > kNamedMax) continue;
+        names += (count > 1 ? ", " : "") + printable(each.name) + " (pid " + std::to_string(each.pid) + ")";
     }
+    return count > kNamedMax ? names + " and " + std::to_string(count - kNamedMax) + " more" : names;
+}
+
+void signal_descendants(int number) {
+    for (const Listed& each : descendants()) kill(each.pid, number);
 }
 
 void kill_descendants() {

@@ -13,6 +13,8 @@ namespace motet::ctl::lock {
 // As a shell gives it.
 int shell_status(int wait_status);
 
+// The first few that run, for a person: "tail (pid 7), sleep (pid 8)". Empty if there are none.
+std::string name_descendants();
 // To all descendants of this process.
 void signal_descendants(int number);
 // Returns when none is left.

@@ -16,7 +16,7 @@ namespace motet::ctl::lock {
 namespace {
 
 constexpr Duration kLook = milliseconds(10);
-// To the guard: end the command; release the lock as soon as the command has ended.
+// To the guard: end the command; release the lock soon after the command has ended.
 constexpr int kEnd = SIGUSR1, kRelease = SIGUSR2;
 
 int lost(const Job& job, const char* why) {
@@ -43,10 +43,16 @@ private:
     timer_t timer_{};
 };
 
+const char* why_lost(cs_error_t error) {
+    if (error == CS_ERR_NOT_EXIST) return "the node has no quorum";
+    if (error == CS_ERR_EXIST) return "the other side of a split has a holder with a higher token";
+    return error == CS_ERR_TIMEOUT ? "the node does not answer" : "the connection to the node has ended";
+}
+
 class Guard {
 public:
     Guard(Contender& contender, const Job& job, const Signals& signals)
-        : contender_(contender), job_(job), signals_(signals) {}
+        : contender_(contender), job_(job), signals_(signals), linger_(job.linger) {}
 
     int run() {
         if (timer_.create()) {
@@ -56,38 +62,53 @@ public:
         if (!command_) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
         setsid();
         release_at_ = boot_time() + job_.at_least;
-        for (bool running = true; running || boot_time() < release_at_; running = command_->reap()) step(running);
+        for (; running_ || boot_time() < release_at_; running_ = command_->reap()) step();
         timer_.set({});
         contender_.leave();
-        return why_lost_ != nullptr ? lost(job_, why_lost_) : command_->status().value_or(kFailed);
+        if (why_lost_ != nullptr) return lost(job_, why_lost_);
+        if (!cut_off_.empty())
+            std::fprintf(stderr,
+                         "motetctl: lock: %s: killed what the command had left running: %s. Let the command wait for its "
+                         "processes, or see --linger\n",
+                         printable(job_.name).c_str(), cut_off_.c_str());
+        return command_->status().value_or(kFailed);
     }
 
 private:
-    void step(bool running) {
-        if (running && (command_->status() || boot_time() >= kill_at_)) {  // what the command leaves behind goes too
-            command_->signal(SIGKILL);
-            kill_at_ = boot_time() + kLook;
+    void step() {
+        if (command_->status()) {
+            ended_at_ = std::min(ended_at_, boot_time());
+            if (linger_) kill_at_ = std::min(kill_at_, ended_at_ + *linger_);
         }
-        const Instant wake = std::min({running ? kill_at_ : release_at_, held_ ? renew_at_ : kNever});
+        const bool kills = running_ && boot_time() >= kill_at_;
+        if (kills) send(SIGKILL);
+        const Instant next = !running_ ? release_at_ : kills ? boot_time() + kLook : kill_at_;
         bool key = false;
-        const int signal = signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{}, wake, &key);
-        if (signal == kRelease) release_at_ = {};
+        const int signal = signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{},
+                                         std::min(next, held_ ? renew_at_ : kNever), &key);
+        if (signal == kRelease) hurry(job_.lease / 5);
         if (signal != 0 && signal != kRelease && signal != SIGTSTP && !key) end(job_.lease / 5);
         if (held_) keep();
     }
 
+    // An answer is awaited in short turns: while the quorum worker is slow, the other connections may end.
     void keep() {
         const Instant now = boot_time();
-        const bool renew = now >= renew_at_;
-        const cs_error_t result = contender_.keep(renew, until_);
-        if (result == CS_OK) return renew ? extend(now) : void();
+        cs_error_t result = CS_OK;
+        bool renewed = false;
+        if (now >= renew_at_) {
+            asked_ = std::min(asked_, now);
+            result = contender_.renew(std::min(until_, now + kLook));
+            renewed = result == CS_OK;
+            if (result == CS_ERR_TIMEOUT && boot_time() < until_) result = CS_OK;
+        }
+        if (result == CS_OK) result = contender_.keep();
+        if (result == CS_OK) return renewed ? extend(std::exchange(asked_, kNever)) : void();
         held_ = false;
-        if (!command_->status())
-            why_lost_ = result == CS_ERR_NOT_EXIST ? "the node has no quorum"
-                        : result == CS_ERR_TIMEOUT ? "the node does not answer"
-                                                   : "the connection to the node has ended";
+        if (running_) why_lost_ = why_lost(result);
         timer_.set(std::min(until_, boot_time()) + kEnding);
-        // No new ring follows when a user's rights are taken away, so the next holder may not wait.
+        hurry({});
+        // No new ring follows when a user's rights are taken away, so a newcomer of release 0.4 would not wait.
         end(result == CS_ERR_ACCESS ? Duration{} : kEnding - kEnding / 5);
     }
 
@@ -97,10 +118,22 @@ private:
         timer_.set(until_ + kEnding);
     }
 
+    // The lock is kept for at most so long after the command's first process.
+    void hurry(Duration linger) {
+        linger_ = std::min(linger_.value_or(linger), linger);
+        release_at_ = {};
+    }
+
     void end(Duration warning) {
-        if (kill_at_ == kNever) command_->signal(SIGTERM);
+        if (!std::exchange(warned_, true)) send(SIGTERM);
         kill_at_ = std::min(kill_at_, boot_time() + warning);
         release_at_ = {};
+    }
+
+    // Once the first process has ended, its status cannot tell that others were cut off.
+    void send(int signal) {
+        if (held_ && command_->status() && cut_off_.empty()) cut_off_ = name_descendants();
+        command_->signal(signal);
     }
 
     Contender& contender_;
@@ -108,9 +141,15 @@ private:
     const Signals& signals_;
     KillTimer timer_;
     std::optional<Command> command_;
-    Instant until_, renew_at_, release_at_, kill_at_ = kNever;
-    bool held_ = true;
-    const char* why_lost_ = nullptr;  // set only if the command still ran then
+    std::optional<Duration> linger_;
+    Instant until_, renew_at_, release_at_;
+    Instant asked_ = kNever;     // for the renewal that is awaited
+    Instant ended_at_ = kNever;  // of the first process
+    Instant kill_at_ = kNever;
+    bool running_ = true;  // some descendant is left
+    bool held_ = true, warned_ = false;
+    std::string cut_off_;
+    const char* why_lost_ = nullptr;  // set only if a descendant still ran then
 };
 
 }  // namespace

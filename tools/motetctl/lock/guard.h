@@ -32,8 +32,9 @@ private:
 struct Job {
     std::string name;
     std::vector<std::string> command;
-    Duration lease = seconds(20);  // how long one answer of the node counts at most
-    Duration at_least;             // for which the lock is kept
+    Duration lease = seconds(20);    // how long one answer of the node counts at most
+    Duration at_least;               // for which the lock is kept
+    std::optional<Duration> linger;  // for what the command's first process leaves running; nothing: no limit
     bool trace = true;
 };
 

@@ -22,6 +22,10 @@ int milliseconds_until(Instant limit) {
     return static_cast<int>(std::clamp<std::int64_t>((limit - boot_time()).ms() + 1, 1, INT32_MAX));
 }
 
+cs_error_t error_of(ipc::Outcome outcome) {
+    return outcome == ipc::Outcome::try_again ? CS_ERR_TIMEOUT : static_cast<cs_error_t>(outcome);
+}
+
 // Takes a value from the front.
 template <class T>
 bool take(ByteView& bytes, T& out) {
@@ -73,13 +77,20 @@ cs_error_t Link::connect(const char* service, Instant limit) {
 }
 
 cs_error_t Link::ask(std::uint16_t type, ByteView payload, Bytes& reply, Instant limit) {
-    ipc::Outcome outcome = link_->post(type, static_cast<std::uint32_t>(payload.size()),
-                                       [payload](std::uint8_t* to) { std::ranges::copy(payload, to); });
+    const cs_error_t result = post(type, payload);
+    return result == CS_OK ? collect(reply, limit) : result;
+}
+
+cs_error_t Link::post(std::uint16_t type, ByteView payload) {
+    return error_of(link_->post(type, static_cast<std::uint32_t>(payload.size()),
+                                [payload](std::uint8_t* to) { std::ranges::copy(payload, to); }));
+}
+
+cs_error_t Link::collect(Bytes& reply, Instant limit) {
     std::size_t got = 0;
     reply.resize(kReplyMax);
-    if (outcome == ipc::Outcome::ok) outcome = link_->collect(milliseconds_until(limit), reply, got);
-    if (outcome != ipc::Outcome::ok)
-        return outcome == ipc::Outcome::try_again ? CS_ERR_TIMEOUT : static_cast<cs_error_t>(outcome);
+    if (const cs_error_t result = error_of(link_->collect(milliseconds_until(limit), reply, got)); result != CS_OK)
+        return result;
     ByteView rest(reply.data(), got);
     cpg::Reply head;  // the same for both services
     if (!take(rest, head) || head.error < CS_OK || head.error > CS_ERR_SECURITY) return CS_ERR_LIBRARY;
@@ -120,13 +131,27 @@ cs_error_t GroupLink::leave(Instant limit) {
     return ask(cpg::Request::leave, cpg::LeaveRequest{self_.pid, name_of(group_)}, reply, limit);
 }
 
-cs_error_t GroupLink::read(Queue* queue) {
+cs_error_t GroupLink::send(std::string_view text) {
+    Bytes request;
+    Writer to(request);
+    to.u32(0);  // MulticastRequest
+    to.u32(static_cast<std::uint32_t>(text.size()));
+    to.bytes(as_bytes(text));
+    return post(static_cast<std::uint16_t>(cpg::Request::multicast), request);
+}
+
+cs_error_t GroupLink::read(Queue* queue, Rivals* rivals) {
     return drain([&](std::uint16_t type, ByteView event) {
         if (static_cast<cpg::Event>(type) == cpg::Event::confchg) {
             View view;
             if (!read_view(event, view)) return false;
             joined_ = true;
-            if (queue != nullptr) queue->on_view(view, boot_time());
+            if (queue != nullptr) queue->on_view(view);
+            if (rivals != nullptr) rivals->on_view(view);
+        } else if (static_cast<cpg::Event>(type) == cpg::Event::deliver) {
+            cpg::DeliverEvent message;
+            if (!take(event, message)) return false;
+            if (rivals != nullptr) rivals->on_token({message.nodeid, message.pid}, as_text(event));
         } else if (static_cast<cpg::Event>(type) == cpg::Event::totem_confchg) {
             cpg::TotemEvent ring;
             if (!take(event, ring)) return false;
@@ -139,10 +164,14 @@ cs_error_t GroupLink::read(Queue* queue) {
 cs_error_t GroupLink::position(Position& out, Instant limit) {
     Bytes reply;
     cpg::PositionReply said;
-    cs_error_t result = ask(static_cast<std::uint16_t>(cpg::Request::position), ByteView{}, reply, limit);
-    result = front(result, reply, said);
-    out = {said.ring_seq, said.holders};
-    return result;
+    cpg::AbandonedReply abandoned;
+    const cs_error_t result = ask(static_cast<std::uint16_t>(cpg::Request::position), ByteView{}, reply, limit);
+    ByteView rest = reply;
+    if (result != CS_OK || !take(rest, said)) return result != CS_OK ? result : CS_ERR_LIBRARY;
+    (void)take(rest, abandoned);  // where a worker of release 0.4 does not tell, it may have been just now
+    const auto age_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(abandoned.age_ms, INT32_MAX));
+    out = {said.ring_seq, said.holders, boot_time() - milliseconds(age_ms)};
+    return CS_OK;
 }
 
 cs_error_t GroupLink::members(const std::string& group, std::vector<Process>& out, Instant limit) {
@@ -184,15 +213,18 @@ cs_error_t QuorumLink::open(Instant limit) {
 cs_error_t QuorumLink::lease(Lease& out, Instant limit) {
     Bytes reply;
     quorum::LeaseReply said;
-    const Instant asked = boot_time();
-    cs_error_t result = ask(static_cast<std::uint16_t>(quorum::Request::lease), ByteView{}, reply, limit);
-    result = front(result, reply, said);
+    const Instant asked = asked_.value_or(boot_time());
+    cs_error_t result = asked_ ? CS_OK : post(static_cast<std::uint16_t>(quorum::Request::lease), {});
+    if (result != CS_OK) return result;
+    result = collect(reply, limit);
+    asked_ = result == CS_ERR_TIMEOUT ? std::optional(asked) : std::nullopt;
+    if ((result = front(result, reply, said)) != CS_OK) return result;
     out = {.quorate = said.quorate != 0,
            .older_release = said.older_release != 0,
            .ring = said.ring_seq,
            .since = boot_time() - milliseconds(said.age_ms),
            .until = asked + milliseconds(said.left_ms)};
-    return result;
+    return CS_OK;
 }
 
 cs_error_t QuorumLink::read(bool& lost) {

@@ -9,6 +9,7 @@
 
 #include "libs/ipc/client_link.h"
 #include "tools/motetctl/lock/queue.h"
+#include "tools/motetctl/lock/rivals.h"
 
 namespace motet::ctl::lock {
 
@@ -29,6 +30,9 @@ protected:
                    reply, limit);
     }
     cs_error_t ask(std::uint16_t type, ByteView payload, Bytes& reply, Instant limit);
+    // The halves of ask(). After CS_ERR_TIMEOUT, collect() may go on waiting.
+    cs_error_t post(std::uint16_t type, ByteView payload);
+    cs_error_t collect(Bytes& reply, Instant limit);
     // Hands on all events that have come. `take` returns false for one that makes no sense.
     cs_error_t drain(const std::function<bool(std::uint16_t type, ByteView event)>& take);
 
@@ -44,14 +48,16 @@ public:
     };
     struct Position {
         std::uint64_t ring = 0, holders = 0;
+        Instant abandoned;  // since then no member of this link's queue has gone without leaving
     };
 
     cs_error_t open(Instant limit);
     Process self() const { return self_; }
     cs_error_t join(const std::string& group, Instant limit);
     cs_error_t leave(Instant limit);
-    // Without a queue the events are dropped.
-    cs_error_t read(Queue* queue);
+    cs_error_t send(std::string_view text);
+    // Events that neither of these takes are dropped.
+    cs_error_t read(Queue* queue, Rivals* rivals = nullptr);
     bool has_joined() const { return joined_; }
 
     cs_error_t position(Position& out, Instant limit);
@@ -67,10 +73,14 @@ private:
 class QuorumLink : public Link {
 public:
     cs_error_t open(Instant limit);
-    // The times are counted so that they err on the safe side by as long as the answer takes.
+    // The times are counted so that they err on the safe side by as long as the answer takes. After
+    // CS_ERR_TIMEOUT the next call goes on waiting for the same answer.
     cs_error_t lease(Lease& out, Instant limit);
     // Sets `lost` if the node has been without quorum since the last call.
     cs_error_t read(bool& lost);
+
+private:
+    std::optional<Instant> asked_;  // for the answer that is awaited
 };
 
 }  // namespace motet::ctl::lock

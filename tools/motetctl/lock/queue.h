@@ -54,18 +54,22 @@ class Queue {
 public:
     explicit Queue(Process self) : self_(self) {}
 
-    void on_view(const View& view, Instant now) {
+    void on_view(const View& view) {
         if (!ahead_) {  // a process's first view is that of its own join
             ahead_ = view.members;
             std::erase(*ahead_, self_);
             return;
         }
-        for (const View::Change& change : view.left)
-            if (std::erase(*ahead_, change.who) != 0 && !change.asked) vanished_ = now;
+        for (const View::Change& change : view.left) std::erase(*ahead_, change.who);
         merged_ = merged_ || !std::ranges::all_of(view.joined, &View::Change::asked);
     }
     // It comes behind the views of that ring.
     void on_ring(std::uint64_t sequence) { ring_ = sequence; }
+
+    // A member may have gone without leaving before this contender came, so the cpg worker is asked when that last
+    // happened. It is asked once, or contenders that are killed further back could keep the first one waiting for ever.
+    bool needs_abandoned() const { return ahead_ && ahead_->empty() && !abandoned_; }
+    void on_abandoned(Instant at) { abandoned_ = at; }
 
     // The lease must be about the ring whose members this contender knows. A ring that has just gained quorum may have left
     // out a holder of which a newcomer has never heard.
@@ -75,13 +79,13 @@ public:
         if (ahead_ && !ahead_->empty()) return Turn::taken;
         if (!ahead_ || lease.ring != ring_ || now < lease.since + kGrace) return Turn::settling;
         if (lease.older_release) return Turn::older_release;
-        return now >= lease.until || (vanished_ && now < *vanished_ + kGrace) ? Turn::settling : Turn::ours;
+        return now >= lease.until || !abandoned_ || now < *abandoned_ + kGrace ? Turn::settling : Turn::ours;
     }
 
 private:
     Process self_;
     std::optional<std::vector<Process>> ahead_;  // nothing before the own join
-    std::optional<Instant> vanished_;            // when one of them last went without leaving
+    std::optional<Instant> abandoned_;
     std::uint64_t ring_ = 0;
     bool merged_ = false;
 };

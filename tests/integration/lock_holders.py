@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+"""A lock has one holder when the holder's node is stopped in order, whichever process of the engine is slow. The halves of a pair with
+two_node have different tokens, and the lower one ends when they meet."""
+
+import signal
+import threading
+from pathlib import Path
+
+from harness import Checks, Cluster, tree, wait_for
+from harness.processes import signal_all
+
+SLOW = ("motet-sam", "motet-quorum", "motet-cpg", "motet-membership")
+
+checks = Checks()
+
+
+def lock(node, name, script):
+    return node.client("motetctl", "lock", "--timeout", 60, *name, "--", "sh", "-c", f"note() {{ echo $1 >>{notes}; }}; {script}")
+
+
+def noted():
+    return notes.read_text().split()
+
+
+def stop_in_order(slow):
+    """The holder ignores SIGTERM. The next asks only when the queue is empty, so it has not seen the holder go."""
+    notes.write_text("")
+    first, second = cluster.node(1), cluster.node(2)
+    holder = lock(first, ["--untraced", "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
+    wait_for("the holder", noted, 30)
+    pid = first.pids()[slow]
+    signal_all([pid], signal.SIGSTOP)
+    if slow == "motet-quorum":  # the holder is to be waiting for its answer
+        wait_for("a quarter of the lease", lambda: len(noted()) > 100, 30)
+    stopper = threading.Thread(target=first.stop)
+    stopper.start()
+    if slow in ("motet-sam", "motet-quorum"):
+        for _ in range(3000):
+            if "holds" not in second.ctl("lock", "--list").stdout:
+                break
+    follower = lock(second, ["job"], "note new; sleep 0.1; note new")
+    status = holder.wait(60)
+    signal_all([pid], signal.SIGCONT)
+    stopper.join()
+    in_turn = follower.wait(60) == 0 and noted()[-2:] == ["new", "new"]
+    checks.that(f"{slow} is slow: the old command has ended before the next begins", in_turn and status == 75, (status, noted()[-9:]))
+    first.start()
+    cluster.wait_members(3)
+
+
+def split_pair():
+    cluster.sh("isolate", 2)
+    cluster.wait_members(1)
+    holders = [lock(node, ["job"], "echo $MOTET_LOCK_TOKEN; exec sleep 100") for node in cluster.nodes]
+    tokens = [int(holder.stdout.readline()) for holder in holders]
+    checks.that("the halves of a pair have different tokens", tokens[0] != tokens[1] and max(tokens) < 1 << 64, tokens)
+    lower, higher = holders if tokens[0] < tokens[1] else holders[::-1]
+    waiter = lock(cluster.node(1), ["job"], "echo $MOTET_LOCK_TOKEN")
+    cluster.sh("heal", 2)
+    complaint = lower.communicate(timeout=60)[1]
+    checks.that("the lower one ends when they meet", lower.returncode == 75 and "higher token" in complaint, complaint)
+    cluster.wait_members(2)
+    taken = cluster.node(2).ctl("lock", "--timeout", 1.5, "job", "true").returncode == 1
+    checks.steady("the higher one keeps the lock", taken and higher.poll() is None and waiter.poll() is None)
+    signal_all(tree(higher.pid)[-1:], signal.SIGTERM)  # the command
+    token = waiter.communicate(timeout=60)[0]
+    checks.that("the next token is above both", int(token) > max(tokens), (token, tokens))
+
+
+with Cluster(3, extra="quorum: {provider: corosync_votequorum}", token=2000) as cluster:
+    notes = Path(cluster.write("notes", ""))
+    for name in SLOW:
+        stop_in_order(name)
+with Cluster("mm", token=1000, token_coefficient=0, quorum="two_node: 1") as cluster:
+    split_pair()
+checks.end()
