@@ -1,11 +1,11 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures help prepare
+.PHONY: all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 
-all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures: prepare
+all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier: prepare
 	@$(MAKE) --no-print-directory -f GNUmakefile -j$(jobs) $@
 
 prepare:
@@ -27,4 +27,6 @@ help:
 	@echo "make check-machines  the packages on real systemd machines, about 20 minutes"
 	@echo "make check-kernels   storage clusters on emulated machines, some hours"
 	@echo "make check-architectures  a ring on arm64 and ppc64el, cross-built and emulated"
+	@echo "make check-release  all that a release needs, for many hours; it goes on where it was interrupted"
+	@echo "make check-earlier  the state, clients and rings of an earlier release: RELEASE=commit TREE=directory"
 	@echo "make install    as configured (./configure --help); DESTDIR is honoured"

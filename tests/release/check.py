@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""Says whether the current commit can be released; `make check-release` runs it.
+
+It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
+tests/release/results.txt. A result counts for all commits that differ only in that file and in documents; the others are dropped.
+Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
+"""
+
+from __future__ import annotations
+
+import argparse
+import hashlib
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import NamedTuple
+
+from parts import PARTS
+
+TOP = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(TOP / "tests/integration"))
+from harness.processes import signal_all, tree
+
+RESULTS = "tests/release/results.txt"
+HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
+DOCUMENT = re.compile(rf"docs/.*|.*\.md|{RESULTS}")
+LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
+WRONG = re.compile(r"^not ok - ", re.M)
+# As a test says it, and as the runner of tests sums it up. CI's summary judges its own skips: what they leave out has a part here.
+SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;", re.M)
+REPEATED = re.compile(r"^LATE .* will be repeated", re.M)
+
+
+class Run(NamedTuple):
+    sources: str
+    commit: str
+    part: str
+    result: str  # passed, passed-late, failed, skipped or interrupted
+    seconds: str
+
+
+def git(*words: object, place: Path) -> str:
+    return subprocess.run(["git", *map(str, words)], cwd=place, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def judge(status: int, log: str) -> str:
+    if WRONG.search(log) or status not in (0, 77):
+        return "failed"
+    if status == 77 or SKIPPED.search(log):
+        return "skipped"
+    return "passed-late" if REPEATED.search(log) else "passed"
+
+
+class Release:
+    def __init__(self, top: Path, home: Path, parts: dict[str, str]) -> None:
+        self.top, self.home, self.parts = top, home, parts
+        self.commit = git("rev-parse", "--short=7", "HEAD", place=top).strip()
+        files = [line for line in git("ls-tree", "-r", "HEAD", place=top).splitlines() if not DOCUMENT.fullmatch(line.split("\t")[1])]
+        self.sources = hashlib.sha256("\n".join(files).encode()).hexdigest()[:12]
+        self.work = home / self.sources
+        lines = (top / RESULTS).read_text().splitlines() if (top / RESULTS).exists() else []
+        self.runs = [Run(*words) for words in map(str.split, lines) if len(words) == len(Run._fields) and words[0] == self.sources]
+
+    def of(self, part: str) -> list[Run]:
+        return [run for run in self.runs if run.part == part]
+
+    def has_passed(self, part: str) -> bool:
+        return any(run.result.startswith("passed") for run in self.of(part)[-1:])
+
+    def save(self) -> None:
+        new = self.top / f"{RESULTS}.new"
+        new.write_text(HEADING + "".join(" ".join(run) + "\n" for run in self.runs))
+        new.replace(self.top / RESULTS)
+
+    def clone(self) -> Path:
+        place = self.work / "tree"
+        if not (place / ".git").exists():
+            git("clone", "-q", "-n", self.top, place, place=self.top)
+        git("fetch", "-q", self.top, "HEAD", place=place)
+        git("checkout", "-q", "-f", "--detach", self.commit, place=place)
+        return place
+
+    def run(self, part: str) -> None:
+        """It stands as interrupted until it has ended, so that even a power cut leaves a trace."""
+        place, log = self.clone(), self.work / f"{part.replace('/', '-')}.{len(self.of(part)) + 1}.log"
+        print(f"{part}: {log}", flush=True)
+        self.runs.append(Run(self.sources, self.commit, part, "interrupted", "0"))
+        self.save()
+        # Make hands its own variables down, and these would select among the tests of a part.
+        inherited = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "TEST", "SEED", "SEEDS", "STEPS", "ENGINE", "RELEASE", "RDMA", "GTEST_FILTER")
+        environment = {name: value for name, value in os.environ.items() if name not in inherited}
+        environment["EARLIER"] = str(self.home / "earlier")
+        began = time.monotonic()
+        with open(log, "wb") as file:
+            process = subprocess.Popen(
+                self.parts[part], shell=True, cwd=place, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
+            )
+        try:
+            result = judge(process.wait(LIMIT_SECONDS), log.read_text(errors="replace"))
+        except subprocess.TimeoutExpired:
+            result = "failed"
+        finally:
+            if process.poll() is None:
+                signal_all(tree(process.pid), signal.SIGTERM)  # the suites take their machines down
+                process.wait()
+        self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}")
+        self.save()
+
+    def table(self) -> bool:
+        width = max(map(len, ["PART", *self.parts]))
+        print(f"\n{'PART':{width}}  {'RESULT':11}  MINUTES  COMMIT   BEFORE")
+        for part in self.parts:
+            *before, last = self.of(part) or [Run("", "", part, "not run", "")]
+            minutes = f"{int(last.seconds) / 60:.1f}" if last.seconds else ""
+            print(f"{part:{width}}  {last.result:11}  {minutes:>7}  {last.commit:7}  {', '.join(run.result for run in before)}".rstrip())
+        passed, total = sum(map(self.has_passed, self.parts)), len(self.parts)
+        print(f"{self.commit} {'can' if passed == total else 'cannot'} be released: {passed} of {total} parts have passed")
+        return passed == total
+
+
+def main(arguments: list[str], top: Path = TOP, parts: dict[str, str] = PARTS) -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("only", nargs="*", metavar="PART", help="run only the parts whose names begin so; `none` prints the table")
+    only = tuple(parser.parse_args(arguments).only)
+    for wish in only:
+        if wish != "none" and not any(part.startswith(wish) for part in parts):
+            parser.error(f"there is no part {wish}; the parts are {' '.join(parts)}")
+    if not (top / ".git").exists():
+        sys.exit("check-release: needs a clone of the repository, since it checks a commit and builds earlier releases")
+    release = Release(top, Path(os.environ.get("RELEASE_DIR", "/var/tmp/motet-release")).resolve(), parts)
+    if any(not DOCUMENT.fullmatch(name) for name in git("diff", "--name-only", "HEAD", place=top).splitlines()):
+        print(f"check-release: changes that are not committed are left out; this checks {release.commit}")
+    try:
+        for part in parts:
+            if part.startswith(only or "") and not release.has_passed(part):
+                release.run(part)
+    except KeyboardInterrupt:
+        print("check-release: interrupted; the same command goes on from here")
+    return 0 if release.table() else 1
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""earlier.py TREE: what the release that is built in TREE has stored, and the programs that were linked with it, work with this build."""
+
+import json
+import os
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+from harness import Checks, Cluster, binary, check_traffic, load, wait_for
+
+CONFIG = "quorum: {provider: corosync_votequorum, expected_votes_tracking: 1}\n"
+TOOLS = {
+    ("corosync-cfgtool", "-s"): "Local node ID 1",
+    ("corosync-cmapctl", "totem.cluster_name"): "= loopback",
+    ("corosync-cpgtool",): "Group Name",
+    ("corosync-quorumtool", "-s"): "Quorate:          Yes",
+}
+
+checks = Checks()
+
+
+def old(program):
+    return next(str(path) for path in (tree / ".libs" / program, tree / program) if path.exists())
+
+
+def with_old_libraries(node):
+    node.before = ["env", f"LD_LIBRARY_PATH={tree}/libs/client/.libs"]
+
+
+def sequence(node):
+    said = node.run("corosync-quorumtool", "-s").stdout
+    return int(said.split("Ring ID:")[1].split()[0].split(".")[1], 16)
+
+
+def expected_votes(node):
+    return int(node.run("corosync-quorumtool", "-s").stdout.split("Expected votes:")[1].split()[0])
+
+
+def state():
+    """The earlier release runs with the configuration and the key too."""
+    transport = "udps" if (tree / "membership/transport/udps").is_dir() else "knet"
+    with Cluster(3, transport, start=False, extra=CONFIG) as cluster:
+        for node in cluster.nodes:
+            with_old_libraries(node)
+            node.program = old("motet")
+            node.start()
+        cluster.wait_members(3, seconds=60)
+        first = cluster.node(1)
+        cluster.must(1, old("corosync-quorumtool"), "-e", 4)
+        wait_for("the votes on disk", lambda: any(path.stat().st_size for path in Path(first.state_dir).glob("ev_tracking")), 30)
+        before = sequence(first)
+        said = cluster.run(1, old("motetctl"), "--runtime-dir", first.run_dir, "--json", "events")
+        events = json.loads(said.stdout)["events"] if said.returncode == 0 else None
+        for node in cluster.nodes:
+            node.stop()
+            node.before, node.program = [], ""
+        stored = {path.name: path.read_bytes() for path in Path(first.state_dir).glob("*.log")}
+        checks.that("the earlier release has a log of events if it shows events", bool(events) == ("events.log" in stored), said)
+        for node in cluster.nodes:
+            node.start()
+        cluster.wait_members(3, seconds=60)
+        checks.that("the ring's number goes on", sequence(first) > before, (before, sequence(first)))
+        checks.that("the highest expected votes are kept", expected_votes(first) == 4, expected_votes(first))
+        if events:
+            now = first.events()
+            lost = [event for event in events if not any(event.items() <= each.items() for each in now)]
+            checks.that(f"its {len(events)} events are shown with all their fields", not lost, lost[:3])
+        for name, content in stored.items():
+            checks.that(f"{name} is kept whole", Path(first.state_dir, name).read_bytes().startswith(content))
+
+
+def clients():
+    with Cluster(2, extra=CONFIG) as cluster:
+        first = cluster.node(1)
+        with_old_libraries(first)
+        loaded = cluster.must(1, "ldd", binary("ordercheck"))
+        checks.that("the clients of node 1 load the earlier libraries", f"{tree}/libs/client/.libs/libcpg" in loaded, loaded)
+        members = load(cluster, "earlier", 3)
+        for (program, *words), wanted in TOOLS.items():
+            done = cluster.run(1, old(program), *words)
+            checks.that(f"its {program} works", done.returncode == 0 and wanted in done.stdout, done)
+        check_traffic(checks, "its libcpg beside ours", [member.finish() for member in members])
+
+
+def locks():
+    """Releases before 0.4 take no lock beside a later one."""
+    with Cluster(2, start=False, extra=CONFIG) as cluster:
+        cluster.node(2).program = old("motet")
+        for node in cluster.nodes:
+            node.start()
+        cluster.wait_members(2, seconds=60)
+        tokens = []
+        for number, program in [(n, each) for n in (1, 2) for each in (old("motetctl"), binary("motetctl"))] * 2:
+            tokens.append(int(cluster.must(number, program, "lock", "-w", 20, "job", "--", "printenv", "MOTET_LOCK_TOKEN")))
+        checks.that("tokens rise with either motetctl on either node", tokens == sorted(set(tokens)), tokens)
+
+
+if __name__ == "__main__":
+    tree = Path(os.path.abspath(sys.argv[1]))
+    state()
+    clients()
+    if (tree / "tools/motetctl/lock/contender.cpp").exists():
+        locks()
+    checks.end()

@@ -1,0 +1,19 @@
+# Whether the current commit can be released. PARTS="rdma machines" runs only the parts whose names begin so.
+EXTRA_DIST += tests/release/build-earlier tests/release/check.py tests/release/earlier.py tests/release/parts.py tests/release/results.txt
+.PHONY: check-release check-earlier
+check-release:
+	@$(srcdir)/tools/prepare check-release
+	@$(PYTHON3) $(srcdir)/tests/release/check.py $(PARTS)
+
+# The state, clients and rings of the release with the commit RELEASE, which is built in TREE unless it is there.
+check-earlier: tests-built
+	@test -n '$(RELEASE)' -a -n '$(TREE)' || { echo "usage: make check-earlier RELEASE=COMMIT TREE=DIRECTORY"; exit 2; }
+	@$(srcdir)/tests/release/build-earlier '$(RELEASE)' '$(TREE)'
+	@MOTET_BUILD='$(abs_builddir)'; MOTET_OTHER_BUILD='$(abspath $(TREE))'; export MOTET_BUILD MOTET_OTHER_BUILD; status=0; \
+	$(PYTHON3) $(srcdir)/tests/release/earlier.py "$$MOTET_OTHER_BUILD" || status=1; \
+	$(PYTHON3) $(srcdir)/tests/integration/upgrade.py "$$MOTET_OTHER_BUILD" || status=1; \
+	test ! -f "$$MOTET_OTHER_BUILD/membership/detector/lease.h" || $(PYTHON3) $(srcdir)/tests/integration/suspend.py || status=1; \
+	exit $$status
+
+dist_check_SCRIPTS += tests/release/release_test.py
+TESTS += tests/release/release_test.py

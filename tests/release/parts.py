@@ -1,0 +1,26 @@
+"""The parts of make check-release. Each is a shell command for a clone of the commit, and needs no other part, so the work can go on at
+another machine. $EARLIER is the folder for the build trees of earlier releases."""
+
+RELEASES = {"0.1": "397fc09", "0.2": "355fe9d", "0.3": "596c320", "0.4": "3b21c64"}
+MACHINES = {
+    "tutorial": "tutorial",
+    "migration": "migrate,cluster,back,upgrade",
+    "packages": "package,pcs,crmsh",
+    "changes": "day_two,fencing",
+    "services": "pair,database,tools",
+}
+KERNELS = [f"{kind}/{transport}" for kind in ("gfs2", "gfs2-pair", "ext4", "drbd") for transport in ("knet", "udps")]
+KERNELS += ["selinux", "witness"]
+PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
+
+# The short ones first: a fault that they find makes the long ones needless.
+PARTS = {
+    "ci": ".ci/run",
+    **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
+    "rdma": "make check-rdma",
+    "parity": "make check-parity",
+    "models": "make model",
+    "distcheck": "make distcheck",
+    **{f"machines-{name}": f'make check-machines MACHINES_STEPS="--only {steps}"' for name, steps in MACHINES.items()},
+    **{f"kernels-{part}": f'{PACKAGES} && make check-kernels KERNELS="--packages packages --only {part}"' for part in KERNELS},
+}

@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""make check-release on a small repository with parts that pass, fail, skip and are interrupted on purpose; and its parts leave out no
+step of the suites."""
+
+import contextlib
+import io
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import check
+import parts
+from harness import Checks
+
+checks = Checks()
+
+
+def commit(name, text):
+    (top / name).parent.mkdir(parents=True, exist_ok=True)
+    (top / name).write_text(text)
+    check.git("add", "-A", place=top)
+    check.git("-c", "user.name=t", "-c", "user.email=t@motet.invalid", "-c", "commit.gpgsign=no", "commit", "-q", "-m", name, place=top)
+
+
+def release(commands, *only):
+    """The exit status, the table's rows without times and commits, and the parts that have run."""
+    ran = Path(directory, "ran")
+    ran.write_text("")
+    with contextlib.redirect_stdout(io.StringIO()) as out:
+        status = check.main(list(only), top, {name: f"echo {name} >>{ran}; {command}" for name, command in commands.items()})
+    rows = out.getvalue().partition("BEFORE\n")[2].splitlines()[:-1]
+    return status, [" ".join(re.sub(r"\d+\.\d +\w{7}", "", row).split()) for row in rows], ran.read_text().split()
+
+
+def expect(name, found, *wanted):
+    checks.that(name, found == wanted, found)
+
+
+def results():
+    good = {"a": "grep -q one source", "b": "true"}
+    (top / "source").write_text("not committed")
+    expect("a part that has not run is not green", release(good, "a"), 1, ["a passed", "b not run"], ["a"])
+    expect("a failure is not green", release(good | {"b": "false"}), 1, ["a passed", "b failed"], ["b"])
+    stop = f"kill -INT {os.getpid()}; exec sleep 60"
+    expect("nor is an interruption", release(good | {"b": stop}), 1, ["a passed", "b interrupted failed"], ["b"])
+    done = ["a passed", "b passed failed, interrupted"]
+    expect("the next run goes on there, and shows what was before", release(good), 0, done, ["b"])
+    (top / "source").write_text("one")
+    commit("docs/page.8", "text")
+    commit("README.md", "text")
+    expect("a commit of results and documents keeps them", release(good), 0, done, [])
+    commit("source", "two")
+    expect("a commit of sources does not", release(good), 1, ["a failed", "b passed"], ["a", "b"])
+    for command, result in (
+        ("exit 77", "skipped"),
+        ("echo 'skip - it: no root'", "skipped"),
+        ("echo '3 test programs passed, 0 failed, 1 skipped in 9 s; 0 late and repeated'", "skipped"),
+        ("echo 'not ok - it: wrong'", "failed"),
+    ):
+        commit("source", command)
+        expect(f"{command}: {result}", release({"a": command}), 1, [f"a {result}"], ["a"])
+
+
+def nothing_is_left_out():
+    tests = check.TOP / "tests"
+    steps = re.findall(r'"--only", default="(.*?)"', (tests / "machines/check.py").read_text())[0]
+    checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
+    listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
+    checks.that("every cluster on kernels has a part", sorted(parts.KERNELS) == sorted(listed.split()), listed)
+    released = dict(re.findall(r"^\| (0\.\d+) \| (\w{7}) \|", (check.TOP / "docs/guide/upgrading.md").read_text(), re.M))
+    checks.that("every earlier release has a part", released == parts.RELEASES, released)
+
+
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's background job ignores it
+with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
+    os.environ["RELEASE_DIR"] = f"{directory}/work"
+    top = Path(directory, "repository")
+    check.git("init", "-q", top, place=Path(directory))
+    commit(check.RESULTS, "")
+    commit("source", "one")
+    results()
+nothing_is_left_out()
+checks.end()
