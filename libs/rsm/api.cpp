@@ -94,6 +94,8 @@ struct rsm final : core::Host {
         }
         if (!replica->failure().empty())
             return stop(replica->failure() + (store.error().empty() ? "" : ": " + store.error()));
+        // A received snapshot that cannot be read here is not damaged, so asking again would not end.
+        if (!store.error().empty()) return stop(store.error());
         wake_at(std::min(replica->deadline(), group->deadline(now)));
         return CS_OK;
     }
@@ -276,7 +278,6 @@ size_t rsm_seats(const rsm* handle, rsm_seat* seats, size_t room) try {
 const char* rsm_error(const rsm* handle) try {
     if (handle == nullptr) return "an argument is not valid, or there is no memory";
     if (!handle->group || !handle->replica) return handle->error.c_str();
-    if (!handle->group->error().empty()) return handle->group->error().c_str();
     handle->obstacle = handle->replica->obstacle();
     return handle->obstacle.c_str();
 } catch (const std::bad_alloc&) {

@@ -6,6 +6,8 @@
 
 #include <cstring>
 
+#include "libs/base/text.h"
+
 namespace motet::rsm {
 namespace {
 
@@ -52,6 +54,15 @@ cs_error_t Group::join() {
     return result == CS_OK ? cpg_join(handle_, &name_) : result;
 }
 
+// Of join(). An engine that has given a connection admits the user.
+std::string Group::refusal(cs_error_t result) const {
+    if (result != CS_ERR_ACCESS)
+        return "the cluster engine does not serve (error " + std::to_string(result) + "); it is tried again";
+    if (fd_ < 0) return "the cluster engine does not admit this user; list it under uidgid";
+    return "this user may not join the group \"" + printable({name_.value, name_.length}) +
+           "\"; under uidgid it needs the role member, and that group in cpg_groups";
+}
+
 void Group::disconnect() {
     if (fd_ < 0) return;
     epoll_ctl(epoll_, EPOLL_CTL_DEL, fd_, nullptr);
@@ -69,10 +80,7 @@ void Group::receive(Replica& replica, Instant now) {
         try_again_ = now + kJoinPause;
         result = join();
         joined_ = result == CS_OK;
-        error_ = joined_ ? ""
-                 : result == CS_ERR_ACCESS
-                     ? "the cluster engine does not admit this user; list it under uidgid"
-                     : "the cluster engine does not serve (error " + std::to_string(result) + "); it is tried again";
+        replica.on_join(joined_ ? "" : refusal(result));
     }
     if (fd_ >= 0 && (result == CS_OK || result == CS_ERR_TRY_AGAIN)) {
         result = CS_OK;

@@ -22,7 +22,6 @@ public:
     // When receive() has work although the descriptor is not readable.
     Instant deadline(Instant now) const;
     NodeId node() const { return self_.node; }
-    const std::string& error() const { return error_; }  // why it is not a member
 
 private:
     static void on_message(cpg_handle_t handle, const cpg_name* group, std::uint32_t node, std::uint32_t pid, void* data,
@@ -31,6 +30,7 @@ private:
                         const cpg_address* left, std::size_t left_count, const cpg_address* joined,
                         std::size_t joined_count);
     cs_error_t join();
+    std::string refusal(cs_error_t result) const;
     void disconnect();
     void send_waiting();
 
@@ -42,7 +42,6 @@ private:
     Member self_;
     Replica* replica_ = nullptr;  // during receive()
     Instant try_again_{};
-    std::string error_;
     std::deque<Bytes> waiting_;  // that libcpg has not taken yet
     std::size_t waiting_bytes_ = 0;
 };

@@ -2,7 +2,7 @@
 noinst_LTLIBRARIES += libs/rsm/libcore.la
 libs_rsm_libcore_la_SOURCES = libs/rsm/core/election.cpp libs/rsm/core/log.h libs/rsm/core/messages.cpp libs/rsm/core/messages.h \
 	libs/rsm/core/proposals.h libs/rsm/core/reads.cpp libs/rsm/core/replica.cpp libs/rsm/core/replica.h libs/rsm/core/replication.cpp libs/rsm/core/requests.cpp \
-	libs/rsm/core/seats.cpp libs/rsm/core/snapshots.cpp libs/rsm/store.cpp libs/rsm/store.h
+	libs/rsm/core/seats.cpp libs/rsm/core/snapshots.cpp libs/rsm/backup.cpp libs/rsm/backup.h libs/rsm/store.cpp libs/rsm/store.h
 # Built beside the other client libraries, so that one folder in LD_LIBRARY_PATH finds them all.
 lib_LTLIBRARIES += libs/client/libmotet-rsm.la
 libs_client_libmotet_rsm_la_SOURCES = libs/rsm/api.cpp libs/rsm/group.cpp libs/rsm/group.h

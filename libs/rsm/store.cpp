@@ -122,6 +122,14 @@ std::optional<ByteView> frame_at(ByteView file, std::size_t offset, std::uint32_
     return in.ok() && size != 0 && frame_sum(records, salt, offset) == sum ? std::optional(records) : std::nullopt;
 }
 
+// Nothing if the record is missing, damaged or about another log.
+std::optional<std::uint64_t> recorded_end(ByteView record, std::uint32_t salt) {
+    Reader in(record);
+    const bool ours = in.u32() == salt;
+    const std::uint64_t end = in.u64();
+    return ours && in.u32() == crc32c(record.first(kEndRecord - kSum)) ? std::optional(end) : std::nullopt;
+}
+
 // A log may be older than the snapshot: its entries behind that one count only if they follow the same history.
 bool replay(ByteView records, Stored& stored, bool& continues) {
     for (Reader in(records); in.remaining() > 0;) {
@@ -189,6 +197,28 @@ Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& 
     return rewrite(stored.promise, stored.log, stored.snapshot.index) ? Opened::ok : Opened::failed;
 }
 
+Store::Read Store::inspect(const std::string& directory, Stored& stored) {
+    stored = {};
+    directory_ = UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory_) return fail(directory.c_str()), Read::failed;
+    path_ = directory;
+    recovering_ = faccessat(directory_.get(), "recover", F_OK, 0) == 0;
+    damaged_ = faccessat(directory_.get(), "damaged", F_OK, 0) == 0;
+    return load(stored);
+}
+
+bool Store::in_use() const {
+    struct flock all {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0
+    };
+    return fcntl(open_to_read("lock").get(), F_GETLK, &all) == 0 && all.l_type != F_UNLCK;
+}
+
+// It does not wait where a FIFO has that name.
+UniqueFd Store::open_to_read(const char* name) const {
+    return UniqueFd(openat(directory_.get(), name, O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+}
+
 // Nothing that was set aside before is replaced: it may be the last copy. With `keep` the files stay in their place too.
 bool Store::set_aside(bool keep) {
     const int at = directory_.get();
@@ -211,17 +241,6 @@ bool Store::recovered() {
     return (unlinkat(directory_.get(), "recover", 0) == 0 && fsync(directory_.get()) == 0) || fail("recover");
 }
 
-// Nothing if the record is missing, damaged or about another log.
-std::optional<std::uint64_t> Store::recorded_end(std::uint32_t salt) const {
-    const UniqueFd file(openat(directory_.get(), "end", O_RDONLY | O_CLOEXEC));
-    Bytes record(kEndRecord);
-    if (!file || !read_at(file.get(), 0, record)) return std::nullopt;
-    Reader in(record);
-    const bool ours = in.u32() == salt;
-    const std::uint64_t end = in.u64();
-    return ours && in.u32() == crc32c(ByteView(record).first(kEndRecord - kSum)) ? std::optional(end) : std::nullopt;
-}
-
 // Only after the frames are durable, so a log that is shorter than this says was damaged, not torn.
 bool Store::record_end() {
     if (!end_file_)
@@ -237,8 +256,16 @@ bool Store::record_end() {
 
 bool Store::sync_end() { return !std::exchange(end_unsynced_, false) || fdatasync(end_file_.get()) == 0 || fail("end"); }
 
+// A replica writes the snapshot, then the log that follows it, then the record of that log's end. Taken in the opposite
+// order they fit together also while it runs: the log has all that the record covers, and begins no later than the
+// snapshot.
 Store::Read Store::load(Stored& stored) {
-    snapshot_ = UniqueFd(openat(directory_.get(), "snapshot", O_RDONLY | O_CLOEXEC));
+    const UniqueFd end = open_to_read("end");
+    Bytes end_record(kEndRecord);
+    if (!end || !read_at(end.get(), 0, end_record)) end_record.assign(kEndRecord, 0);
+    const UniqueFd log = open_to_read("log");
+    if (!log && errno != ENOENT) return fail("log"), Read::failed;
+    snapshot_ = open_to_read("snapshot");
     if (!snapshot_ && errno != ENOENT) return fail("snapshot"), Read::failed;
     if (snapshot_) {
         if (const Read read = check_snapshot(snapshot_.get(), stored.snapshot); read != Read::whole) return read;
@@ -246,13 +273,11 @@ Store::Read Store::load(Stored& stored) {
         snapshot_size_ = size_of(snapshot_.get());
         stored.log = Log(stored.snapshot);
     }
-    const UniqueFd log(openat(directory_.get(), "log", O_RDONLY | O_CLOEXEC));
-    if (log) return load_log(log.get(), stored);
-    if (errno != ENOENT) return fail("log"), Read::failed;
-    return snapshot_ || faccessat(directory_.get(), "end", F_OK, 0) == 0 ? Read::damaged : Read::whole;
+    if (log) return load_log(log.get(), end_record, stored);
+    return snapshot_ || end ? Read::damaged : Read::whole;
 }
 
-Store::Read Store::load_log(int file, Stored& stored) {
+Store::Read Store::load_log(int file, ByteView end_record, Stored& stored) {
     Bytes bytes(size_of(file));
     if (!read_at(file, 0, bytes)) return fail("log"), Read::failed;
     Reader in(bytes);
@@ -269,9 +294,12 @@ Store::Read Store::load_log(int file, Stored& stored) {
         if (!replay(*records, stored, continues)) return Read::damaged;
     // A frame is written when those before it are durable, or before the file has its name. So only the last
     // can be torn.
-    if (offset == kLogHeader || offset < recorded_end(salt).value_or(0)) return Read::damaged;
-    while (++offset < bytes.size())
-        if (bytes[offset] == (salt & 0xffU) && frame_at(bytes, offset, salt)) return Read::damaged;
+    if (offset == kLogHeader || offset < recorded_end(end_record, salt).value_or(0)) return Read::damaged;
+    for (std::size_t later = offset + 1; later < bytes.size(); ++later) {
+        if (bytes[later] != (salt & 0xffU) || !frame_at(bytes, later, salt)) continue;
+        // Without the lock, both may have been written during the read. Then the first is whole by now.
+        return !lock_ && read_at(file, 0, bytes) && frame_at(bytes, offset, salt) ? Read::whole : Read::damaged;
+    }
     return Read::whole;
 }
 
@@ -369,6 +397,7 @@ bool Store::publish(int file, const char* from, const char* to) {
 bool Store::keep_snapshot(UniqueFd file, const char* name) {
     if (!publish(file.get(), name, "snapshot")) return false;
     snapshot_ = std::move(file);
+    handed_out_ = handed_out_sum_ = 0;
     snapshot_size_ = size_of(snapshot_.get());
     return true;
 }
@@ -391,8 +420,15 @@ bool Store::save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&
     return keep_snapshot(std::move(file), "snapshot.new");
 }
 
+// The pieces are summed up as they go, so the check costs no read of its own. What cannot be read fails it as zeros.
 bool Store::read_snapshot(std::uint64_t offset, Bytes& piece) {
-    return read_at(snapshot_.get(), offset, piece) || fail("snapshot");
+    if (!read_at(snapshot_.get(), offset, piece)) std::ranges::fill(piece, 0);
+    if (offset == 0) handed_out_ = handed_out_sum_ = 0;
+    if (offset > handed_out_ || offset + piece.size() <= handed_out_) return true;
+    handed_out_sum_ = crc32c(ByteView(piece).subspan(handed_out_ - offset), handed_out_sum_);
+    handed_out_ = offset + piece.size();
+    // Any bytes with their CRC behind them have the same CRC, so that of no bytes with their CRC, which is 0.
+    return handed_out_ < snapshot_size_ || handed_out_sum_ == crc32c(Bytes(kSum));
 }
 
 void Store::drop_snapshot() {

@@ -38,8 +38,14 @@ class Store {
 public:
     enum class Opened : std::uint8_t { ok, in_use, failed };
 
+    enum class Read : std::uint8_t { whole, damaged, failed };
+
     // What is damaged is set aside, and the replica begins without state under `fresh`, its new identity.
     Opened open(const std::string& directory, Identity fresh, Stored& stored);
+    // In the place of open(): changes nothing, and a replica may be using the directory. `stored` has all that was durable
+    // before the call; of a damaged directory, what a recovery would go on from.
+    Read inspect(const std::string& directory, Stored& stored);
+    bool in_use() const;                       // by another process
     bool damaged() const { return damaged_; }  // now, or at an earlier start
     // The administrator has put the file `recover` there. What can be read of a damaged log is then kept.
     bool recovering() const { return recovering_; }
@@ -64,15 +70,13 @@ public:
     rsm_in state() const;
 
 private:
-    enum class Read : std::uint8_t { whole, damaged, failed };
-
     Read load(Stored& stored);
     bool set_aside(bool keep);
-    std::optional<std::uint64_t> recorded_end(std::uint32_t salt) const;
+    UniqueFd open_to_read(const char* name) const;
     bool close_frame();
     bool write_frames();
     bool record_end();
-    Read load_log(int file, Stored& stored);
+    Read load_log(int file, ByteView end_record, Stored& stored);
     Read check_snapshot(int file, Checkpoint& checkpoint);
     UniqueFd create(const char* name);
     bool publish(int file, const char* from, const char* to);
@@ -83,6 +87,8 @@ private:
     bool damaged_ = false, recovering_ = false, end_unsynced_ = false;
     UniqueFd directory_, lock_, log_, end_file_, snapshot_, received_;
     std::uint64_t snapshot_size_ = 0;
+    std::uint64_t handed_out_ = 0;  // of the snapshot, from its beginning and without a gap
+    std::uint32_t handed_out_sum_ = 0;
     std::uint32_t salt_ = 0;                          // another for each log
     std::uint32_t layout_ = 0, received_layout_ = 0;  // of the snapshot that is restored, and of the next
     std::uint64_t end_ = 0, zeroed_ = 0;              // of the log's frames, and of the zeros behind them

@@ -24,13 +24,22 @@ PRINTS = {
 }
 
 
+def pkg_config(arguments: str) -> str:
+    """The libraries that it names for the build tree's files; their folders are those of an installation."""
+    folders = ":".join(os.path.join(BUILD, folder) for folder in ("libs/rsm", "libs/client/pkgconfig"))
+    env = dict(os.environ, PKG_CONFIG_LIBDIR=folders, PKG_CONFIG_PATH="")
+    told = subprocess.run(["pkg-config", *arguments.split()], env=env, capture_output=True, text=True, timeout=30, check=True)
+    return " ".join(word for word in told.stdout.split() if word.startswith("-l"))
+
+
 def build(checks: Checks, folder: Path, name: str) -> str:
     """With the command that the example names."""
     page = (folder / f"{name}_overview.3").read_text()
     text = page.partition(".SH EXAMPLES\n.nf\n")[2].partition("\n.fi\n")[0]
     source = text.replace("\\&", "").replace("\\-", "-").replace("\\e", "\\") + "\n"
     (folder / f"{name}.c").write_text(source)
-    words = re.findall(r"^ \* cc (.*) \*/$", source, re.M)[0].split()
+    command = re.findall(r"^ \* cc (.*) \*/$", source, re.M)[0]
+    words = re.sub(r"\$\(pkg-config (.*?)\)", lambda found: pkg_config(found[1]), command).split()
     libraries = os.path.join(BUILD, "libs/client/.libs")
     # A library that was built with a sanitizer leaves its symbols to the program.
     options = ["-Wall", "-Wextra", "-Werror", f"-I{INCLUDE}", f"-I{TOP}/libs/rsm/include", "-o", name]

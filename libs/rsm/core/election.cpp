@@ -51,6 +51,15 @@ void Replica::consider_vote(Identity candidate, const Report& theirs) {
     unsynced_ = true;
 }
 
+// A replica without a state cannot tell its first day from the loss of its disk. So every other member has to say that it
+// knows of no state, also one on a node that this replica does not list.
+bool Replica::may_found() const {
+    return std::ranges::all_of(peers_, [this](const auto& member) {
+        const Peer& peer = member.second;
+        return (member.first == self_ || alive(peer)) && peer.report.last == 0 && !peer.report.damaged;
+    });
+}
+
 // The way on where no majority of voters exists: at the very beginning, and when most replicas without a directory have
 // started again. It takes a replica on every node. Directories are trusted: where most are lost, nothing goes on
 // by itself.
@@ -58,7 +67,8 @@ std::optional<Config> Replica::new_voters(const Test& test) const {
     Config next = log_.config();
     if (next.durable) return new_partner(test);
     if (empty()) {
-        next = {.origin = settings_.random, .generation = 0, .version = UINT32_MAX, .durable = true, .voters = {}};
+        if (!may_found()) return std::nullopt;
+        next = {.origin = founded_origin(settings_.random), .version = UINT32_MAX, .durable = true, .voters = {}};
         for (const NodeId node : settings_.nodes) next.voters.push_back({node, 0});
     }
     next.generation = promise_.term;
@@ -67,7 +77,7 @@ std::optional<Config> Replica::new_voters(const Test& test) const {
         const Peer* holder = find(voter.node, [&](const Peer& peer) { return peer.identity == voter.identity; });
         const Peer* peer = holder != nullptr ? holder : find(voter.node, [](const Peer& p) { return p.report.durable; });
         if (peer == nullptr) peer = find(voter.node, test);
-        if (peer == nullptr || !test(*peer) || (empty() && peer->report.damaged)) return std::nullopt;
+        if (peer == nullptr || !test(*peer)) return std::nullopt;
         kept += holder != nullptr ? 1 : 0;
         voter.identity = peer->identity;
         next.durable &= peer->report.durable;
@@ -118,7 +128,8 @@ void Replica::recover() {
     if (!failure_.empty()) return;
     enter(std::max({promise_.term + 1, log_.term_at(applied_) + 1, settings_.least_term}));
     nodes_ = std::ranges::binary_search(settings_.nodes, self_.node) ? settings_.nodes : std::vector{self_.node};
-    const Config alone{settings_.random, promise_.term, log_.config().version, true, {{self_.node, promise_.identity}}};
+    const Voter own{self_.node, promise_.identity};
+    const Config alone{recovered_origin(settings_.random), promise_.term, log_.config().version, true, {own}};
     commit_ = match_ = ++applied_;
     log_ = Log({applied_, promise_.term, alone, nodes_});
     for (auto& [member, peer] : peers_) peer = {};
@@ -131,6 +142,8 @@ void Replica::recover() {
 bool Replica::should_stand() const {
     const auto unled = [](const Peer& peer) { return !peer.report.led; };
     if (!peers_.contains(self_) || (!majority(log_.config(), unled) && !new_voters(unled))) return false;
+    // One that lists other nodes may be about to found the state, with a vote that this replica has given.
+    if (empty() && node_where([](const Peer& peer) { return peer.report.role == Role::candidate; })) return false;
     const auto rank = [this](const Member& member, const Report& r) {
         return std::tuple(log_rank(r), has_node(log_.config(), member.node), -std::int64_t{member.node}, member.pid);
     };

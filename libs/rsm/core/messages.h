@@ -31,8 +31,14 @@ struct Voter {
     bool operator==(const Voter&) const = default;
 };
 
+// An origin tells states apart that have begun separately. It is random: odd for a founded state, even for a recovered one.
+// Replicas of every release keep it and pass it on as it is; release 0.4 draws an odd one for a recovery too.
+constexpr std::uint64_t founded_origin(std::uint64_t random) { return random | 1U; }
+constexpr std::uint64_t recovered_origin(std::uint64_t random) { return (random | 3U) - 1; }
+constexpr bool is_recovered(std::uint64_t origin) { return origin != 0 && origin % 2 == 0; }
+
 struct Config {
-    std::uint64_t origin = 0;      // tells states apart that have begun separately
+    std::uint64_t origin = 0;
     std::uint64_t generation = 0;  // the term in which the voters were last replaced as a whole
     std::uint32_t version = 0;
     bool durable = false;  // all voters had directories then
@@ -88,7 +94,7 @@ struct Report {
     std::uint64_t beat = 0;
     // That are to vote, as far as it knows. Release 0.3 does not say, nor what follows.
     std::optional<std::vector<NodeId>> nodes = {};
-    std::uint64_t generation = 0;
+    std::uint64_t generation = 0;  // of a recovered state only, as any higher one stops a replica of release 0.4
     bool operator==(const Report&) const = default;
 };
 

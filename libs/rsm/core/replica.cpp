@@ -62,30 +62,36 @@ void Replica::on_message(Member from, ByteView bytes) {
     std::visit([&](const auto& body) { on(from, *message, body); }, message->body);
 }
 
-// A replica of another state with the same name, such as a trial, is ignored. Only a later one that has taken over this
-// replica's own nodes stops it.
+// A replica of another state with the same name, such as a trial, is ignored. Only one that was recovered later, and
+// has taken over this replica's own nodes, stops it.
 bool Replica::is_foreign(Member from, const Message& message) {
     const std::uint64_t origin = log_.config().origin;
     if (message.origin == 0 || message.origin == (origin != 0 ? origin : heeded_origin_)) return false;
     const Report* report = std::get_if<Report>(&message.body);
     const bool wants_us = report != nullptr && report->nodes && std::ranges::count(*report->nodes, self_.node) != 0;
     const bool listed = std::ranges::count(wanted(), from.node) != 0;
-    if (origin == 0 && (listed || wants_us || std::ranges::count(wanted(), self_.node) == 0)) {
+    // Release 0.3 does not say which nodes it wants, and a founder that lists only itself has nobody else to wait for.
+    const bool may_want_us = report != nullptr && !report->nodes && wanted().size() == 1;
+    // It stays with the leader that it has, or it would carry the terms of two states to and fro.
+    if (origin == 0 && !leader_ && (listed || wants_us || may_want_us || std::ranges::count(wanted(), self_.node) == 0)) {
         heeded_origin_ = message.origin;
+        leader_last_ = 0;
         return false;
     }
-    if (listed && wants_us && report->role == Role::leader && report->generation > log_.config().generation)
+    if (report == nullptr) return true;
+    if (origin != 0 && listed && wants_us && report->role == Role::leader && is_recovered(message.origin) &&
+        report->generation > log_.config().generation)
         fail("node " + std::to_string(from.node) +
-             " leads a later state, which was begun without this replica. Keep this directory: it may have acknowledged "
-             "commands "
-             "that the other state lacks. To take that state, move the directory aside; to keep this one, stop that "
-             "replica");
+             " leads a later state, which was recovered without this replica. Keep this directory: it may have "
+             "acknowledged commands that the other state lacks. To take that state, move the directory aside; to keep this "
+             "one, stop that replica");
     peers_[from] = {.report = {}, .foreign = true};
     return true;
 }
 
 void Replica::on(Member from, const Message& message, const Report& report) {
-    peers_[from] = {message.from, message.term, report, beats_};
+    Peer& peer = peers_[from];
+    peer = {message.from, message.term, report, beats_, false, peer.bad_snapshots, peer.bad_snapshot};
     if (message.term != promise_.term) return;
     if (report.role == Role::candidate) consider_vote(message.from, report);
     if (report.role == Role::leader) {
@@ -114,7 +120,7 @@ Report Replica::report() const {
             .checked = checked_,
             .checksum = checksum_,
             .nodes = wanted(),
-            .generation = log_.config().generation};
+            .generation = is_recovered(log_.config().origin) ? log_.config().generation : 0};
 }
 
 // Only what is durable is said, and counted as this replica's own vote.
@@ -166,8 +172,11 @@ void Replica::tell_status() {
                         .leader = primary ? leader_->node : 0,
                         .token = primary ? promise_.term : 0,
                         .config = log_.config_at(applied_)};
-    if (status == told_) return;
-    told_ = status;
+    const bool changed = status != told_;
+    if (changed) told_ = status;
+    std::string why = obstacle();
+    if (!changed && why == told_obstacle_) return;
+    told_obstacle_ = std::move(why);
     host_.tell(status);
 }
 

@@ -59,6 +59,7 @@ public:
 
     virtual bool save(const Checkpoint& checkpoint) = 0;  // the application's state becomes the stored snapshot
     virtual std::uint64_t snapshot_size() const = 0;
+    // False, at which the replica does not stop: this is the last piece, and the snapshot has failed its check.
     virtual bool read_snapshot(std::uint64_t offset, Bytes& piece) = 0;
     virtual void drop_snapshot() = 0;  // only of a replica without a directory
     virtual bool receive(std::uint64_t offset, ByteView piece) = 0;
@@ -69,7 +70,7 @@ public:
     virtual Bytes apply(Index index, ByteView command) = 0;
     virtual std::uint32_t checksum() = 0;
     virtual void done(std::uint64_t request, Outcome outcome, ByteView result) = 0;
-    virtual void tell(const Status& status) = 0;
+    virtual void tell(const Status& status) = 0;  // when that or Replica::obstacle() has changed
 };
 
 struct Settings {
@@ -101,7 +102,8 @@ public:
     // Inputs only change memory. flush() writes, sends and applies what follows from them, so a burst costs one sync().
     void on_view(Member self, std::span<const Member> members);  // no members: the connection is lost
     void on_message(Member from, ByteView bytes);
-    std::optional<std::uint64_t> submit(Kind kind, ByteView data);  // nothing: not now
+    void on_join(std::string refusal) { refusal_ = std::move(refusal); }  // why it has failed; empty if it has not
+    std::optional<std::uint64_t> submit(Kind kind, ByteView data);        // nothing: not now
     void flush(Instant now);
     void close();
 
@@ -109,7 +111,8 @@ public:
     const std::string& failure() const { return failure_; }  // empty unless it has stopped for good
     bool empty() const { return log_.last() == 0; }
     std::vector<Seat> seats() const;
-    std::string obstacle() const;  // what keeps it from taking part, or from having its vote; empty if nothing does
+    // What keeps it from taking part or from having its vote, or else needs an administrator; empty if nothing does.
+    std::string obstacle() const;
 
 private:
     struct Peer {
@@ -118,6 +121,9 @@ private:
         Report report;
         std::uint64_t heard = 0;  // at which of our beats
         bool foreign = false;     // it has another state, and nothing else is known of it
+        // Of its snapshots that have failed their check here: how many, and the index of the last.
+        unsigned bad_snapshots = 0;
+        Index bad_snapshot = 0;
     };
     struct Request {
         std::uint64_t number = 0;
@@ -141,6 +147,11 @@ private:
         Instant asked_at = {};
         std::optional<Instant> ask_at = {};  // the last piece asked for has come; kNever until flush() has seen that
     };
+    struct Repair {
+        NodeId donor = 0;            // of the last snapshot that has failed its check
+        unsigned failures = 0;       // in a row
+        std::uint64_t retry_at = 0;  // beat
+    };
     using Test = std::function<bool(const Peer&)>;
 
     // replica.cpp
@@ -161,6 +172,7 @@ private:
     void follow(Member leader);
     void lose_leader();
     void consider_vote(Identity candidate, const Report& report);
+    bool may_found() const;
     std::optional<Config> new_voters(const Test& test) const;
     std::optional<Config> new_partner(const Test& test) const;
     void recover();
@@ -207,11 +219,15 @@ private:
 
     // seats.cpp
     const std::vector<NodeId>& wanted() const { return nodes_.empty() ? settings_.nodes : nodes_; }
+    std::optional<NodeId> node_where(const Test& test) const;
+    std::string why_no_majority() const;
+    std::string why_no_state() const;
 
     const Settings settings_;
     Host& host_;
-    std::string failure_;
+    std::string failure_, refusal_;
     std::optional<Status> told_;
+    std::string told_obstacle_;
     std::uint64_t heeded_origin_ = 0;  // of the state that it is about to take
 
     Promise promise_;
@@ -256,6 +272,8 @@ private:
     std::uint64_t written_at_first_piece_ = 0;
     Index needs_snapshot_ = 0;  // at least this one
     std::optional<Transfer> transfer_;
+    Repair repair_;
+    std::uint64_t tells_of_damage_until_ = 0;  // beat; of its own snapshot, which it has saved anew
 };
 
 }  // namespace motet::rsm

@@ -90,12 +90,13 @@ void Replica::on(Member, const Message& message, const Fetch& fetch) {
 // A replica that lags asks for one message at a time, so it sets the pace and holds up nobody.
 void Replica::catch_up() {
     if (needs_snapshot_ <= match_) needs_snapshot_ = 0;
-    // Without a leader a newcomer can still have what is committed.
-    if (!leader_ && empty() && !transfer_ && beats_ - since_ >= kBeatsPerTimeout)
+    // Without a leader a newcomer can still have what is committed. Not on disk: a recovery may be about to replace it.
+    if (!leader_ && !settings_.durable && empty() && !transfer_ && beats_ - since_ >= kBeatsPerTimeout)
         for (const auto& [member, peer] : peers_)
             if (alive(peer)) needs_snapshot_ = std::max(needs_snapshot_, peer.report.applied);
     if (needs_snapshot_ != 0) return fetch_snapshot(needs_snapshot_);
     transfer_.reset();
+    if (leader_ && match_ >= leader_last_) repair_ = {};
     if (!leader_ || match_ >= leader_last_ || (fetched_ && beats_ - *fetched_ < kFetchBeats)) return;
     fetched_ = beats_;
     send(Fetch{match_, log_.last(), log_.term_at(log_.last())});

@@ -6,6 +6,8 @@
 namespace motet::rsm {
 namespace {
 
+constexpr const char* kHowToRecover = "; rsm_overview(3) says how to recover";
+
 // "node 2", "nodes 2, 3"
 std::string nodes_that_are(Seat::State state, const std::vector<Seat>& seats) {
     std::string list;
@@ -31,37 +33,62 @@ std::vector<Seat> Replica::seats() const {
     return all;
 }
 
-std::string Replica::obstacle() const {
-    if (!peers_.contains(self_)) return "";
-    if (recovering_) return "it is about to go on from its own directory, and listens first for a leader";
-    const bool is_wanted = std::ranges::count(wanted(), self_.node) != 0;
-    if (told_ && told_->state != State::minority)
-        return is_wanted && log_.config().durable && !settings_.durable
-                   ? "it has no directory and the voters have, so it gets no vote; start it with one"
-                   : "";
+// Of the first other member that passes the test.
+std::optional<NodeId> Replica::node_where(const Test& test) const {
+    for (const auto& [member, peer] : peers_)
+        if (member != self_ && test(peer)) return member.node;
+    return std::nullopt;
+}
+
+std::string Replica::why_no_majority() const {
     const std::vector<Seat> all = seats();
-    const std::string awaited = nodes_that_are(Seat::State::awaited, all),
-                      silent = nodes_that_are(Seat::State::silent, all), lost = nodes_that_are(Seat::State::lost, all);
-    const auto any_peer = [this](const Test& test) {
-        return std::ranges::find_if(peers_, [&](const auto& peer) { return test(peer.second); });
-    };
+    const std::string silent = nodes_that_are(Seat::State::silent, all), lost = nodes_that_are(Seat::State::lost, all);
+    std::string why = "no majority of the voters is heard";
+    if (!silent.empty()) why += "; no replica answers on " + silent;
+    if (!lost.empty()) why += "; the state is lost on " + lost;
+    return lost.empty() && !settings_.damaged ? why : why + kHowToRecover;
+}
+
+std::string Replica::why_no_state() const {
+    const std::string hint = settings_.damaged ? kHowToRecover : "";
+    if (node_where([](const Peer& peer) { return peer.report.last != 0; }))
+        return "it has no state yet, and the others have no leader" + hint;
+    if (const auto node = node_where([](const Peer& peer) { return peer.foreign; }))
+        return "it begins no state, as the replica on node " + std::to_string(*node) +
+               " has one that does not name this node; call rsm_set_nodes() there, or choose another name for this group";
+    if (settings_.damaged || node_where([](const Peer& peer) { return peer.report.damaged; }))
+        return "no replica that runs has the state, and one has set damaged files aside" + hint;
+    if (const auto node = node_where([this](const Peer& peer) { return !alive(peer); }))
+        return "it begins no state while the group's member on node " + std::to_string(*node) +
+               " does not answer, as that may have one";
+    const std::string awaited = nodes_that_are(Seat::State::awaited, seats());
+    if (awaited.empty()) return "its own messages do not come back from the cluster engine";
+    std::string why = "the first start needs a replica on every node, and none runs on " + awaited;
+    if (std::ranges::count(wanted(), self_.node) == 0)
+        why += "; this is node " + std::to_string(self_.node) + ", which is not in `nodes`";
+    return why;
+}
+
+// The application is called whenever this changes, so it has no figure that keeps changing.
+std::string Replica::obstacle() const {
+    if (!refusal_.empty()) return refusal_;
+    if (!peers_.contains(self_) || in_touch_at_ == Instant{})
+        return "it is joining its group, and waits for the cluster engine";
+    if (recovering_) return "it is about to go on from its own directory, and listens first for a leader";
     std::string why;
-    if (!empty()) {
-        why = "no majority of the voters is heard";
-        if (!silent.empty()) why += "; no replica answers on " + silent;
-        if (!lost.empty()) why += "; the state is lost on " + lost;
-    } else if (any_peer([](const Peer& peer) { return peer.report.last != 0; }) != peers_.end()) {
-        why = "it has no state yet, and the others have no leader";
-    } else if (any_peer([](const Peer& peer) { return peer.report.damaged; }) != peers_.end()) {
-        why = "no replica that runs has the state, and one has set damaged files aside";
-    } else if (!awaited.empty()) {
-        why = "the first start needs a replica on every node, and none runs on " + awaited;
-        if (!is_wanted) why += "; this is node " + std::to_string(self_.node) + ", which is not in `nodes`";
-    }
-    if (why.empty()) why = "its own messages do not come back from the cluster engine";
-    if (!lost.empty() || settings_.damaged) why += "; rsm_overview(3) says how to recover";
-    if (const auto stray = any_peer([](const Peer& peer) { return peer.foreign; }); stray != peers_.end())
-        why += "; a replica on node " + std::to_string(stray->first.node) + " has another state and is ignored";
+    const auto add = [&why](const std::string& more) { why += (why.empty() ? "" : "; ") + more; };
+    const bool in_reach = told_ && told_->state != State::minority;
+    if (!in_reach)
+        add(empty() ? why_no_state() : why_no_majority());
+    else if (log_.config().durable && !settings_.durable && std::ranges::count(wanted(), self_.node) != 0)
+        add("it has no directory and the voters have, so it gets no vote; start it with one");
+    if (repair_.failures != 0)
+        add("the snapshot from node " + std::to_string(repair_.donor) +
+            " has failed its check, and a fresh one is asked for; if this lasts, check the disks of both nodes");
+    if (beats_ < tells_of_damage_until_) add("its snapshot was damaged, and it has saved a fresh one; check the disk");
+    if (const auto node = node_where([](const Peer& peer) { return peer.foreign; }); node && (in_reach || !empty()))
+        add("a replica on node " + std::to_string(*node) +
+            " has another state and is ignored; stop the replicas of the wrong one, and move their directories aside");
     return why;
 }
 

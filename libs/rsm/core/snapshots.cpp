@@ -1,6 +1,7 @@
 // The state in place of the log: on disk, so that the log stays short, and for a replica that lacks what the leader has
 // dropped.
 #include <algorithm>
+#include <tuple>
 
 #include "libs/rsm/core/replica.h"
 
@@ -14,6 +15,8 @@ constexpr std::uint64_t kStretch = 4;  // of the log's bounds, for the sake of a
 // Whatever else the donor's node sends waits behind a piece.
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 constexpr std::size_t kBurstMax = std::size_t{8} << 20;  // for one request, while the log grows fast
+// After a snapshot that has failed its check the next is asked for a beat later. That pause doubles so many times.
+constexpr unsigned kRetryDoublingsMax = 7;
 
 }  // namespace
 
@@ -60,9 +63,11 @@ void Replica::fetch_snapshot(Index at_least) {
         transfer_->ask_at = now_ + std::min(now_ - transfer_->asked_at, settings_.timeout / kBeatsPerTimeout);
     if (transfer_ && (transfer_->ask_at ? now_ < *transfer_->ask_at : beats_ - transfer_->asked < kAskAgainBeats)) return;
     if (!transfer_) {
-        // One of a later version, or the leader, only if nobody else has it.
+        if (beats_ < repair_.retry_at) return;
+        // One of a later version, or the leader, only if nobody else has it. Each has one chance to replace a bad snapshot.
         const auto cost = [this](const Peer& peer) {
-            return std::pair(peer.report.version > settings_.version, peer.report.role == Role::leader);
+            return std::tuple(peer.report.version > settings_.version, peer.bad_snapshots / 2,
+                              peer.report.role == Role::leader);
         };
         const Peer* donor = nullptr;
         for (const auto& [member, peer] : peers_)
@@ -72,6 +77,8 @@ void Replica::fetch_snapshot(Index at_least) {
             needs_snapshot_ = 0;  // it is found out anew
             return;
         }
+        // Releases up to 0.4 do not check what they send, and save anew only for a later index.
+        if (donor->report.applied > donor->bad_snapshot) at_least = std::max(at_least, donor->bad_snapshot + 1);
         transfer_ = {.next = {.donor = donor->identity, .at_least = at_least}, .answered = beats_};
     }
     transfer_->asked = beats_;
@@ -81,6 +88,7 @@ void Replica::fetch_snapshot(Index at_least) {
 }
 
 void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch) {
+    if (recovering_) return;  // whoever took the old state would be stopped by the new one
     // Release 0.3 would read a later layout as its own.
     if (const Report& asker = peers_.at(from).report; !asker.nodes && asker.version < settings_.version) return;
     if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
@@ -96,11 +104,14 @@ void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch
     // Release 0.3 asks again at each piece.
     const std::uint64_t most = peers_.at(from).report.nodes ? kBurstMax : kDataMax;
     const std::uint64_t end = std::min(size, std::clamp(due, first + kPieceBytes, first + most));
+    bool sound = true;
     for (std::uint64_t offset = first; offset < end; offset += kDataMax) {
         Piece piece{message.from, snapshot_, offset, size, Bytes(std::min<std::uint64_t>(kDataMax, end - offset))};
-        if (!host_.read_snapshot(offset, piece.data)) return fail("the snapshot cannot be read");
+        sound = host_.read_snapshot(offset, piece.data);
         send(std::move(piece));
     }
+    // The receiver's check fails too, and it asks again. The state in memory is sound, so it replaces the file.
+    if (!sound && save()) tells_of_damage_until_ = beats_ + kDonorBeats;
 }
 
 void Replica::on(Member from, const Message& message, const Piece& piece) {
@@ -116,8 +127,14 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
     transfer_.reset();
     needs_snapshot_ = 0;
     fetched_.reset();
-    if (const std::optional<Checkpoint> checkpoint = host_.check_received())
-        install(*checkpoint, peers_.at(from).report.version);
+    Peer& donor = peers_.at(from);
+    if (const std::optional<Checkpoint> checkpoint = host_.check_received()) {
+        repair_ = {};
+        return install(*checkpoint, donor.report.version);
+    }
+    ++donor.bad_snapshots;
+    donor.bad_snapshot = piece.index;
+    repair_ = {from.node, repair_.failures + 1, beats_ + (1U << std::min(repair_.failures, kRetryDoublingsMax))};
 }
 
 void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version) {

@@ -67,7 +67,7 @@ typedef struct {
     int (*restore)(void* context, rsm_in* from);
     /* Optional. Once for each request of this handle, in their order. */
     void (*done)(void* context, uint64_t request, rsm_outcome outcome, const void* result, size_t size);
-    /* Optional. In the first rsm_dispatch(), and when any field has changed. */
+    /* Optional. In the first rsm_dispatch(), and when any field or what rsm_error() says has changed. */
     void (*status)(void* context, const rsm_status* now);
 } rsm_callbacks;
 
@@ -128,7 +128,10 @@ uint32_t rsm_layout(const rsm_in* from);
  * RSM_REPLICAS_MAX. */
 size_t rsm_seats(const rsm* handle, rsm_seat* seats, size_t room);
 
-/* Why the replica has stopped, or what keeps it from taking part; "" if nothing does. Valid until the next call. */
+/*
+ * Why the replica has stopped, what keeps it from taking part, or what needs an administrator; "" if all is well. It may be
+ * called from status. Valid until the next call.
+ */
 const char* rsm_error(const rsm* handle);
 
 /* Ends requests that are under way, and frees the handle. Not from a callback. */

@@ -2,14 +2,13 @@
 // does not go on; and then there is a way out.
 #include <algorithm>
 
+#include "libs/rsm/backup.h"
 #include "tests/unit/libs/rsm/world.h"
 
 namespace motet::rsm::test {
 namespace {
 
 namespace fs = std::filesystem;
-
-bool says(const std::string& text, const char* words) { return text.find(words) != std::string::npos; }
 
 std::size_t used(const std::string& file) { return file.find_last_not_of('\0') + 1; }
 
@@ -100,7 +99,7 @@ class RsmDirectories : public testing::Test {
 protected:
     // The last commands are on nodes 1 and 2 only. Then node 1 is cut off, and node 2 loses the end of its log.
     void lose_an_acknowledgement() {
-        w.start_all();
+        if (w.processes.empty()) w.start_all();
         w.kill(3);
         for (int i = 0; i < 5; ++i) w.write(1, 1);
         w.split("baa");
@@ -123,6 +122,20 @@ TEST_F(RsmDirectories, AReplicaWithoutTheEndOfItsLogHasNoVote) {
     EXPECT_FALSE(w[2].primary() || w[3].primary());
     using enum Seat::State;
     EXPECT_EQ(w[3].replica->seats(), (std::vector<Seat>{{1, silent}, {2, lost}, {3, heard}}));
+    w.split("aaa");
+    w.write(2, 1);
+    w.expect_equal_states();
+}
+
+TEST_F(RsmDirectories, NorHasOneThatIsStartedFromABackup) {
+    w.start_all();
+    ASSERT_TRUE(back_up(w.directory(2), w.directory(4), w.random() | 1U));
+    lose_an_acknowledgement();
+    w.wipe(2);
+    fs::rename(w.directory(4), w.directory(2));
+    w.start(2), w.start(3);
+    w.run(seconds(20));
+    EXPECT_FALSE(w[2].primary() || w[3].primary());
     w.split("aaa");
     w.write(2, 1);
     w.expect_equal_states();

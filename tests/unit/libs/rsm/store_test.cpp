@@ -2,9 +2,13 @@
 #include "libs/rsm/store.h"
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
+
+#include "libs/rsm/backup.h"
 
 namespace motet::rsm {
 namespace {
@@ -124,6 +128,78 @@ TEST_F(RsmStore, ALogThatIsOlderThanTheSnapshotCountsWhereItContinuesIt) {
         ASSERT_TRUE(store.save({4, term, stored.snapshot.config, {1}}, [](rsm_out&) { return true; }));
         EXPECT_EQ(opened(read("log"), read("snapshot")), last);
     }
+}
+
+TEST_F(RsmStore, InspectingChangesNothingAndFindsWhatARecoveryWould) {
+    Stored stored;
+    EXPECT_EQ(Store().inspect(path, stored), Store::Read::whole);
+    EXPECT_EQ(stored.log.last(), 5U);
+    const std::string cut = log.substr(0, log.size() - 1);
+    std::ofstream(path / "log", std::ios::binary) << cut;
+    fs::remove(path / "lock");
+    EXPECT_EQ(Store().inspect(path, stored), Store::Read::damaged);
+    EXPECT_EQ(stored.log.last(), 4U);
+    EXPECT_EQ(read("log"), cut);
+    EXPECT_EQ(std::distance(fs::directory_iterator(path), {}), 3) << "log, end and snapshot";
+    EXPECT_EQ(Store().inspect(path / "missing", stored), Store::Read::failed);
+    EXPECT_FALSE(fs::exists(path / "missing"));
+}
+
+TEST_F(RsmStore, ABackupHasTheStateAndAnIdentityOfItsOwn) {
+    ASSERT_TRUE(back_up(path, path / "copy/", kFresh));
+    Store store;
+    Stored stored;
+    ASSERT_EQ(store.open(path / "copy", kFresh + 2, stored), Store::Opened::ok);
+    EXPECT_EQ(std::tuple(stored.promise.identity, stored.promise.term, stored.promise.vote, stored.log.last()),
+              std::tuple(kFresh, 7U, 0U, 5U));
+    EXPECT_EQ(stored.log.at(5), entry(5));
+    EXPECT_EQ(read("copy/snapshot"), snapshot);
+}
+
+// As a replica does, as fast as it can; a signal ends it.
+void write_without_pause(const fs::path& path, Index snapshot_every) {
+    constexpr unsigned kSecondsMax = 120;
+    alarm(kSecondsMax);
+    Store store;
+    Stored stored;
+    bool ok = store.open(path, 1, stored) == Store::Opened::ok;
+    for (Index index = stored.log.last() + 1; ok; ++index) {
+        const Checkpoint checkpoint{index, 7, stored.snapshot.config, {1}};
+        store.write(index, {7, Kind::command, 1, index, Bytes(3000, 1)});
+        ok = store.sync() && (index % snapshot_every != 0 || (store.save(checkpoint, [](rsm_out&) { return true; }) &&
+                                                              store.rewrite(stored.promise, Log(checkpoint), index)));
+    }
+}
+
+// The kernel decides how the two processes interleave, so a fault shows only by chance.
+TEST_F(RsmStore, WhatIsReadWhileAReplicaWritesAndReplacesItsFilesFitsTogether) {
+    for (const Index snapshot_every : {2U, 1000U}) {
+        const pid_t writer = fork();
+        ASSERT_GE(writer, 0);
+        if (writer == 0) write_without_pause(path, snapshot_every), _exit(1);
+        Index last = 0;
+        for (int round = 0; round < 200 && !HasFailure(); ++round) {
+            Stored stored;
+            EXPECT_EQ(Store().inspect(path, stored), Store::Read::whole) << "round " << round;
+            EXPECT_GE(stored.log.last(), last);
+            last = stored.log.last();
+        }
+        kill(writer, SIGKILL);
+        int status = 0;
+        EXPECT_TRUE(waitpid(writer, &status, 0) == writer && WIFSIGNALED(status)) << "the writer has failed";
+    }
+}
+
+TEST_F(RsmStore, ABackupReplacesNothingAndIsNotTakenOfDamageOrOfNoState) {
+    const auto refusal = [this](const fs::path& from, const char* to) {
+        return back_up(from, path / to, kFresh).error().text;
+    };
+    fs::create_directory(path / "empty");
+    EXPECT_TRUE(refusal(path, "empty").ends_with("does not exist yet"));
+    EXPECT_NE(refusal(path / "empty", "copy").find("no state"), std::string::npos);
+    std::ofstream(path / "snapshot", std::ios::binary) << snapshot << 'x';
+    EXPECT_NE(refusal(path, "copy").find("damaged"), std::string::npos);
+    EXPECT_FALSE(fs::exists(path / "copy"));
 }
 
 }  // namespace

@@ -12,6 +12,8 @@ std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
     return given != nullptr ? std::strtoull(given, nullptr, 10) : otherwise;
 }
 
+bool says(const std::string& text, const char* words) { return text.find(words) != std::string::npos; }
+
 std::string read_file(const std::filesystem::path& path) {
     std::ostringstream text;
     text << std::ifstream(path, std::ios::binary).rdbuf();
@@ -154,13 +156,13 @@ Checkpoint Process::load(const Bytes& snapshot) {
 }
 
 bool Process::read_snapshot(std::uint64_t offset, Bytes& piece) {
-    if (store_) return store_->read_snapshot(offset, piece);
+    if (store_) return store_->read_snapshot(offset, piece) || world_.older_release.contains(self.node);
     std::copy_n(disk_.snapshot.begin() + static_cast<std::ptrdiff_t>(offset), piece.size(), piece.begin());
     return true;
 }
 
 bool Process::receive(std::uint64_t offset, ByteView piece) {
-    if (store_) return store_->receive(offset, piece);
+    if (store_) return store_->receive(offset, spoils_received ? piece.subspan(1) : piece);
     EXPECT_TRUE(offset == 0 || offset == received_.size());
     received_.resize(offset);
     received_.insert(received_.end(), piece.begin(), piece.end());
@@ -183,6 +185,7 @@ bool Process::restore_received() {
 
 Bytes Process::apply(Index index, ByteView bytes) {
     const std::uint64_t command = Reader(bytes).u64();
+    if (apart) return state.push_back(command), Bytes(bytes.begin(), bytes.end());
     const auto [known, fresh] = world_.order.emplace(index, command);
     EXPECT_EQ(known->second, command) << "two commands at index " << index;
     EXPECT_TRUE(!fresh || world_.applied.insert(command).second) << command << " is applied twice";
@@ -198,6 +201,7 @@ std::uint32_t Process::checksum() {
 
 void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
     EXPECT_EQ(request, ++done_) << "outcomes are out of order on node " << self.node;
+    if (apart) return;
     if (const auto barrier = barriers_.find(request); barrier != barriers_.end()) {
         reads += outcome == Outcome::applied ? 1 : 0;
         EXPECT_TRUE(outcome != Outcome::applied || state.size() >= barrier->second) << "a stale read on node " << self.node;
@@ -215,9 +219,14 @@ void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
 }
 
 void Process::tell(const Status& now) {
+    status = now;
+    reason = replica->obstacle();
+    reasons += reason + "\n";
+    EXPECT_TRUE(now.state != State::minority || !reason.empty()) << "node " << self.node << " waits without a reason";
+    if (apart) return;
+    if (now.config.origin != 0) world_.origins.insert(now.config.origin);
     EXPECT_TRUE(now.token == 0 || world_.leaders.emplace(now.token, now.leader).first->second == now.leader)
         << "two leaders with one token";
-    status = now;
 }
 
 World::World(NodeId nodes, bool durable, std::uint64_t seed) : random(seed), sides_(16, 'a') {
@@ -294,6 +303,9 @@ void World::run(Duration time, const std::function<void()>& each_step) {
                     process->replica->on_message(std::get<1>(event).first, std::get<1>(event).second);
             }
             process->replica->flush(now_);
+            if (process->replica->failure().empty()) {
+                ASSERT_EQ(process->reason, process->replica->obstacle()) << "node " << node << " was not told";
+            }
             if (process->dies_in_sync && !process->replica->failure().empty()) dead.push_back(node);
         }
         for (const NodeId node : dead) kill(node);

@@ -17,6 +17,7 @@ class World;
 
 std::string read_file(const std::filesystem::path& path);
 void write_file(const std::filesystem::path& path, const std::string& text);
+bool says(const std::string& text, const char* words);
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise);
 
 struct Disk {
@@ -39,7 +40,10 @@ public:
     std::map<std::uint64_t, Outcome> outcomes;  // by command
     std::deque<std::variant<std::vector<Member>, std::pair<Member, Bytes>>> inbox;
     bool hung = false, dies_in_sync = false, odd = false;  // the last: it applies differently
+    bool spoils_received = false;                          // its directory does not keep a snapshot as it has come
+    bool apart = false;  // it has a state of its own, which is not checked against the group's
     unsigned restores = 0, reads = 0;
+    std::string reason, reasons;  // why it waits, as the application was told last, and all that it was told
 
 private:
     void send(Bytes message) override;
@@ -100,7 +104,7 @@ public:
     std::mt19937_64 random;
     std::map<NodeId, std::unique_ptr<Process>> processes;
     std::size_t padding = 0, command_padding = 0;  // the first: of each snapshot
-    std::set<NodeId> older_release;                // these hear and say only what release 0.3 knows
+    std::set<NodeId> older_release;                // these hear, say and check only what release 0.3 knows
     std::function<void(const Message&)> on_send;
     std::size_t bytes_sent = 0;
     unsigned syncs = 0;
@@ -125,6 +129,7 @@ public:
     std::set<std::uint64_t> applied, reported, rejected;
     std::size_t done_length = 0;  // of the longest state that any replica has had
     std::map<Term, NodeId> leaders;
+    std::set<std::uint64_t> origins;  // of the states that replicas have applied
 };
 
 }  // namespace motet::rsm::test
