@@ -62,6 +62,7 @@ integration_tests = \
 	tests/integration/reload_outcome.py \
 	tests/integration/replace_supervisor.py \
 	tests/integration/resources.py \
+	tests/integration/rsm_beginnings.py \
 	tests/integration/rsm_linearizable.py \
 	tests/integration/roles.py \
 	tests/integration/sam_alone.py \

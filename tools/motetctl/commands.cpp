@@ -16,6 +16,7 @@
 #include "tools/motetctl/migrate/check.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/surroundings.h"
+#include "tools/motetctl/rsm/command.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
 #include "tools/motetctl/view/why.h"
@@ -112,6 +113,7 @@ constexpr std::array kCommands{
             true},
     Command{"lock", run_lock, "NAME -- COMMAND", "run a command on one node at a time", "",
             "--nonblock --conflict-exit-code --at-least --lease --untraced --list", true},
+    Command{"rsm", run_rsm, "DIRECTORY...", "the directory of a replicated state machine", "show backup", "", true},
     Command{"sam", nullptr, "[ARGUMENT]...", "applications under supervision", "list show restart fail forget data run", "",
             true},
     Command{"confdb", run_confdb, "[ARGUMENT]...", "the object database", "get set create delete watch dump load"},

@@ -5,8 +5,10 @@ from __future__ import annotations
 import dataclasses
 import glob
 import math
+import os
 import signal
 from collections.abc import Iterable
+from typing import Any
 
 from .node import Node
 from .processes import alive, name_of, signal_all, tree
@@ -14,12 +16,23 @@ from .verdict import wait_for
 
 
 class Replica:
-    """A process of tests/bench/rsmload on a node; `options` are its arguments."""
+    """A process of tests/bench/rsmload on a node; `options` are its arguments, and `popen` those of Popen."""
 
-    def __init__(self, node: Node, *options: object) -> None:
+    def __init__(self, node: Node, *options: object, **popen: Any) -> None:
         self.path = node.cluster.file(f"rsmload{node.number}")
+        self.reasons_path = node.cluster.write(f"rsmload{node.number}.reasons", "")
+        if "user" in popen:
+            os.chown(self.reasons_path, popen["user"], -1)
         with open(self.path, "w") as out:
-            self.process = node.client("tests/bench/rsmload", *options, stdout=out, stderr=out)
+            self.process = node.client("tests/bench/rsmload", *options, "--reasons", self.reasons_path, stdout=out, stderr=out, **popen)
+
+    def told(self) -> list[str]:
+        """What rsm_error() has said at each call of its callback status."""
+        with open(self.reasons_path) as file:
+            return [line.strip() for line in file if line.endswith("\n")]
+
+    def was_told(self, words: str) -> bool:
+        return any(words in reason for reason in self.told())
 
     def reports(self) -> list[list[str]]:
         with open(self.path) as file:
@@ -31,6 +44,9 @@ class Replica:
         if reports and not reports[-1][1].isdigit():
             raise RuntimeError(" ".join(reports[-1]))
         return (reports[-1][0], int(reports[-1][1])) if reports else ("", 0)
+
+    def voters_heard(self) -> int:
+        return next((int(report[5]) for report in self.reports()[-1:]), 0)
 
     def signal(self, number: int) -> None:
         signal_all([pid for pid in tree(self.process.pid) if name_of(pid) == "rsmload"], number)
