@@ -7,19 +7,19 @@ Most tests wait for clusters, so more of them run at once than there are process
 What a test prints goes to TEST.log, its result to TEST.trs. Exit status 77 means skipped.
 
 A test is late if it prints `late - `, no `not ok - `, and ends with status 75. It is then repeated once, alone, with the same
-MOTET_TEST_SEED. Any other failure is final.
+MOTET_TEST_SEED. Any other failure is final, as is a process that a test leaves behind (leftovers.py).
 """
 
 from __future__ import annotations
 
 import argparse
 import contextlib
+import multiprocessing
 import os
 import pathlib
 import random
 import re
 import signal
-import subprocess
 import sys
 import time
 
@@ -27,6 +27,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "integration"))
 from harness.build import SKIPPED
 from harness.processes import signal_all, tree
 from harness.verdict import LATE
+from leftovers import run_test
 
 LIMIT_SECONDS = 900  # of one test; then it is stopped with all that it started
 LONG_LIMIT_SECONDS = 4 * 3600  # of one that stands in a list
@@ -47,7 +48,7 @@ class Test:
         self.limit = LIMIT_SECONDS
         self.alone = re.search(r"^# Runs alone: \S", head, re.M) is not None
         self.first = re.search(r"^# Runs first: \S", head, re.M) is not None
-        self.process: subprocess.Popen[bytes] | None = None
+        self.process: multiprocessing.process.BaseProcess | None = None
         self.started = 0.0
         self.seconds = 0.0
         self.result = ""
@@ -65,17 +66,15 @@ class Test:
 
     def start(self) -> None:
         self.output(".log").parent.mkdir(parents=True, exist_ok=True)
-        with open(self.output(".log"), "wb") as log:
-            self.process = subprocess.Popen(
-                self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
-            )
+        self.process = multiprocessing.get_context("fork").Process(target=run_test, args=(self.command, self.output(".log")))
+        self.process.start()
         self.started = time.monotonic()
 
     def ended(self) -> bool:
         """Looks whether it has ended, and stops it when it takes too long."""
         assert self.process is not None
         self.seconds = time.monotonic() - self.started
-        status = self.process.poll()
+        status = self.process.exitcode
         if status is None and self.seconds > self.limit:
             self.stop()
             with open(self.output(".log"), "a") as log:
@@ -102,10 +101,10 @@ class Test:
         return [line for line in lines if WRONG_LINE.match(line) or LATE_LINE.match(line)] or lines[-20:]
 
     def stop(self) -> None:
-        if self.process is None or self.process.poll() is not None:
+        if self.process is None or self.process.exitcode is not None:
             return
         signal_all(tree(self.process.pid), signal.SIGKILL)
-        self.process.wait()
+        self.process.join()
 
 
 def listed(file: pathlib.Path, source: pathlib.Path) -> list[Test]:

@@ -13,12 +13,12 @@ from dataclasses import dataclass
 
 TESTS = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(TESTS / "integration"))
-from harness import Checks
+from harness import Checks, alive
 
 # Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
 # The harness gets a clock that only sleeping moves, and on which a long wait runs over New Year.
 PROLOGUE = """
-import os, struct, subprocess, sys, time
+import os, struct, subprocess, sys, threading, time
 from harness import verdict
 from harness.cluster import Record
 first = not os.path.exists("seeds")
@@ -48,6 +48,12 @@ def stall(line="warning motet-membership: this process was not scheduled for 900
 def long_wait(seconds=30, meanwhile=lambda: None):
     steps = [meanwhile]
     verdict.wait_for("something", lambda: steps and steps.pop()() or not first, seconds)
+def in_thread(action):
+    thread = threading.Thread(target=action)
+    thread.start()
+    thread.join()
+def orphan(seconds):
+    subprocess.run(["sh", "-c", f"setsid sleep {seconds} & echo $! >>orphans"], check=True)
 try:
 """
 EPILOGUE = """
@@ -66,6 +72,10 @@ WRONG = {
     "a failed check with status 0": "first and print('not ok - all delivered in one order')",
     "a failed unit test": "first and (print('[  FAILED  ] Ring.Orders'), sys.exit(1))",
     "an exception": "assert not first",
+    "an exception in a thread": "in_thread(lambda: first and 1 / 0)",
+    "an exit in a thread": "in_thread(lambda: first and sys.exit('a program is missing'))",
+    "a long wait in a thread": "in_thread(long_wait)",
+    "a wait in vain in a thread after a loss": "delivered(0, 2); in_thread(wait)",
     "a crash": "first and os.kill(os.getpid(), 9)",
     "the status of lateness without its line": "first and sys.exit(verdict.LATE)",
     "a failed check before a wait": "checks.that('nothing is lost', not first); wait()",
@@ -89,6 +99,8 @@ WRONG = {
 }
 LATE = {
     "a wait that ran out": "delivered(0, 1); wait()",
+    "a wait that ran out in a thread": "in_thread(wait)",
+    "a long wait in a thread with a stall in it": "in_thread(lambda: long_wait(30, stall))",
     "a wait of just under 30 s": "long_wait(29)",
     "a long wait with a stall in it": "long_wait(30, stall)",
     "a long wait with a stall of Corosync in it": f"long_wait(30, lambda: stall('{OF_COROSYNC}'))",
@@ -109,6 +121,7 @@ class Run:
     summary: subprocess.CompletedProcess[str]
     seeds: list[str]  # one for each time that it ran
     alone: bool  # the other had ended when it was last started
+    orphans: list[int]  # the pids of those that it made
 
 
 def run(body: str, skips: str = "") -> Run:
@@ -131,7 +144,8 @@ def run(body: str, skips: str = "") -> Run:
 
         runner, summary = call("run.py", "--jobs", "2", *scripts), call("summary.py", "--skips", "skips")
         alone = (place / "seeds").stat().st_mtime_ns >= (place / "ended").stat().st_mtime_ns
-        return Run(runner, summary, (place / "seeds").read_text().split(), alone)
+        orphans = (place / "orphans").read_text().split() if (place / "orphans").exists() else []
+        return Run(runner, summary, (place / "seeds").read_text().split(), alone, list(map(int, orphans)))
 
 
 def told(done: Run, status: int, late: int) -> bool:
@@ -156,6 +170,15 @@ def main() -> None:
         checks.that(f"{name} is repeated alone with its seed, and counted", told(done, 0, 1) and repeated, done)
     done = run("verdict.wait_for('what never comes', lambda: False, 0)")
     checks.that("late twice fails the run", told(done, 1, 1) and len(done.seeds) == 2, done)
+
+    done = run("orphan(120)")
+    named = f"leaves no process behind: sleep 120 (pid {done.orphans[0]})" in done.runner.stdout
+    checks.that("a process that is left behind fails the run, and is named", told(done, 1, 0) and named, done)
+    checks.that("and is ended", not alive(done.orphans[0]), done)
+    done = run("orphan(0.3)")
+    checks.that("one that is about to end does not", told(done, 0, 0), done)
+    done = run("first and orphan(120); wait()")
+    checks.that("one of a late test is ended, and the test repeated", told(done, 0, 1) and not alive(done.orphans[0]), done)
 
     skip = "print('skip - promtool: not installed')"
     for name, body, listed, status in (

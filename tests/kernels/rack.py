@@ -91,7 +91,7 @@ class Rack:
             self.acknowledged.append((time.monotonic(), node, found[3], found[1]))
         elif found := re.search(r"power switch: off (alpha|beta|gamma)", line):
             self.switched.append(found[1])
-            self.threads.append(threading.Timer(SWITCH_SECONDS, self.switch_off, (node, found[1])))
+            self.threads.append(threading.Timer(SWITCH_SECONDS, self.guarded, (self.switch_off, node, found[1])))
             self.threads[-1].start()
         elif re.search(r"EXT4-fs \((vdb|drbd0)\): mounted", line):
             self.faults += [f"{node} mounts what {other} has mounted" for other in self.mounted - {node} if self.is_on(other)]
@@ -102,6 +102,13 @@ class Rack:
             self.faults.append(f"{node} replays a journal while all nodes run")
         elif re.search(r"EXT4-fs error|gfs2: .*(fatal|withdraw)|Split-Brain detected", line):
             self.faults.append(f"{node}: {line.strip()}")
+
+    def guarded(self, action, *arguments):
+        """For threads. Without the one that reads the consoles, no fault would be seen."""
+        try:
+            action(*arguments)
+        except Exception as error:
+            self.faults.append(f"the test's thread {action.__name__} broke off: {error!r}")
 
     def switch_off(self, asker, victim):
         """Also if the asker is off by now."""
@@ -122,7 +129,7 @@ class Rack:
 
         self.switched, self.faults, self.spared = [], [], self.nodes
         self.ending.clear()
-        self.threads = [threading.Thread(target=follow, daemon=True)]
+        self.threads = [threading.Thread(target=self.guarded, args=(follow,), daemon=True)]
         self.threads[0].start()
 
     def boot(self, system):

@@ -391,7 +391,7 @@ def side_by_side(checks: Checks, *lanes: Callable[[], None]) -> None:
     def guarded(lane: Callable[[], None]) -> None:
         try:
             lane()
-        except Exception as error:  # pylint: disable=broad-except
+        except (Exception, SystemExit) as error:  # pylint: disable=broad-except
             checks.that("a step came to its end", False, f"{type(error).__name__}: {error}")
 
     threads = [threading.Thread(target=guarded, args=(lane,)) for lane in lanes]

@@ -14,6 +14,7 @@ import random
 import re
 import subprocess
 import sys
+import threading
 import time
 import traceback
 from collections.abc import Callable
@@ -48,7 +49,7 @@ _judged: list[BaseException] = []
 
 def _mark(word: str, text: str) -> None:
     _marks.add(word)
-    print(f"{word} - {text}", flush=True)
+    print(f"{word} - {text}\n", end="", flush=True)  # one write, as threads may mark at the same time
 
 
 def _status() -> int:
@@ -90,16 +91,30 @@ def _judge_wait(error: BaseException) -> None:
         wrong("a long wait ran out, and no node logged a stall during it", error)
 
 
+def _wait_ran_out(error: BaseException) -> None:
+    _judge_wait(error)
+    if "not ok" not in _marks:
+        _mark("late", str(error))
+
+
 def _uncaught(kind: type[BaseException], error: BaseException, where: TracebackType | None) -> None:
     traceback.print_exception(kind, error, where)
     if isinstance(error, WAITS):
-        _judge_wait(error)
-        if "not ok" not in _marks:
-            _mark("late", str(error))
+        _wait_ran_out(error)
         sys.exit(_status())
 
 
+def _uncaught_in_thread(raised: threading.ExceptHookArgs) -> None:
+    """The test goes on, and its checks may hold only because the thread has stopped gathering evidence."""
+    traceback.print_exception(raised.exc_type, raised.exc_value, raised.exc_traceback)
+    if isinstance(raised.exc_value, WAITS):
+        _wait_ran_out(raised.exc_value)
+    else:
+        wrong("a thread of the test runs to its end", repr(raised.exc_value))
+
+
 sys.excepthook = _uncaught
+threading.excepthook = _uncaught_in_thread
 
 
 def seed() -> int:
