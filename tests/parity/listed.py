@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from compare import LAPSE, LEFT, MEMBERS, QUORUM, SERVICE, Difference
-from history import IDLE_T, T, Cut, Heal, Kill, Pause, Start, Step, Stop, World
+from history import IDLE_T, T, Both, Cut, Heal, Kill, Pause, Start, Step, Stop, World
 from seen import View
 
 BAD_SHARE = 0.35  # of round trips lost, from which docs/guide/fencing.md lets a node be put out
@@ -84,6 +84,9 @@ def bad_link(case):
 def called_back(case):
     node = case.difference.node
     if not (case.difference.kind == LAPSE and case.step.has(Stop, Kill, Cut) and case.view.lapse <= 2 * T):
+        return False
+    # A node returns only if a fault has kept it out: an earlier one, or the other event of this step.
+    if case.world_before.is_plain() and not isinstance(case.step, Both):
         return False
     stayed = case.view.members & case.before[node].members
     return stayed != case.view.members and case.file.surplus(stayed) <= 0

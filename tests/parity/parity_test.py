@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from draw import SETUPS, draw
 from harness import TOP, Checks
 from harness.witness import Word
-from history import Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
+from history import Both, Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
 from listed import RULES
 from order import breaches
 from seen import Run, Scene, View, view
@@ -145,6 +145,10 @@ def rules():
     needed = history(file("1234"), dead, Stop(4))
     expect("a node that was put out is needed again", "called-back", needed, "123+", moment, earlier="124+ 3-")
     expect("a node that never was", UNLISTED, needed, "123+", moment)
+    sound = history(file("1234"), Stop(4))
+    expect("a node that was out without a fault", UNLISTED, sound, "123+", moment, earlier="124+ 3-")
+    swapped = history(file("1234"), Stop(3), Both(Kill(nodes("4")), Start(nodes("3"))))
+    expect("a node starts while a needed one dies", "called-back", swapped, "123+", moment, earlier="124+")
 
     tie = history(file("1234", "auto_tie_breaker"), Kill(nodes("234")), Start(nodes("2")))
     expect("half of the votes come together", "tie-not-gained", tie, "12+", "12-", earlier="1-")
