@@ -40,15 +40,20 @@ def outputs(kinds, transport, tools):
     with Cluster(kinds, transport=transport, token=1000, **({"crypto": "aes256/sha256"} if transport == "knet" else {})) as c:
         member = c.node(1).client("ordercheck", "--log", c.file("g"), "--seconds", 60, "--rate", 1, "--group", "odd group", "--linger", 1)
         member.stdout.readline()
-        time.sleep(1.5)
-        pids = [int(x) for x in re.findall(r":(\d+):1$", c.run(1, "corosync-cpgtool", "-d", ":").stdout, re.M)]
+
+        def members():
+            return re.findall(r":(\d+):1$", c.run(1, "corosync-cpgtool", "-d", ":").stdout, re.M)
+        wait_for("the member of the group", members, 20)
+        if transport == "knet":
+            wait_for("the link", lambda: re.search(r"nodeid: +2:\sconnected", c.run(1, "corosync-cfgtool", "-s").stdout), 20)
+        pid = int(members()[0])
         found = {}
         for name, program in tools.items():
             found[name] = {}
             for command in COMMANDS:
                 p = c.run(1, program(command[0]), *command[1:])
                 p.args = command
-                found[name][command] = normal(p, pids[0] if pids else -1, transport)
+                found[name][command] = normal(p, pid, transport)
         return found
 
 

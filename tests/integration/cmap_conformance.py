@@ -46,6 +46,8 @@ def main():
             same(checks, "libcmap answers every call as corosync does", expected, node.run("cmap_api").stdout)
             if foreign is not None:
                 same(checks, "a program linked with the distribution's libcmap runs on ours", expected, node.run(foreign).stdout)
+            else:
+                print("skip - a program linked with the distribution's library: no compiler or no libcmap-dev")
             p = node.run("confdb_api")
             take_over(checks, "libconfdb", p)
             ours = cases(lambda *a: node.run(*a), our_tool, directory, "ours")

@@ -4,6 +4,7 @@ watchers survive the worker's process; run-time access; statistics of processes 
 
 KILLS=N: so many deaths of motet-confdb during the changes (default 5)."""
 import os
+import pathlib
 import signal
 import subprocess
 import time
@@ -115,13 +116,16 @@ def motetctl(checks, node):
     with open(path, "w") as f:
         f.write("# comment\nloaded.a=1\nloaded.b.c=two words\n")
     checks.that("load reads lines", ctl("load", path).returncode == 0 and get(node, "loaded.b.c") == "two words")
-    watch = node.client("motetctl", "confdb", "watch", "loaded", stdin=subprocess.PIPE)
-    watch.stdout.readline()
+    told = pathlib.Path(node.cluster.file("told"))
+    with told.open("w") as f:
+        watch = node.client("motetctl", "confdb", "watch", "loaded", stdin=subprocess.PIPE, stdout=f)
+    wait_for("the watch to begin", lambda: "\n" in told.read_text(), 20)
     ctl("set", "loaded.a=2")
     ctl("create", "loaded.new.key=x")
     ctl("delete", "loaded.new")
-    time.sleep(0.3)
-    out, _ = watch.communicate("q\n", timeout=10)
+    wait_for("the last change", lambda: "object_deleted" in told.read_text(), 20, told.read_text)
+    watch.communicate("q\n", timeout=10)
+    out = told.read_text().partition("\n")[2]
     checks.that("watch tells changes", out == "key_replaced> loaded.a=2\nobject_created> loaded.new\nkey_created> loaded.new.key=x\nobject_deleted> loaded.new\n", out)
     checks.that("delete removes objects", ctl("delete", "one", "loaded").returncode == 0 and get(node, "one.two.key") is None)
     checks.that("bad usage is 2", ctl("what").returncode == 2)

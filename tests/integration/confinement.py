@@ -73,6 +73,8 @@ def as_ordinary_user(checks, spaces):
                     theirs, ours = os.readlink(f"/proc/{pid}/ns/{kind}"), os.readlink(f"/proc/{node.daemon()}/ns/{kind}")
                     own = spaces and kind in OWN.get(name, KINDS) or (name == "membership" and kind == "mnt" and spaces)
                     checks.that(f"ordinary user, {name}: {kind} namespace is {'its own' if own else 'the host’s'}", (theirs != ours) == own, (theirs, ours))
+        else:
+            print("skip - the namespaces of an ordinary user's processes: needs root to look at them")
 
 
 def main():

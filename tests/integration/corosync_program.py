@@ -66,6 +66,8 @@ def main() -> None:
             if os.path.exists("/usr/sbin/corosync") and not os.path.islink("/usr/sbin/corosync")
             else None
         )
+        if theirs is None:
+            print("skip - the comparison of -t: corosync is not installed")
         for name, (text, status) in FILES.items():
             path = os.path.join(folder, name + ".conf")
             if text is not None:

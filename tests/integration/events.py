@@ -34,10 +34,11 @@ def main():
         wait_for("service", lambda: one.members() == 2, 20)
 
         # Killed without a word: the other node says who was silent and for how long.
+        two.pause()  # or membership could outlive its supervisor for long enough to announce a leave
         two.kill()
         wait_for("a ring of one", lambda: one.members() == 1, 20)
         left = [e["text"] for e in one.events(kind="view") if e["text"].startswith("1 left: 2 (last heard ")]
-        checks.that("a node that vanished: when it was last heard, and the token", left and "the token was last here" in left[-1] or "a leave was announced" in (left or [""])[-1], left)
+        checks.that("a node that vanished: when it was last heard, and the token", left and "the token was last here" in left[-1], left)
         two.start()
         wait_for("a ring of two", lambda: one.members() == 2, 20)
         two.stop()

@@ -364,7 +364,7 @@ def main() -> None:
     faults = [f for f in FAULTS if {f, "all"} & set(options.faults) and not (options.corosync and f in OF_MEMBERSHIP)]
     transports = ["knet"] if options.corosync else [t for t in options.transport if t != "knet" or has_knet()]
     if not options.corosync and transports != options.transport:
-        print("# built without libknet: no case over knet")
+        print("skip - the cases over knet: built without libknet")
     tokens = sorted(options.token, reverse=True)  # the long cases first, so that none is left over at the end
     matrix = itertools.product(tokens, faults, transports, options.dc)
     trials = [Trial(Case(fault, token, transport, dc, options.hang_ms, options.corosync)) for token, fault, transport, dc in matrix]

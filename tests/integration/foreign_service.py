@@ -62,6 +62,8 @@ def main():
                 s = dict(line.rstrip("\n").split(":\t", 1) for line in f if ":\t" in line)
             checks.that("it is confined like our own workers", s["Seccomp"] == "2" and s["NoNewPrivs"] == "1" and int(s["CapPrm"], 16) == 0 and int(s["CapBnd"], 16) == 0 and
                         s["Uid"].split()[0] != "0" and os.listdir(f"/proc/{child(two)['pid']}/root/") == [], s)
+        else:
+            print("skip - the confinement of a service: needs root")
         since = len(one.log())
         rubbish = one.client("etc/examples/counter/counter-client", "add", "x" * 65, 1)
         checks.that("a client that breaks the service's rules is cut off, the service stays", rubbish.wait(timeout=20) == 1 and "makes no sense" in one.log()[since:] and read(one, "a") == 13,
@@ -78,6 +80,8 @@ def main():
             node = area.nodes[0].start()
             checks.that("a program that others may write is not started, and the log says why", node.wait_log("writable by nobody else", 15), node.log()[-800:])
             checks.that("the node serves without it", node.wait_members(1, 20), node.log()[-800:])
+    else:
+        print("skip - a program that others may write: needs root")
     with Cluster(1, extra="services:\n  - name: counter\n    program: /bin/false\n    id: 41\n") as area:
         node = area.nodes[0]
         checks.that("a service that never comes up is given up for a while, the node serves", node.wait_log("it is tried again every 30 s", 20) and node.members() == 1, node.log()[-800:])

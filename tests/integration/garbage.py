@@ -123,7 +123,8 @@ def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_s
     time.sleep(1)
     sent, errors = throw(cluster, thrower, packets, seconds, ring)
     checks.in_time(f"{name}: {sent} packets were thrown", sent > len(packets), errors[-300:])
-    time.sleep(1)
+    for n in ring:
+        cluster.node(n).wait_published()
     after = {n: status(cluster, n) for n in ring}
     if ring_stands:
         for n in ring:

@@ -65,7 +65,8 @@ def main() -> None:
         os.chown(area.config, 0, 100)
         checks.that("also if only a group can", "! group 100 can read" in one.ctl("status").stdout, one.ctl("status").stdout)
         os.chmod(area.config, 0o600)
-        checks.that("until that is mended", "can read" not in one.ctl("status").stdout, one.ctl("status").stdout)
+        mended = one.ctl("status")
+        checks.that("until that is mended", "Health" in mended.stdout and "can read" not in mended.stdout, mended)
         reload_changes_nothing(checks, one, "with the first supervisor")
         assert one.process is not None
         one.process.send_signal(signal.SIGUSR2)

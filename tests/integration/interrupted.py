@@ -41,8 +41,9 @@ def interrupted(checks: Checks, site: Site, name: str, moment: int) -> bool:
     if first.returncode != -signal.SIGKILL:
         checks.that(f"{name} succeeds undisturbed", first.returncode == 0, first.stdout + first.stderr)
         return False
-    told = {n: site.troubles(n) for n in set(after) & {1, 2, 3} if name != "create"}
-    checks.that("every node says that it has not finished", all("has not finished" in text for text in told.values()), told)
+    if name != "create":
+        told = {n: site.troubles(n) for n in set(after) & {1, 2, 3}}
+        checks.that("every node says that it has not finished", all("has not finished" in text for text in told.values()), told)
     again = site.ctl(1, *words)
     good = again.returncode == 0 and site.alike(*after) and all(len(site.ring(n)) == len(after) for n in after)
     checks.that(f"{name}, killed at moment {moment}, is finished by a second run", good, again.stdout + again.stderr)

@@ -18,20 +18,26 @@ uidgid:
   - {{uid: {MEMBER}, role: member, cpg_groups: mine slow, cmap_prefixes: app{MEMBER}.}}
   - {{uid: {OTHER}, role: member, cpg_groups: mine slow, cmap_prefixes: app{OTHER}.}}
 """
-# What is done at the same time, by whom, and how much each of them gets where that is fixed.
-FLOODS: list[tuple[dict[str, range | None], tuple[int, ...]]] = [
+SERVED = range(1, 2)  # of a flood that has no fixed share: its first request succeeds
+# What is done at the same time, by whom, and how much each of them gets.
+FLOODS: list[tuple[dict[str, range], tuple[int, ...]]] = [
     ({"connections": range(256, 257)}, (READER,)),
     ({"tracks": range(256, 257), "old_tracks": range(256, 257)}, (READER, MEMBER)),
-    ({"statistics": range(8, 9), "iterations": range(3200, 3201), "votes": None}, (READER, MEMBER)),
-    ({"keys": range(250, 257), "tracks": None}, (MEMBER, OTHER)),
-    ({"short": None, "failures": None}, (MEMBER, OTHER)),
-    ({"long": None}, (MEMBER, OTHER)),
-    ({"copies": None}, (MEMBER,)),
+    ({"statistics": range(8, 9), "iterations": range(3200, 3201), "votes": range(10, 11)}, (READER, MEMBER)),
+    ({"keys": range(250, 257), "tracks": range(256, 257)}, (MEMBER, OTHER)),
+    ({"short": SERVED, "failures": SERVED}, (MEMBER, OTHER)),
+    ({"long": SERVED}, (MEMBER, OTHER)),
+    ({"copies": SERVED}, (MEMBER,)),
 ]
 
 
 def greedy(node: Node, user: int, way: str, seconds: float) -> "subprocess.Popen[str]":
     return node.client(sys.executable, f"{TOP}/tests/integration/clients/greedy.py", user, way, seconds, stdin=subprocess.PIPE)
+
+
+def gets(checks: Checks, name: str, client: "subprocess.Popen[str]", share: range) -> None:
+    got, complaint = client.communicate("", timeout=120)
+    checks.that(name, client.returncode == 0 and int(got) in share, (client.returncode, got, complaint))
 
 
 def beside(checks: Checks, what: str, root: "subprocess.Popen[str]") -> None:
@@ -59,16 +65,13 @@ def main() -> None:
             root = pacemaker(node)
             clients = [(way, greedy(node, user, way, 2)) for way in ways for user in users]
             for way, client in clients:
-                got, complaint = client.communicate("", timeout=120)
-                share = ways[way]
-                checks.that(f"{way}: the user gets his share", got and (share is None or int(got) in share), (got, complaint))
+                gets(checks, f"{way}: the user gets his share", client, ways[way])
             beside(checks, ", ".join(ways), root)
 
         root, writer = pacemaker(node), greedy(node, MEMBER, "keys", 5)
         tracker = greedy(node, 0, "tracker", 6)
-        writer.communicate("", timeout=120)
-        said = tracker.communicate("", timeout=60)
-        checks.that("a member's writes do not cost root's slow tracker its connection", tracker.returncode == 0, said)
+        gets(checks, "a member writes his keys", writer, range(250, 257))
+        gets(checks, "a member's writes do not cost root's slow tracker its connection", tracker, SERVED)
         beside(checks, "tracker", root)
 
         root, slow = pacemaker(node), greedy(node, MEMBER, "slow", 60)

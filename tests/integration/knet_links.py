@@ -130,6 +130,8 @@ def keys(checks):
 
 # Goal: a node with an older version of the configuration is named on both sides; it stops in order where Corosync would.
 def versions(checks):
+    if not has_corosync():
+        print("skip - versions beside Corosync: corosync is not installed")
     for kinds in ("mmm", "mmc") if has_corosync() else ("mmm",):
         with Cluster(kinds, transport="knet", crypto="aes256/sha256", token=1000) as cluster:
             cluster.wait_members(3, (1, 2, 3))
@@ -200,7 +202,7 @@ def rubbish(checks):
             with open(cluster.file("flood.py"), "w") as f:
                 f.write(FLOOD)
             flood = cluster.run(3, sys.executable, cluster.file("flood.py"), "10.77.0.1", "5405", "3" if LONG else "1", "10.77.0.3", timeout=60)
-            time.sleep(1)
+            cluster.node(1).wait_published()
             done = [m.finish(stop=True) for m in running]
             sent = int(flood.stdout or 0)
             refused = cluster.node(1).report("links").get("rejected", {})
@@ -217,6 +219,8 @@ def rubbish(checks):
 
 # Every compression that a peer may use can be read, whatever this node uses itself; but zstd only where both use it (libknet 1.25).
 def compression(checks):
+    if not has_corosync():
+        print("skip - compression beside Corosync: corosync is not installed")
     kinds = "mc" if has_corosync() else "mm"
     for model in ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"):
         with Cluster(kinds, transport="knet", crypto="aes256/sha256", token=1000, compression=model,

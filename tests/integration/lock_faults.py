@@ -6,6 +6,7 @@ import collections
 import os
 import random
 import signal
+import subprocess
 import threading
 import time
 from pathlib import Path
@@ -41,7 +42,11 @@ def contend(node):
             time.sleep(0.1)
             continue
         begun = time.monotonic()
-        complaint = job.communicate(timeout=90)[1]
+        try:
+            complaint = job.communicate(timeout=90)[1]
+        except subprocess.TimeoutExpired:
+            stuck.append(f"motetctl on node {node.number} has outlasted its --timeout")
+            return
         if time.monotonic() - begun >= 60:
             stuck.append(complaint)
         statuses[job.returncode] += 1

@@ -118,10 +118,10 @@ def recorder(checks: Checks, node: Node) -> None:
         not [n for n in os.listdir("/dev/shm") if n.startswith(f"qb-motet-{node.daemon()}-")],
         os.listdir("/dev/shm"),
     )
-    before = os.readlink(link)
+    os.unlink(os.path.realpath(link))
     os.kill(node.daemon(), signal.SIGSEGV)
     node.process.wait(timeout=20)
-    checks.that("a crash writes it by itself", os.readlink(link) != before or os.path.getmtime(link) > 0, before)
+    checks.that("a crash writes it by itself", os.path.exists(link) and os.path.getsize(link) > 100000, os.listdir(node.state_dir))
     checks.that("and is a crash", node.process.returncode == -signal.SIGSEGV, node.process.returncode)
 
 

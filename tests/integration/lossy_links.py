@@ -92,6 +92,8 @@ def main() -> None:
     if has_knet():
         parts |= {"knet": lambda: long_frames(checks, "knet"), "passive": lambda: first_link(checks)}
         parts |= {"rr": lambda: first_link(checks, "rr", 90), "only": lambda: only_link(checks), "restart": lambda: restart(checks)}
+    else:
+        print("skip - the cases over knet: built without libknet")
     for name in sys.argv[1:] or [name for name in parts if name != "rr"]:
         parts[name]()
     checks.end()

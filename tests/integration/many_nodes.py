@@ -78,15 +78,16 @@ with Cluster(SIZE, token=3000, start=False, extra="quorum:\n  provider: corosync
     checks.steady("in the same ring", first.ring() == ring, cluster.log_tails(3))
 
     wait_for("good health", lambda: first.ctl("health").returncode == 0, 20, lambda: first.ctl("status").stdout)
-    checks.that("status answers", timed("status", first.status))
+    joined = [member["id"] for member in timed("status", first.status)["membership"]["members"] if member["state"] == "joined"]
+    checks.that("status has each node", joined == list(range(1, SIZE + 1)), joined)
     top = timed("top", lambda: first.ctl("top", "--once"))
-    checks.that("top answers", top.returncode == 0 and str(SIZE) in top.stdout, top.stdout + top.stderr)
+    checks.that("top counts them", top.returncode == 0 and f"operational, {SIZE} of {SIZE} nodes" in top.stdout, top.stdout + top.stderr)
     checks.that("each link is shown, and up", sum(link["connected"] for link in first.links().values()) == SIZE - 1, first.links())
 
     last.kill()
     timed("the groups go on without a killed node", lambda: all_get_all(paths[:-1]))
     why = timed("why", lambda: first.ctl("why"))
-    checks.that("why names it", f"node{SIZE}" in why.stdout or f"node {SIZE}" in why.stdout, why.stdout + why.stderr)
+    checks.that("why names it", why.returncode == 0 and f"node {SIZE} (node{SIZE}) was away" in why.stdout, why.stdout + why.stderr)
     last.start()
     join_groups(cluster, last)
     timed("and with it", lambda: all_get_all(paths))

@@ -7,7 +7,7 @@ import sys
 import time
 
 from harness import Checks, Cluster, need_corosync, need_namespaces, wait_for
-from harness.traffic import ACCEPTED, DELIVERED, LEFT, PROCDOWN, holes, order_faults, read_log, stop_sending
+from harness.traffic import ACCEPTED, DELIVERED, LEFT, PROCDOWN, holes, final_order_faults, read_log, stop_sending
 
 
 def load(cluster, checks, name, seconds, rate, during=None):
@@ -27,7 +27,7 @@ def load(cluster, checks, name, seconds, rate, during=None):
 
 
 def compare(checks, name, logs, ends, gone=()):
-    faults = order_faults({f"node {n}": r for n, r in logs.items()})
+    faults = final_order_faults({f"node {n}": r for n, r in logs.items()})
     checks.that(f"{name}: every member delivers in one order", not faults, faults)
     for n, end in ends.items():
         if n not in gone:

@@ -146,6 +146,8 @@ def main():
         os.execvp("unshare", ["unshare", "-m", "-p", "-f", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
     os.environ["LD_LIBRARY_PATH"] = os.path.join(BUILD, "libs/worker/.libs")
     checks = Checks()
+    if not has_knet():
+        print("skip - the cases over knet: built without libknet")
     for transport in ("udps", "knet") if has_knet() else ("udps",):
         start_and_replacements(checks, transport)
     under_a_unit(checks)

@@ -76,6 +76,7 @@ with Cluster("mm", "udps", token=1000, start=False) as cluster:
     voter.start()
     behind = Witness(cluster, two.start().number)
     shows(two, "does not vote for this part")
+    wait_for("the first notification of quorum", behind.read, 20)
     time.sleep(2 * T)
     checks.that("a node that may be behind waits", not any(word.quorate for word in behind.read()), behind.words)
     two.stop()

@@ -437,6 +437,8 @@ def main() -> None:
     need_namespaces()
     if shutil.which("nft") is None:
         skip("nft is not installed")
+    if not has_knet() and not args.cases:
+        print("skip - the cases over knet: built without libknet")
     wanted = []
     for name, _, transport in (case.partition(":") for case in args.cases or CASES):
         usual = TRANSPORTS if os.environ.get("MOTET_LONG") else [CASES[name][1] if has_knet() else "udps"]

@@ -41,6 +41,8 @@ def main():
     checks = Checks()
     with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
         foreign = linked_with_the_distribution(checks, directory, "quorum_api", "-lvotequorum", "-lquorum")
+        if foreign is None:
+            print("skip - a program linked with the distribution's libraries: no compiler or no libvotequorum-dev")
         for mode in MODES:
             if "--record" in sys.argv:
                 with open(expected(mode), "w") as f:

@@ -16,7 +16,7 @@ import sys
 import time
 
 from harness import Checks, Cluster, need_namespaces, verdict
-from harness.traffic import order_faults, read_log, stop_sending
+from harness.traffic import final_order_faults, read_log, stop_sending
 from harness.witness import Witness, carrying, longest_overlap, overlaps, story, wait_together
 
 NODES = 5
@@ -131,7 +131,7 @@ def main() -> None:
             stop_sending(client)
         for client in load:
             client.wait(40)
-        faults = order_faults({name: read_log(log) for name, log in logs.items()})
+        faults = final_order_faults({name: read_log(log) for name, log in logs.items()})
         checks.that("all delivered in one order", not faults, faults)
         checks.that("no process crashes", not cluster.record.crashes(), cluster.record.crashes())
         for simple, what in ((True, "whose dead links touch one node"), (False, "of other shapes that allow a majority")):

@@ -190,4 +190,6 @@ if has_knet():
     changed |= run(checks, "knet")
     missed = set(changeable("")) - {name.replace("node.2.", "node.0.") for name in changed}
     checks.that("every changeable key was changed", not missed, sorted(missed))
+else:
+    print("skip - the cases over knet: built without libknet")
 checks.end()

@@ -60,7 +60,8 @@ def new_link(checks, cluster):
     done = cluster.node(1).run("corosync-cfgtool", "-R")
     checks.that("the next reload carries it out", done.returncode == 0, done)
     wait_for("link 1", lambda: cluster.node(1).links().get((2, 1), {}).get("connected"), 20)
-    checks.that("and Health is good", wait_for("Health", lambda: "not in force" not in cluster.node(2).ctl("status").stdout, 10))
+    ended = wait_for("Health", lambda: "not in force" not in str(cluster.node(2).report("health")["health"]["troubles"]), 10)
+    checks.that("and Health no longer names the reload", ended)
     socket = cluster.must(2, "ss", "-Hulnm", "src", "10.77.9.2:5500")
     checks.that("the link has its own port and full buffers", re.search(r"rb16777216,t\d+,tb16777216", socket), socket)
 
@@ -83,4 +84,6 @@ with Cluster(3, namespaces=True) as cluster:
 if has_knet():
     with Cluster(2, "knet", namespaces=True) as cluster:
         new_link(checks, cluster)
+else:
+    print("skip - the cases over knet: built without libknet")
 checks.end()

@@ -50,7 +50,7 @@ def under_load(checks, area, path):
     for m in members:
         m.finish()
     check_traffic(checks, "under load", members)
-    checks.that("a client that only polls was not cut off", silent.wait(timeout=20) == 2 or "cut off" not in (silent.stdout.read() or ""), silent.returncode)
+    checks.that("a client that only polls was not cut off", silent.communicate(timeout=20)[0] == "still connected\n", silent.returncode)
     checks.steady("no ring was formed", one.ring() == ring, (ring, one.ring()))
     checks.that("new clients are served", one.members() == 2, one.log()[-500:])
     status = one.status()["supervisor"]

@@ -5,9 +5,8 @@ installed. The program is the same binary each time."""
 import os
 import shutil
 import tempfile
-import time
 
-from harness import BUILD, Checks, binary
+from harness import BUILD, Checks, binary, wait_for
 from harness.sam import start_tied
 
 SCENARIOS = ("calls", "deaths", "hangs", "stopped", "second_hang", "no_interval", "quit_exit", "quit_killed", "quit_hang", "quit_leaves",
@@ -34,7 +33,7 @@ def results_of(directory, running):
     results = {}
     for scenario, process in running.items():
         results[scenario] = [None, process.wait(timeout=40)]
-    time.sleep(1)   # an orphan writes its last lines
+    wait_for("the end of the orphan", lambda: not leftovers(os.path.join(directory, "parent_dies")), 20)
     for scenario in SCENARIOS:
         with open(os.path.join(directory, scenario)) as f:
             results[scenario][0] = f.read().splitlines()
@@ -79,8 +78,8 @@ def main():
             checks.that(f"{scenario} ends with status {STATUS[scenario]}", status == STATUS[scenario], (status, lines))
         for scenario, lines in EXPECTED.items():
             checks.that(f"{scenario} goes as it should", own[scenario][0] == lines, own[scenario][0])
-        left = leftovers(os.path.join(area, "own", "leaks"))
-        checks.that("what failed instances leaked is gone", not left, left)
+        leaks = os.path.join(area, "own", "leaks")
+        checks.that("what failed instances leaked is gone", wait_for("their end", lambda: not leftovers(leaks), 5, lambda: leftovers(leaks)))
         if other is None:
             print("skip - comparison: Corosync's libsam.so.4 is not installed")
         else:

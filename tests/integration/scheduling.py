@@ -93,8 +93,8 @@ def main():
     as_configured(checks, "system:\n  sched_rr: yes\n  priority: 7\n", "with sched_rr yes it is real-time, with the priority given", (realtime, -10, 7))
     as_configured(checks, "system:\n  sched_rr: no\n  priority: -3\n", "with sched_rr no it has the nice value given", (other, -3, 0))
     the_rest(checks)
-    threads_of_libknet(checks)
     when_it_waits(checks)
+    threads_of_libknet(checks)  # last, as a build without libknet ends the test here
     checks.end()
 
 

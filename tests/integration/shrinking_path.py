@@ -2,9 +2,9 @@
 """Over knet, a path that begins to drop large packets while libknet measures it: frames go on in small ones."""
 from __future__ import annotations
 
+import json
 import re
 import shutil
-import time
 
 from harness import Checks, Cluster, check_traffic, load, need_namespaces, wait_for
 
@@ -21,11 +21,17 @@ def measure_every_second(cluster: Cluster) -> None:
     wait_for("a measured path", lambda: all(link["mtu"] > 1300 for node in cluster.nodes for link in node.links().values()), 20)
 
 
+def dropped(cluster: Cluster) -> int:
+    """Packets of node 2 that the switch has not taken."""
+    return json.loads(cluster.must(2, "ip", "-json", "-statistics", "link", "show", "eth0"))[0]["stats64"]["tx"]["dropped"]
+
+
 def shrink(cluster: Cluster) -> None:
-    """The port of the switch, so that no node is told."""
+    """The port of the switch, so that no node is told. In an idle ring only a measurement sends large packets."""
+    before = dropped(cluster)
     for port, mtu in (("h2", 1300), ("br0", 1500)):
         cluster.network.on_bridge("ip", "link", "set", port, "mtu", mtu)
-    time.sleep(2)  # until a measurement waits for its answer
+    wait_for("a measurement that gets no answer", lambda: dropped(cluster) > before, 20)
 
 
 def while_idle(checks: Checks) -> None:

@@ -11,12 +11,12 @@ import struct
 import subprocess
 import time
 
-from harness import BUILD, Checks, Cluster, binary, wait_for
+from harness import BUILD, Checks, Cluster, Node, binary, wait_for
 from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 ONCE_SUSPENDED = ["unshare", "--time", "--boottime", "86400"]
-PROGRAMS = ("motet", *(f"motet-{name}" for name in ("config", "membership", "cpg", "confdb", "quorum", "sam", "admin")))
+PROGRAMS = ("motet", *(f"motet-{name}" for name in ("config", "membership", "cpg", "confdb", "quorum", "sam", "admin", "mounts")))
 
 
 def suspended(checks: Checks) -> None:
@@ -52,9 +52,14 @@ def install(tree: str, folder: str) -> None:
     """As a package does: running programs keep their old files."""
     for name in PROGRAMS:
         built = [path for path in (os.path.join(tree, ".libs", name), os.path.join(tree, name)) if os.path.exists(path)]
-        if built or name != "motet-admin":  # 0.3 has none
+        if built or name not in ("motet-admin", "motet-mounts"):  # older releases lack these
             shutil.copy(built[0], os.path.join(folder, "new"))
             os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
+
+
+def troubles(node: Node) -> list[str]:
+    """But for the warning that every plain pair has."""
+    return [text for text in node.report("health")["health"]["troubles"] if "without a tie breaker" not in text]
 
 
 def replaced(checks: Checks, name: str, before: str) -> None:
@@ -80,13 +85,18 @@ def replaced(checks: Checks, name: str, before: str) -> None:
         checks.that(f"{name}: the quorum worker is a new one", two.pids()["motet-quorum"] != worker)
         time.sleep(3)  # longer than a lease
         checks.steady(f"{name}: quorum is kept", not upsets(witnesses, began), upsets(witnesses, began))
-        checks.that(f"{name}: the node is well", wait_for("its status", two.status, 10))
+        wait_for("good health", lambda: not troubles(two), 20, lambda: troubles(two))
+        children = two.status()["supervisor"]["children"]
+        crashed = [child for child in children if child["last_exit"] not in ("", "replaced after an upgrade")]
+        checks.that(f"{name}: the node is well, and no process has ended but for the upgrade", children and not crashed, children)
 
         # A worker that takes the leases for longer than they are would wait for a day.
         os.kill(two.pids()["motet-membership"], signal.SIGSTOP)
         one.pause()
         wait_not_quorate(witnesses[1], 8)
-        checks.in_time(f"{name}: leases run out before membership is replaced", not two.events(process="membership", kind="hung"))
+        events = two.report("events")["events"]
+        hung = [event for event in events if (event.get("process"), event["kind"]) == ("membership", "hung")]
+        checks.in_time(f"{name}: leases run out before membership is replaced", not hung, hung)
 
 
 def going_back(checks: Checks, older: str) -> None:
@@ -112,6 +122,8 @@ def main() -> None:
         if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
             replaced(checks, "from an older release", older)
             going_back(checks, older)
+        else:
+            print("skip - the upgrade from an older release: MOTET_OTHER_BUILD names no build tree")
     checks.end()
 
 

@@ -22,12 +22,12 @@ def up(cluster: Cluster, node: int, peer: int, link: int) -> bool:
 
 
 def rejected(cluster: Cluster, node: int) -> dict[str, int]:
-    return cluster.node(node).report("links").get("rejected", {})
+    return cluster.node(node).report("links")["rejected"]
 
 
 def refused_at_start(cluster: Cluster, node: int) -> dict[str, int]:
     """A peer's first frames can arrive before its session is known. Nothing else is excused."""
-    time.sleep(1)  # the counters are published at intervals
+    cluster.node(node).wait_published()
     return {kind: count if kind == "unreachable_sender" else 0 for kind, count in rejected(cluster, node).items()}
 
 
@@ -218,6 +218,8 @@ def moving(checks: Checks) -> None:
 # Every session ends under load. Node 3 is the release in MOTET_OTHER_BUILD, if there is one.
 def ageing(checks: Checks) -> None:
     older = bool(os.environ.get("MOTET_OTHER_BUILD"))
+    if not older:
+        print("skip - ageing beside an older release: MOTET_OTHER_BUILD names no build tree")
     with Cluster("mmo" if older else "mmm", transport="udps", token=1000) as cluster:
         checks.that("ageing: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         checks.watch()

@@ -42,7 +42,8 @@ def pair_grows(checks, area):
     three.start()
     checks.that("the third node joins", area.wait_members(3), area.log_tails())
     checks.that("Health tells of it", all("two_node is ignored" in node.ctl("status").stdout for node in area.nodes))
-    checks.that("sbd and DLM do not find it in cmap", "= 1" not in one.run("corosync-cmapctl", "-g", "quorum.two_node").stdout)
+    keys = one.run("corosync-cmapctl", "quorum.").stdout
+    checks.that("sbd and DLM do not find it in cmap", "quorum.provider" in keys and "quorum.two_node (u8) = 1" not in keys, keys)
     one.pause()
     time.sleep(2)
     one.resume()

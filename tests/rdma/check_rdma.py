@@ -10,7 +10,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from harness import Checks
 from harness.rdma import Machine
-from harness.traffic import ACCEPTED, DELIVERED, holes, order_faults, read_log
+from harness.traffic import ACCEPTED, DELIVERED, final_order_faults, holes, read_log
 
 TIME_LIMIT = 600     # seconds in the machine: it is emulated
 
@@ -27,7 +27,7 @@ def main():
         status, output = machine.run(("./guest.sh", options.crypto, options.multicast, str(options.steady)), TIME_LIMIT + options.steady)
         print(output, end="")
         failed = [line for line in output.splitlines() if line.startswith("not ok - ")]
-        checks.that("every check in the machine holds", not failed, failed)
+        checks.that("every check in the machine holds", "ok - " in output and not failed, failed)
         checks.that("the machine ran to its end", status == 0, f"status {status}")
         passages = [("steady", (1, 2, 3)), ("lossy", (1, 2, 3))] + ([("rotated", (1, 2, 3))] if options.crypto != "none" else [])
         for name, members in (*passages, ("cut", (1, 3)), ("killed", (1, 3)), ("carrier", (1, 2))):
@@ -42,8 +42,9 @@ def main():
 
 def compare(checks, name, paths):
     logs = {n: read_log(p) for n, p in paths.items() if os.path.exists(p)}
-    checks.that(f"{name}: the clients wrote their logs", len(logs) == len(paths) and all(logs.values()), list(logs))
-    faults = order_faults({f"node {n}": r for n, r in logs.items()})
+    if not checks.that(f"{name}: the clients wrote their logs", len(logs) == len(paths) and all(logs.values()), list(logs)):
+        return
+    faults = final_order_faults({f"node {n}": r for n, r in logs.items()})
     checks.that(f"{name}: every member delivers in one order", not faults, faults)
     for n, records in logs.items():
         accepted = [r for r in records if r[0] == ACCEPTED]

@@ -69,6 +69,7 @@ finish() { # NAME
 tree() { local p; echo $1; for p in $(ps -o pid,ppid 2>/dev/null | awk -v p=$1 '$2 == p { print $1 }'); do tree $p; done; }
 kill_tree() { kill -9 $(tree ${pids[$1]}) 2>/dev/null; wait ${pids[$1]} 2>/dev/null; }
 views() { grep -c 'members:' /out/motet$1.log; }
+same_views() { [ "$before" -gt 0 ] && [ "$(views 1)" = "$before" ]; }
 
 clients=() pids=()
 for i in 1 2 3; do start $i; done
@@ -81,7 +82,7 @@ before=$(views 1)
 fab netem all loss 2%
 load lossy 10 40 1 2 3; finish lossy
 fab netem all off
-check "2 % loss costs no membership change" [ "$(views 1)" = "$before" ]
+check "2 % loss costs no membership change" same_views
 
 # The key is replaced on every node under load.
 logged() { # TIMES TEXT: on every node
@@ -102,7 +103,8 @@ if [ "$crypto" != none ]; then
     check "the key is replaced $turns times on every node" logged $turns "the old key is forgotten"
     logged $turns "the old key is forgotten" || exit 1   # the files have a key that the ring has not: no node could come back
     finish rotated
-    check "new keys cost no membership change" [ "$(views 1)" = "$before" ]
+    check "new keys cost no membership change" same_views
+    check "each node counts what it refuses" [ "$(wc -w <<<"$refused_before")" -ge 3 ]
     check "and no datagram" [ "$(refused 1) $(refused 2) $(refused 3)" = "$refused_before" ]
 fi
 

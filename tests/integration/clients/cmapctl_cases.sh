@@ -12,13 +12,14 @@ run() {
 	# Who complains depends on how the program was called.
 	sed "s#^.*corosync-cmapctl: #cmapctl: #; s/^/!/" e
 }
-follow() { # seconds, options; changes on stdin of this function
+printed() { # a pattern that is awaited for up to 10 s
+	for _ in $(seq 200); do grep -q "$1" o && return; sleep 0.05; done
+	echo "never printed: $1" >&2
+}
+follow() { # a pattern of the last line, options; $CHANGES are made meanwhile
 	echo "--- follow ${*:2}"
-	(sleep "$1"; echo q) | timeout 20 "$C" "${@:2}" >o 2>e &
-	local follower=$!
-	sleep 0.4
-	eval "$CHANGES"
-	wait $follower
+	: >o
+	{ printed 'to finish'; eval "$CHANGES" >&2; printed "$1"; echo q; } | timeout 30 stdbuf -oL "$C" "${@:2}" >o 2>e
 	echo "ends with $?"
 	sed 's/^/ /' o
 	sed 's/^/!/' e
@@ -108,9 +109,9 @@ X
 run -p load
 run load. lo.
 run -t
-CHANGES='$C -s lo.new u8 1; $C -s lo.new u8 1; $C -s lo.other u8 1' follow 1.1 -t lo.new
-CHANGES='$C -s lo.new u8 2; $C -d lo.new; $C -s lo.bin bin bin; $C -s lo.q str x; $C -s lo.q str y' follow 1.1 -T lo.
-CHANGES='$C -s lp.new u8 2; $C -s lo.new u8 3' follow 1.1 -T lo. lp.
+CHANGES='$C -s lo.new u8 1; $C -s lo.new u8 1; $C -s lo.other u8 1' follow 'lo.new' -t lo.new
+CHANGES='$C -s lo.new u8 2; $C -d lo.new; $C -s lo.bin bin bin; $C -s lo.q str x; $C -s lo.q str y' follow 'lo.q .* y' -T lo.
+CHANGES='$C -s lp.new u8 2; $C -s lo.new u8 3' follow 'lo.new' -T lo. lp.
 run -T lo. </dev/null
 run -m stats -t stats.pg.msg_reserved </dev/null
 run -D foo. lo. load. lp.

@@ -75,7 +75,7 @@ def tracks():
 
 def tracker():
     handle = opened(cmap.cmap_initialize)
-    yield track(handle, b"app")
+    yield track(handle, b"app") == OK
     while cmap.cmap_dispatch(handle, DISPATCH_ONE) in (OK, TRY_AGAIN):
         yield time.sleep(0.002)
 
@@ -103,6 +103,7 @@ def iterations():
 
 def votes():
     handle = opened(quorum.quorum_initialize, None, C.byref(C.c_uint32()))
+    yield count(lambda _: again(quorum.quorum_trackstart, handle, 1) == OK, 10)
     while True:
         yield quorum.quorum_trackstart(handle, 1)
 
@@ -122,6 +123,7 @@ def messages(size, listeners=1):
             while os.getppid() == parent and cpg.cpg_dispatch(own, DISPATCH_ALL) == OK:
                 time.sleep(0.01)
             os._exit(0)
+    yield again(send, handle, size) == OK
     while True:
         yield min(send(handle, size) for _ in range(max(1, 4096 // size)))
         cpg.cpg_dispatch(handle, DISPATCH_ALL)
@@ -138,11 +140,10 @@ def slow():
 def failures():
     while True:
         if os.fork() == 0:
-            sam.sam_initialize(0, 1)
-            sam.sam_register(None)
-            sam.sam_start()
-            os.kill(os.getpid(), 9)
-        yield os.wait()[1] >= 0
+            if sam.sam_initialize(0, 1) == sam.sam_register(None) == sam.sam_start() == OK:
+                os.kill(os.getpid(), 9)
+            os._exit(1)
+        yield os.waitstatus_to_exitcode(os.wait()[1]) == 128 + 9  # as the supervising parent tells the signal
 
 
 def pacemaker():

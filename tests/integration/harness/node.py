@@ -6,6 +6,7 @@ import abc
 import json
 import signal
 import subprocess
+import time
 from typing import TYPE_CHECKING, Any
 
 from .build import binary
@@ -107,6 +108,16 @@ class Node(abc.ABC):
         """Empty unless motetctl succeeds."""
         done = self.ctl("--json", "status")
         return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    def wait_published(self) -> None:
+        """Membership publishes its status at intervals. Until what status() and links() tell of it is newer than this call."""
+        begun = time.monotonic()
+
+        def is_new() -> bool:
+            waited_ms = (time.monotonic() - begun) * 1000
+            return bool((self.status().get("membership") or {}).get("age_ms", waited_ms) < waited_ms)
+
+        wait_for(f"node {self.number} to publish its status", is_new, 20)
 
     def counters(self) -> dict[str, int]:
         return (self.status().get("membership") or {}).get("counters") or {}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import signal
 import struct
@@ -114,6 +115,13 @@ def order_faults(logs: Mapping[str, Records]) -> list[str]:
     return faults[:10]
 
 
+def final_order_faults(logs: Mapping[str, Records]) -> list[str]:
+    """The same of members that have ended. Logs with nothing to compare show no order."""
+    delivered = [{r[1:] for r in records if r[0] == DELIVERED} for records in logs.values()]
+    compared = any(a & b for a, b in itertools.combinations(delivered, 2)) if len(delivered) > 1 else any(delivered)
+    return order_faults(logs) if compared else [f"no message is in two of the logs {list(logs)}"]
+
+
 def holes(records: Records, node: int, pid: int) -> list[tuple[int, int]]:
     """Numbers of a sender missing between two deliveries while it stayed in view."""
     missing = []
@@ -133,7 +141,7 @@ def holes(records: Records, node: int, pid: int) -> list[tuple[int, int]]:
 def check_traffic(checks: Checks, name: str, members: Sequence[Member], gone: Sequence[Member] = ()) -> None:
     """Finished members of one group: all in one order, nothing lost or doubled, everybody served to the end. `gone` ended early."""
     stayed = [m for m in members if m not in gone]
-    faults = order_faults({m.name: m.records for m in members})
+    faults = final_order_faults({m.name: m.records for m in members})
     checks.that(f"{name}: all deliver in one order", not faults, faults)
     for m in stayed:
         checks.that(f"{name}: {m.name} is served to the end", m.process.returncode == 0, (m.process.returncode, m.joined, m.err[-300:]))
@@ -146,7 +154,7 @@ def check_traffic(checks: Checks, name: str, members: Sequence[Member], gone: Se
 
 
 def check_order(checks: Checks, name: str, done: Sequence[Member]) -> None:
-    faults = order_faults({f"node {m.number} ({m.pid})": m.records for m in done})
+    faults = final_order_faults({f"node {m.number} ({m.pid})": m.records for m in done})
     checks.that(f"{name}: all members deliver in one order, nothing twice, nothing damaged", not faults, faults)
 
 
@@ -157,8 +165,10 @@ def check_complete(checks: Checks, name: str, done: Sequence[Member]) -> None:
             missing = holes(m.records, other.number, other.pid)
             checks.that(f"{name}: node {m.number} misses nothing of node {other.number}", not missing, missing[:5])
         delivered = {r[1:] for r in m.records if r[0] == DELIVERED}
-        lost = [r for r in m.records if r[0] == ACCEPTED and r[1:] not in delivered]
-        checks.that(f"{name}: node {m.number} is delivered everything it sent", not lost, (len(lost), lost[:5]))
+        own = [r for r in m.records if r[0] == ACCEPTED]
+        lost = [r for r in own if r[1:] not in delivered]
+        checks.that(f"{name}: node {m.number} is delivered everything it sent", own and not lost, (len(own), len(lost), lost[:5]))
+        checks.that(f"{name}: node {m.number} is served to the end", m.process.returncode == 0, (m.process.returncode, m.err[-300:]))
 
 
 def view_events(member: Member, of: Member) -> list[tuple[int, int]]:
