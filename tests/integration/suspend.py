@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through an upgrade in place.
 
-The upgrade needs the tree of a release that reads CLOCK_MONOTONIC and has leases, such as 0.3, in MOTET_OTHER_BUILD."""
+The upgrade needs the tree of a release that has leases, 0.3 or later, in MOTET_OTHER_BUILD."""
 from __future__ import annotations
 
 import os
@@ -10,6 +10,7 @@ import signal
 import struct
 import subprocess
 import time
+from pathlib import Path
 
 from harness import BUILD, Checks, Cluster, Node, binary, wait_for
 from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
@@ -121,7 +122,8 @@ def main() -> None:
         replaced(checks, "from this release", BUILD)
         if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
             replaced(checks, "from an older release", older)
-            going_back(checks, older)
+            if "CLOCK_BOOTTIME" not in Path(older, "libs/loop/loop.cpp").read_text():  # one with today's clock may take over
+                going_back(checks, older)
         else:
             print("skip - the upgrade from an older release: MOTET_OTHER_BUILD names no build tree")
     checks.end()
