@@ -14,8 +14,8 @@ SLOW = ("motet-sam", "motet-quorum", "motet-cpg", "motet-membership")
 checks = Checks()
 
 
-def lock(node, name, script):
-    return node.client("motetctl", "lock", "--timeout", 60, *name, "--", "sh", "-c", f"note() {{ echo $1 >>{notes}; }}; {script}")
+def lock(node, words, script):
+    return node.client("motetctl", "lock", "--timeout", 60, *words, "--", "sh", "-c", f"note() {{ echo $1 >>{notes}; }}; {script}")
 
 
 def noted():
@@ -26,7 +26,7 @@ def stop_in_order(slow):
     """The holder ignores SIGTERM. The next asks only when the queue is empty, so it has not seen the holder go."""
     notes.write_text("")
     first, second = cluster.node(1), cluster.node(2)
-    holder = lock(first, ["--untraced", "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
+    holder = lock(first, ["--untraced", "--lease", 4, "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
     wait_for("the holder", noted, 30)
     pid = first.pids()[slow]
     signal_all([pid], signal.SIGSTOP)

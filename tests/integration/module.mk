@@ -32,6 +32,7 @@ integration_tests = \
 	tests/integration/live_keys.py \
 	tests/integration/lock.py \
 	tests/integration/lock_faults.py \
+	tests/integration/lock_holders.py \
 	tests/integration/log_hang.py \
 	tests/integration/logs.py \
 	tests/integration/long_token.py \
