@@ -88,7 +88,7 @@ check "2 % loss costs no membership change" same_views
 logged() { # TIMES TEXT: on every node
     for i in 1 2 3; do [ "$(grep -c "$2" /out/motet$i.log)" = "$1" ] || return 1; done
 }
-refused() { motetctl $1 links --json | tr -d ' \n' | grep -o '"unauthenticated":[0-9]*'; }
+refused() { motetctl $1 links --json | tr -d ' \n' | grep -o '"unauthenticated":[0-9][0-9]*'; }
 if [ "$crypto" != none ]; then
     before=$(views 1) refused_before="$(refused 1) $(refused 2) $(refused 3)"
     load rotated 30 40 1 2 3
@@ -98,7 +98,7 @@ if [ "$crypto" != none ]; then
         for i in 1 2 3; do put_key $B/fresh $i; done
         kill -HUP ${pids[$((turn % 3 + 1))]}
         turn=$((turn + 1))
-        within 30 logged $turn "the old key is forgotten" || break
+        within 90 logged $turn "the old key is forgotten" || break   # a node may take 60 s to read its file
     done
     check "the key is replaced $turns times on every node" logged $turns "the old key is forgotten"
     logged $turns "the old key is forgotten" || exit 1   # the files have a key that the ring has not: no node could come back
