@@ -148,6 +148,8 @@ def nothing_outlives():
     ]
     if IS_ROOT and "Seccomp:\t0" in Path("/proc/self/status").read_text():
         cases.insert(0, ("both are killed", [], lambda job: send(ours(job)[::-1], signal.SIGKILL), -signal.SIGKILL))
+    else:
+        print("skip - both are killed: needs root without a seccomp filter")
     for name, options, fault, status in cases:
         holder = holding(3, BUSY, "--lease", 2, *options)
         family = tree(holder.pid)
@@ -238,6 +240,8 @@ with Cluster(3, extra=CONFIG) as cluster:
     beside_release_0_3()
     if IS_ROOT:
         roles()
+    else:
+        print("skip - roles: needs root")
     restarts()
     raising_tokens()
 checks.end()

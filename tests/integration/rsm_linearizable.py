@@ -91,6 +91,8 @@ os.environ["LD_LIBRARY_PATH"] = LIBRARIES  # for libmotet-rsm; on a Corosync nod
 checks = Checks()
 check_the_checker(checks)
 chance = random.Random(verdict.seed())
+if not (has_corosync() and has_knet()):
+    print("skip - a replica on Corosync: needs corosync and libknet")
 with Cluster("mmmmc" if has_corosync() and has_knet() else "mmmmm", token=1000, token_coefficient=0, rr="no") as cluster:
     run = Run(cluster, chance)
     run.writes_go_on()
