@@ -52,8 +52,10 @@ void Replica::consider_vote(Identity candidate, const Report& theirs) {
 }
 
 // A replica without a state cannot tell its first day from the loss of its disk. So every other member has to say that it
-// knows of no state, also one on a node that this replica does not list.
+// knows of no state, also one on a node that this replica does not list. An engine that has just started is alone in its
+// ring for a moment, so the replica listens first.
 bool Replica::may_found() const {
+    if (!has_listened()) return false;
     return std::ranges::all_of(peers_, [this](const auto& member) {
         const Peer& peer = member.second;
         return (member.first == self_ || alive(peer)) && peer.report.last == 0 && !peer.report.damaged;
@@ -123,7 +125,7 @@ void Replica::recover() {
     if (leader_)
         return fail("node " + std::to_string(leader_->node) +
                     " leads this state, so there is nothing to recover; remove the file \"recover\" from the directory");
-    if (!peers_.contains(self_) || beats_ < 2 * kBeatsPerTimeout) return;
+    if (!peers_.contains(self_) || !has_listened()) return;
     for (commit_ = match_ = log_.last(); applied_ < commit_ && failure_.empty();) apply();
     if (!failure_.empty()) return;
     enter(std::max({promise_.term + 1, log_.term_at(applied_) + 1, settings_.least_term}));
@@ -150,7 +152,9 @@ bool Replica::should_stand() const {
     const auto ahead = std::ranges::count_if(peers_, [&](const auto& peer) {
         return peer.first != self_ && alive(peer.second) && rank(peer.first, peer.second.report) > rank(self_, report());
     });
-    return beats_ - since_ >= static_cast<std::uint64_t>(ahead) * kBeatsPerTimeout;
+    // Founders take their turns after the listening, or all would stand at its end.
+    const std::uint64_t since = empty() ? std::max(since_, kListenedAt) : since_;
+    return beats_ >= since + static_cast<std::uint64_t>(ahead) * kBeatsPerTimeout;
 }
 
 void Replica::elect() {

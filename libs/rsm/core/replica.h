@@ -172,6 +172,8 @@ private:
     void follow(Member leader);
     void lose_leader();
     void consider_vote(Identity candidate, const Report& report);
+    static constexpr std::uint64_t kListenedAt = 2 * kBeatsPerTimeout;  // a timeout after the first beat
+    bool has_listened() const { return beats_ >= kListenedAt; }
     bool may_found() const;
     std::optional<Config> new_voters(const Test& test) const;
     std::optional<Config> new_partner(const Test& test) const;

@@ -62,6 +62,7 @@ std::string Replica::why_no_state() const {
         return "it begins no state while the group's member on node " + std::to_string(*node) +
                " does not answer, as that may have one";
     const std::string awaited = nodes_that_are(Seat::State::awaited, seats());
+    if (awaited.empty() && !has_listened()) return "it is about to begin a state, and listens first for a replica with one";
     if (awaited.empty()) return "its own messages do not come back from the cluster engine";
     std::string why = "the first start needs a replica on every node, and none runs on " + awaited;
     if (std::ranges::count(wanted(), self_.node) == 0)

@@ -34,7 +34,14 @@ public:
     void wipe_founder() {
         lose(founder_);
         for (auto& [node, process] : w_.processes) process->hung = !one_in(4);
+        // At a boot the founder's engine is alone in its ring at first.
+        const bool boots = one_in(2);
+        if (boots) w_.split(std::string(all_.size(), 'a').replace(founder_ - 1, 1, "b"));
         start_founder();
+        if (boots) {
+            w_.run(w_.settings.timeout / 2);
+            w_.split(std::string(all_.size(), 'a'));
+        }
         pause();
         for (const NodeId node : shuffled()) {
             if (node != founder_ && w_.settings.durable && one_in(4)) restart(node);

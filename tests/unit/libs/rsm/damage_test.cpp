@@ -165,6 +165,7 @@ TEST_F(RsmDirectories, AfterTheLossOfMostOneGoesOnWhenItIsTold) {
     EXPECT_FALSE(fs::exists(w.directory(1) / "recover"));
     EXPECT_GT(w[1].status.token, before.token);
     EXPECT_GT(w[1].status.config.generation, before.config.generation);
+    w.run(milliseconds(200));  // node 1 needs nobody for a write, so the others may not have heard it yet
     for (const NodeId node : {2U, 3U}) {
         EXPECT_TRUE(says(w[node].replica->failure(), "move the directory aside")) << "it has taken a copy meanwhile";
         w.kill(node), w.wipe(node), w.start(node);
