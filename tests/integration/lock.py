@@ -8,6 +8,7 @@ import os
 import pty
 import select
 import signal
+import sys
 import time
 from pathlib import Path
 
@@ -22,6 +23,15 @@ uidgid:
 """
 # It ignores SIGTERM, and a grandchild in a session of its own notes that it runs for as long as it does.
 BUSY = "trap '' TERM; (setsid sh -c 'for i in $(seq 1200); do echo runs 0 $MOTET_LOCK_TOKEN >>$NOTES; sleep 0.02; done' &); sleep 60"
+# Unlike a shell's background job, its child does not ignore SIGINT.
+FORKS = """import os, signal, time
+signal.signal(signal.SIGINT, signal.SIG_DFL)
+parent = os.getpid()
+if os.fork() == 0:
+    for _ in range(3000):
+        time.sleep(0.01 * (os.getppid() == parent))
+    print("orphan 1", os.environ["MOTET_LOCK_TOKEN"], file=open(os.environ["NOTES"], "a"), flush=True)
+    time.sleep(60)"""
 IS_ROOT = os.geteuid() == 0
 
 checks = Checks()
@@ -172,6 +182,12 @@ def left_running():
     checks.that("what outlasts --linger is killed", followed and noted()[-1][0] == "follows" and in_turn(), noted()[-5:])
     checks.that("and named in one line", complaint.count("\n") == 1 and "sh (pid " in complaint, complaint)
 
+    holder = holding(1, "trap 'exit 0' TERM; sleep 60 & note holds; wait")
+    wait_for("its child", lambda: name_of(tree(holder.pid)[-1]) == "sleep", 30)
+    holder.terminate()
+    status, complaint = ended(holder)
+    checks.that("so is what SIGTERM ends beside a command that succeeds", status == 0 and "sleep (pid " in complaint, complaint)
+
     def lingering(*options):
         job = holding(3, "sleep 60 & note ends", "--linger", "forever", *options)
         wait_for("the first process to end", lambda: [name_of(pid) for pid in tree(job.pid)[2:]] == ["sleep"], 30)
@@ -182,6 +198,11 @@ def left_running():
     holder.terminate()
     status, complaint = ended(holder)
     checks.that("until motetctl is asked to end, which names the rest too", status == 0 and "sleep (pid " in complaint, complaint)
+    holder = holding(1, f"exec {sys.executable} -c '{FORKS}'")
+    wait_for("the first process to end", lambda: len(tree(holder.pid)) == 3 and noted()[-1][0] == "orphan", 30)
+    os.kill(tree(holder.pid)[-1], signal.SIGINT)
+    status, complaint = ended(holder)
+    checks.that("what Ctrl-C ends meanwhile is named", status == 0 and "(pid " in complaint, complaint)
     holder = lingering("--lease", 1)
     cluster.node(3).pause()
     status, complaint = ended(holder)

@@ -4,6 +4,7 @@ two_node have different tokens, and the lower one ends when they meet."""
 
 import signal
 import threading
+import time
 from pathlib import Path
 
 from harness import Checks, Cluster, tree, wait_for
@@ -23,7 +24,7 @@ def noted():
 
 
 def stop_in_order(slow):
-    """The holder ignores SIGTERM. The next asks only when the queue is empty, so it has not seen the holder go."""
+    """The holder ignores SIGTERM. The next asks only when the lock shows no holder, so it has not seen that one go."""
     notes.write_text("")
     first, second = cluster.node(1), cluster.node(2)
     holder = lock(first, ["--untraced", "--lease", 4, "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
@@ -48,6 +49,17 @@ def stop_in_order(slow):
     cluster.wait_members(3)
 
 
+def killed_before_a_newcomer():
+    notes.write_text("")
+    holder = lock(cluster.node(1), ["--untraced", "job"], "note old; exec sleep 60")
+    wait_for("the holder", noted, 30)
+    killed = time.monotonic()
+    signal_all(tree(holder.pid), signal.SIGKILL)
+    wait_for("an empty queue", lambda: "job" not in cluster.node(2).ctl("lock", "--list").stdout, 30)
+    status = lock(cluster.node(2), ["job"], "true").wait(60)
+    checks.that("a newcomer gives a holder that has vanished its second", status == 0 and time.monotonic() - killed >= 1, status)
+
+
 def split_pair():
     cluster.sh("isolate", 2)
     cluster.wait_members(1)
@@ -69,6 +81,7 @@ def split_pair():
 
 with Cluster(3, extra="quorum: {provider: corosync_votequorum}", token=2000) as cluster:
     notes = Path(cluster.write("notes", ""))
+    killed_before_a_newcomer()
     for name in SLOW:
         stop_in_order(name)
 with Cluster("mm", token=1000, token_coefficient=0, quorum="two_node: 1") as cluster:

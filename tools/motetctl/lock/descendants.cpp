@@ -44,8 +44,13 @@ std::multimap<pid_t, Listed> processes() {
         const std::size_t name = text.find('(') + 1, name_end = text.rfind(')');
         std::istringstream fields(text.substr(name_end + 1));
         char state = 0;
-        if (pid_t parent = 0; fields >> state >> parent)
-            children.emplace(parent, Listed{pid, text.substr(name, name_end - name), state == 'Z'});
+        pid_t parent = 0;
+        if (!(fields >> state >> parent)) continue;
+        // A process whose first thread has ended shows as a zombie while the others run.
+        constexpr int kFieldsToThreads = 16;
+        std::int64_t threads = 0;
+        for (int field = 0; field < kFieldsToThreads; ++field) fields >> threads;
+        children.emplace(parent, Listed{pid, text.substr(name, name_end - name), state == 'Z' && threads <= 1});
     }
     return children;
 }
@@ -94,12 +99,12 @@ int shell_status(int wait_status) {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : kSignalled + WTERMSIG(wait_status);
 }
 
-std::string name_descendants() {
+std::string Command::name_others() const {
     constexpr std::size_t kNamedMax = 5;
     std::string names;
     std::size_t count = 0;
     for (const Listed& each : descendants()) {
-        if (each.zombie || ++count > kNamedMax) continue;
+        if (each.zombie || (each.pid == first_ && !status_) || ++count > kNamedMax) continue;
         names += (count > 1 ? ", " : "") + printable(each.name) + " (pid " + std::to_string(each.pid) + ")";
     }
     return count > kNamedMax ? names + " and " + std::to_string(count - kNamedMax) + " more" : names;
@@ -146,6 +151,8 @@ bool Command::reap() {
             resume(pid, wait_status);
         else if (pid == first_ && !status_)
             status_ = shell_status(wait_status);
+        else if (status_ && WIFSIGNALED(wait_status))
+            interrupted_ = interrupted_ || WTERMSIG(wait_status) == SIGINT || WTERMSIG(wait_status) == SIGQUIT;
     }
     raise(SIGCHLD);
     return true;

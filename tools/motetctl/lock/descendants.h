@@ -13,8 +13,6 @@ namespace motet::ctl::lock {
 // As a shell gives it.
 int shell_status(int wait_status);
 
-// The first few that run, for a person: "tail (pid 7), sleep (pid 8)". Empty if there are none.
-std::string name_descendants();
 // To all descendants of this process.
 void signal_descendants(int number);
 // Returns when none is left.
@@ -31,10 +29,15 @@ public:
     void signal(int number) const;
     // Of the first process, once that has ended.
     std::optional<int> status() const { return status_; }
+    // A few that run beside the first process, for a person: "tail (pid 7), sleep (pid 8)". Empty if there are none.
+    std::string name_others() const;
+    // A key of the terminal has killed a process after the first one had ended.
+    bool interrupted() const { return interrupted_; }
 
 private:
     pid_t first_ = 0;
     std::optional<int> status_;
+    bool interrupted_ = false;
 };
 
 }  // namespace motet::ctl::lock

@@ -66,20 +66,23 @@ public:
         timer_.set({});
         contender_.leave();
         if (why_lost_ != nullptr) return lost(job_, why_lost_);
+        if (cut_off_.empty() && command_->interrupted()) cut_off_ = left_running_;
+        if (cut_off_.empty() && command_->status() == 0) cut_off_ = warned_beside_;
         if (!cut_off_.empty())
             std::fprintf(stderr,
-                         "motetctl: lock: %s: killed what the command had left running: %s. Let the command wait for its "
-                         "processes, or see --linger\n",
+                         "motetctl: lock: %s: killed what the command had started: %s. Its output may be incomplete; see "
+                         "--linger\n",
                          printable(job_.name).c_str(), cut_off_.c_str());
         return command_->status().value_or(kFailed);
     }
 
 private:
     void step() {
-        if (command_->status()) {
-            ended_at_ = std::min(ended_at_, boot_time());
-            if (linger_) kill_at_ = std::min(kill_at_, ended_at_ + *linger_);
+        if (running_ && command_->status() && ended_at_ == kNever) {
+            ended_at_ = boot_time();
+            if (held_) left_running_ = command_->name_others();
         }
+        if (ended_at_ != kNever && linger_) kill_at_ = std::min(kill_at_, ended_at_ + *linger_);
         const bool kills = running_ && boot_time() >= kill_at_;
         if (kills) send(SIGKILL);
         const Instant next = !running_ ? release_at_ : kills ? boot_time() + kLook : kill_at_;
@@ -130,9 +133,10 @@ private:
         release_at_ = {};
     }
 
-    // Once the first process has ended, its status cannot tell that others were cut off.
+    // The status of the first process tells that others were cut off only if it was signalled with them, and fails.
     void send(int signal) {
-        if (held_ && command_->status() && cut_off_.empty()) cut_off_ = name_descendants();
+        std::string& names = command_->status() ? cut_off_ : warned_beside_;
+        if (held_ && names.empty()) names = command_->name_others();
         command_->signal(signal);
     }
 
@@ -148,7 +152,8 @@ private:
     Instant kill_at_ = kNever;
     bool running_ = true;  // some descendant is left
     bool held_ = true, warned_ = false;
-    std::string cut_off_;
+    // The other processes: when the first ended, when they were signalled with it, and when they were signalled after it.
+    std::string left_running_, warned_beside_, cut_off_;
     const char* why_lost_ = nullptr;  // set only if a descendant still ran then
 };
 
