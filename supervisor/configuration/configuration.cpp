@@ -50,7 +50,7 @@ Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
 
 Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file,
                                                  const std::string& node, Instant now, ByteView running, const char* mode,
-                                                 ByteView changes) {
+                                                 ByteView changes, int nice) {
     ConfigurationRun run;
     run.file_ = file;
     run.deadline_ = now + kLimit;
@@ -63,7 +63,8 @@ Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, con
     Result<Process> process = spawn({.program = libexec + "/motet-config",
                                      .arguments = arguments,
                                      .descriptor = run.snapshot_.get(),
-                                     .second = run.report_.get()});
+                                     .second = run.report_.get(),
+                                     .nice = nice});
     if (!process) return process.error();
     run.process_ = std::move(*process);
     return run;

@@ -53,7 +53,7 @@ public:
     // `running`: the encoded snapshot of the node that is to take the new one over while it runs; empty at the start.
     // `mode`: motet-config's option for what to do with it; `changes` are for the modes that read no file.
     static Result<ConfigurationRun> begin(const std::string& libexec, const std::string& file, const std::string& node, Instant now,
-                                          ByteView running = {}, const char* mode = nullptr, ByteView changes = {});
+                                          ByteView running = {}, const char* mode = nullptr, ByteView changes = {}, int nice = 0);
     ConfigurationRun(ConfigurationRun&&) = default;
     ConfigurationRun& operator=(ConfigurationRun&&) = default;
 

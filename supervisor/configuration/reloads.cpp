@@ -5,6 +5,7 @@
 
 #include "libs/config/key_file.h"
 #include "supervisor/log/logging.h"
+#include "supervisor/machine/scheduling.h"
 #include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor {
@@ -116,8 +117,10 @@ void Reloads::begin(const Task& task) {
     }
     const Bytes running = node_.snapshot().encode();
     const char* mode = task.step == Step::prepare ? "--running" : task.step == Step::change ? "--changes" : "--look-up";
+    // With less weight than the workers it would starve on a node that they keep busy.
+    const int nice = scheduling_of(node_.snapshot()).worker_nice;
     Result<ConfigurationRun> run = ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now,
-                                                           running, mode, task.changes);
+                                                           running, mode, task.changes, nice);
     if (!run) return finish(task, {.errors = {run.error().text}});
     run_.emplace(std::move(*run));
     node_.watch(run_->pidfd(), Part::reloads, 0);
