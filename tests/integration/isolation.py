@@ -24,7 +24,8 @@ FLOODS: list[tuple[dict[str, range], tuple[int, ...]]] = [
     ({"connections": range(256, 257)}, (READER,)),
     ({"tracks": range(256, 257), "old_tracks": range(256, 257)}, (READER, MEMBER)),
     ({"statistics": range(8, 9), "iterations": range(3200, 3201), "votes": range(10, 11)}, (READER, MEMBER)),
-    ({"keys": range(250, 257), "tracks": range(256, 257)}, (MEMBER, OTHER)),
+    # A tracker that does not read may be disconnected for the others' keys before it has added all its tracks.
+    ({"keys": range(250, 257), "tracks": range(1, 257)}, (MEMBER, OTHER)),
     ({"short": SERVED, "failures": SERVED}, (MEMBER, OTHER)),
     ({"long": SERVED}, (MEMBER, OTHER)),
     ({"copies": SERVED}, (MEMBER,)),
