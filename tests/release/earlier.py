@@ -83,6 +83,20 @@ def clients():
         check_traffic(checks, "its libcpg beside ours", [member.finish() for member in members])
 
 
+def replicas():
+    """The example of its manual page counts its runs in a directory."""
+    page = (tree / "docs/man/rsm_overview.3").read_text().partition(".SH EXAMPLES\n.nf\n")[2].partition("\n.fi\n")[0]
+    with Cluster(1) as cluster:
+        source, program = cluster.write("rsm.c", page.replace("\\-", "-").replace("\\e", "\\")), cluster.file("rsm")
+        folders = [f"-I{tree}/libs/rsm/include", f"-I{tree}/libs/client/include", f"-L{tree}/libs/client/.libs"]
+        with_old_libraries(cluster.node(1))
+        cluster.must(1, "cc", *folders, "-o", program, source, "-lmotet-rsm", "-lcpg")
+        runs = [cluster.must(1, program, cluster.file("runs")) for _ in range(2)]
+        cluster.node(1).before = []
+        runs += [cluster.must(1, program, cluster.file("runs")) for _ in range(2)]
+        checks.that("its program and directory go on with our libmotet-rsm", runs == [f"run {n}\n" for n in (1, 2, 3, 4)], runs)
+
+
 def locks():
     """Releases before 0.4 take no lock beside a later one."""
     with Cluster(2, start=False, extra=CONFIG) as cluster:
@@ -100,6 +114,8 @@ if __name__ == "__main__":
     tree = Path(os.path.abspath(sys.argv[1]))
     state()
     clients()
+    if (tree / "libs/rsm").exists():
+        replicas()
     if (tree / "tools/motetctl/lock/contender.cpp").exists():
         locks()
     checks.end()
