@@ -23,6 +23,7 @@ Not by default, as it takes a compiler that changes every day:
 """
 import argparse
 import contextlib
+import hashlib
 import os
 import shutil
 import subprocess
@@ -119,10 +120,11 @@ def make_root(suite: str, place: Path, packages: list[str]) -> Path:
     return place
 
 
-def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *how: str) -> None:
+def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *how: str, **settings: str) -> None:
     """Packages, or what else tests/machines/build makes of a tarball; once for each content."""
     mark = out / "built-from"
-    said = subprocess.run(["sha256sum", tarball], capture_output=True, text=True, check=True).stdout.split()[0]
+    # Of the files only: their times differ with each make dist.
+    said = hashlib.sha256(subprocess.run(["tar", "-xOf", tarball], capture_output=True, check=True).stdout).hexdigest()
     if mark.exists() and mark.read_text() == said:
         return
     shutil.rmtree(out, ignore_errors=True)
@@ -130,7 +132,7 @@ def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *
         [HERE / "build", *how, root, tarball, version, out],
         capture_output=True,
         text=True,
-        env={"CCACHE_DIR": str(directory / "ccache"), **os.environ},
+        env={"CCACHE_DIR": str(directory / "ccache"), **settings, **os.environ},
         timeout=2400,
         check=False,
     )
@@ -375,7 +377,9 @@ def older_release(directory: Path, root: Path, commit: str, *how: str) -> Path |
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
             print(f"skip - the upgrade from {commit} needs a repository with that commit")
             return None
-        build(directory, root, archive, "0.1.0", out, *how)
+        # Without optimisation and debugging information it is built in half the time, and nothing is measured with it.
+        quickly = {"DEB_BUILD_OPTIONS": f"noopt nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
+        build(directory, root, archive, "0.1.0", out, *how, **quickly)
     return out
 
 
