@@ -6,7 +6,7 @@ import signal
 import time
 
 from harness import Checks, Cluster, Member, alive, check_traffic, wait_for
-from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, VIEW
+from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, VIEW, drain
 
 NAME = "motet-membership"
 
@@ -39,16 +39,14 @@ def strike(checks, area, how, name):
     checks.that(f"{name}: status counts the restart and says how it ended", restarts(one).get("membership") == count["membership"] + 1 and
                 any(c["name"] == "membership" and c["last_exit"] for c in one.status()["supervisor"]["children"]), (count, one.status().get("supervisor")))
     newcomer = Member(one, "a new member of node 1", 1, 200, name, linger=1)
-    time.sleep(1)
-    for m in (hit, watcher):
-        m.process.send_signal(signal.SIGUSR1)
-    time.sleep(2)
+    newcomer.finish()
+    drain([hit, watcher])
     checks.that(f"{name}: a client that only polls has seen nothing", silent.poll() is None, silent.poll())
     silent.kill()
     silent.communicate()
     for m in (hit, watcher):
         m.process.send_signal(signal.SIGTERM)
-    for m in (hit, watcher, newcomer):
+    for m in (hit, watcher):
         m.finish()
     check_traffic(checks, name, [hit, watcher, newcomer])
 

@@ -11,7 +11,7 @@ import statistics
 import time
 
 from harness import Checks, Cluster, Member, check_traffic, verdict
-from harness.traffic import DELIVERED, GAP, LEFT
+from harness.traffic import DELIVERED, GAP, LEFT, drain
 
 
 def blackouts_ms(members, strikes):
@@ -74,9 +74,7 @@ def run(checks, name, args, how):
         done = strike(area, "motet-cpg", how, args.kills, args.pause, args.seed)
         took = time.monotonic() - started
         time.sleep(2)
-        for m in members:
-            m.process.send_signal(signal.SIGUSR1)   # sends no more
-        time.sleep(3)
+        drain(members)
         for m in members:
             m.process.send_signal(signal.SIGTERM)
         for m in members:

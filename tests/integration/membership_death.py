@@ -12,7 +12,7 @@ import sys
 import time
 
 from harness import Checks, Cluster, Member, check_traffic, quorum, verdict, wait_for
-from harness.traffic import DELIVERED, GAP, JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, VIEW
+from harness.traffic import DELIVERED, GAP, JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, VIEW, drain
 
 NAME = "motet-membership"
 
@@ -73,9 +73,7 @@ def run(checks, args):
         took = time.monotonic() - started
         checks.that("all nodes are in one ring again and quorate", quorum.settled(watches, numbers, True, 60), [w.last() for w in watches])
         time.sleep(1)
-        for m in members:
-            m.process.send_signal(signal.SIGUSR1)   # sends no more
-        time.sleep(4)
+        drain(members)
         ended = [m.name for m in members if m.process.poll() is not None]
         for m in members:
             m.process.send_signal(signal.SIGTERM)

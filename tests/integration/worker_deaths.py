@@ -10,7 +10,7 @@ import time
 
 from harness import Checks, Cluster, Member, check_traffic, wait_for
 from harness.sam import PATIENCE, App
-from harness.traffic import DELIVERED, LEFT
+from harness.traffic import DELIVERED, LEFT, drain
 
 KILLS, STOPS = int(os.environ.get("KILLS", "16")), int(os.environ.get("STOPS", "1"))
 SOCKETS = {"motet-cpg": "cpg.sock", "motet-confdb": "confdb.sock", "motet-quorum": "quorum.sock", "motet-sam": "sam.sock"}
@@ -85,9 +85,7 @@ def main():
         checks.that("every call of every client was answered, once and in order", all(e[0] == 0 and int(e[1].split()[0]) > 100 for e in ends), ends)
         print("# rounds and longest waits in ms:", "; ".join(e[1] for e in ends), flush=True)
         checks.that("the application was not restarted and is supervised", len(app.instances()) == 1 and wait_for("supervision", app.watched, PATIENCE), app.lines())
-        for m in flood:
-            m.process.send_signal(signal.SIGUSR1)
-        time.sleep(2)
+        drain(flood)
         for m in flood:
             m.process.send_signal(signal.SIGTERM)
         for m in flood:

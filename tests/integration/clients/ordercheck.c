@@ -11,7 +11,7 @@
  *   100 microseconds of CLOCK_MONOTONIC, which the pid's field continues above 32 bits).
  * It ends `linger` seconds after its last message, or up to 30 s later if that has not come back yet.
  * SIGUSR1 ends sending. SIGTERM ends the program: at once, or after SIGUSR1 when its last message has come back, with the same 30 s.
- * So a message that is missing from the log was lost, not slow.
+ * So a message that is missing from the log was lost, not slow. After SIGUSR1 it prints "drained" once it waits for none.
  * Reconnects are not tried: if the daemon goes away it exits with status 3.
  */
 #include <poll.h>
@@ -120,12 +120,14 @@ int main(int argc, char **argv)
 	fflush(stdout);
 
 	uint32_t number = 0;
+	int drained = 0;
 	double due = now_s(), end = due + seconds;
 	while (!stopping || quiet) {
 		double now = now_s();
 		if (stopping && linger > 0) linger = 0, end = now;
 		if (now >= end + linger + (back < number ? 30 : 0)) break;
 		if (quiet && end > now) end = now;
+		if (quiet && !drained && (back >= number || now >= end + 30)) drained = 1, puts("drained"), fflush(stdout);
 		if (now < end && now >= due) {
 			struct iovec iov = { message, fill(number, big_every) };
 			e = cpg_mcast_joined(h, safe_every && number % safe_every == 0 ? CPG_TYPE_SAFE : CPG_TYPE_AGREED, &iov, 1);

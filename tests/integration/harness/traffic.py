@@ -70,6 +70,14 @@ class Member:
         return self
 
 
+def drain(members: Sequence[Member]) -> None:
+    """Ends their sending and waits until each has its last message back. Whoever leaves from then on leaves after all messages."""
+    for member in members:
+        stop_sending(member.process)
+    for member in members:
+        member.process.stdout.readline()
+
+
 def load(
     cluster: Cluster, group: str, seconds: float, rate: float = RATE, on: Iterable[int] | None = None, linger: float = 1.5
 ) -> list[Member]:
