@@ -3,7 +3,7 @@
 
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
-clang-tidy passes over a source that it has passed in the last release, if neither it nor a header of ours that it includes nor
+clang-tidy passes over a source that it has passed in the commit LAST_ANALYSED, if neither it nor a header of ours that it includes nor
 .clang-tidy has changed since; --all analyses these too.
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
@@ -24,7 +24,8 @@ RELEASES = (
     "596c320ddb6152ae1909355c44c8aa695ff9875a",
     "3b21c64ce1f61d065eee69ff3068d16b8b116686",
 )
-LAST_RELEASE = RELEASES[-1]
+# Any commit on which CI has passed; moving it forward shortens CI.
+LAST_ANALYSED = "17fea366272cd34a992a17c4634de0511a1d9771"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
@@ -62,7 +63,7 @@ def reads(name: str, found: set[str]) -> set[str]:
 
 
 def changed_sources(sources: list[str]) -> list[str]:
-    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", LAST_RELEASE], capture_output=True, text=True)
+    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", LAST_ANALYSED], capture_output=True, text=True)
     changed = set(answer.stdout.split())
     if answer.returncode != 0 or ".clang-tidy" in changed:
         return sources
