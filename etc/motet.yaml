@@ -24,11 +24,11 @@ totem:
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
   # [none|md5|sha1|sha256|sha384|sha512]
   crypto_hash: sha256
-  # Second transport, for moving a running ring: the node speaks it beside knet. See docs/reference/udps.md.
+  # Second transport, for moving a running ring: the node speaks udps beside knet. See docs/reference/udps.md.
   # [udps]
   #transport_next:
-  # Version of the configuration; motetctl raises it with every change. What becomes of a node that comes with
-  # a lower one than the ring has, outdated_node says.
+  # Version of the configuration; motetctl raises it with every change. See outdated_node for a node that
+  # starts with a lower version than the ring has.
   #config_version: 0
   # What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or
   # stay, so that a reload can mend it. [stop|stay]
@@ -40,10 +40,11 @@ totem:
   # on is short for crypto_cipher aes256 and crypto_hash sha256. [on|off]
   #secauth: off
   # File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count;
-  # by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey.
+  # by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey. Encrypted rdma uses it
+  # too.
   #keyfile:
   # The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so
-  # prefer keyfile.
+  # prefer keyfile. Encrypted rdma uses it too.
   #key:
   # Use of several links: best one, all at once, in turn. [passive|active|rr]
   #link_mode: passive
@@ -129,12 +130,12 @@ totem:
   #interface:
       # Number of the link this item tunes. [0 to 7]
     #- linknumber: 0
-      # Multicast address of udp; by default 239.192.x.y derived from cluster_name.
+      # Multicast address of udp and rdma; by default 239.192.x.y derived from cluster_name.
     #  mcastaddr:
       # udp: send to 255.255.255.255 instead of a multicast address. [yes|no]
     #  broadcast: no
       # UDP port, the same on all nodes; a link that a reload adds gets it at once; by default 5405 plus the
-      # link number. udp sends from the port below it. [1 to 65535]
+      # link number, with rdma 5405. udp sends from the port below it. [1 to 65535]
     #  mcastport:
       # udp: how many networks a multicast may reach; 0 keeps it on the machine, 1 in its own network. [0 to
       # 255 hops]
@@ -144,26 +145,28 @@ totem:
     #  knet_link_priority: 1
       # Time between two pings; by default token / (2 * knet_pong_count). [ms]
     #  knet_ping_interval:
-      # Time without an answer after which the link is down; by default token / knet_pong_count. [ms]
+      # Time without an answer after which the link is down; by default token / knet_pong_count, with knet at
+      # least 200. [ms]
     #  knet_ping_timeout:
-      # Samples in the average of the latency. [samples]
+      # Samples in the average of the latency; udps ignores this key. [samples]
     #  knet_ping_precision: 2048
-      # Answers needed before a link is up; more than 255 are 255.
+      # Answers in a row that udps needs before a link is up; more than 255 are 255. A link of knet is up with
+      # the first answer, so there this key only sets the defaults of the ping times.
     #  knet_pong_count: 2
       # Protocol of the link; sctp is refused. [udp|sctp]
     #  knet_transport: udp
 
 # The nodes of the cluster.
 nodelist:
-    # Id of the node, unique; at most 65535 with knet. udp and udpu derive it from an IPv4 address when it is
-    # absent.
+    # Id of the node, unique; at most 65535 with knet. udp, udpu and rdma derive it from an IPv4 address when
+    # it is absent.
   - nodeid: 1
     # Name of the node, unique; a node finds itself by its host name, else by its address.
     name: node1
     # Address or host name of the node on link 0 to 7. All nodes have the same links; more than one needs
-    # knet, udps or rdma, and so does a list without link 0. A peer whose name does not resolve counts as
-    # down, but needs a nodeid. While a link is down its name is looked up again, at least every 30 s; an
-    # address stays until the name gives another.
+    # knet, udps or rdma (two links at most), and a list without link 0 needs knet or udps. A peer whose name
+    # does not resolve counts as down, but needs a nodeid. While a link is down its name is looked up again,
+    # at least every 30 s; an address stays until the name gives another.
     ring0_addr: 127.0.0.1
     # Votes of the node. [0 to 65535 votes]
     #quorum_votes: 1
@@ -197,7 +200,7 @@ quorum:
     # Address or name of the witness. Change it only to follow the same witness; motetctl witness add replaces
     # one.
     #host:
-    # Its UDP port. [1 to 65535]
+    # UDP port of the witness. [1 to 65535]
     #port: 5402
     # Goes into the key of the witness, and tells this cluster from others of its name there.
     #id: 0
@@ -259,14 +262,15 @@ quorum:
   # Path of the log file. The configuration file alone decides about it: motet opens it as root, so no client
   # may choose it through cmap.
   #logfile:
-  # Least important lines that go to logfile, of those that debug and --log-level let pass.
-  # [emerg|alert|crit|err|warning|notice|info|debug]
+  # Least important lines that go to logfile, of those that debug and --log-level let pass; not set, all of
+  # those go there, debug lines too. [emerg|alert|crit|err|warning|notice|info|debug]
   #logfile_priority: info
-  # Least important lines that go to the system log. [emerg|alert|crit|err|warning|notice|info|debug]
+  # Least important lines that go to the system log; not set, debug lines go there too while debug is on.
+  # [emerg|alert|crit|err|warning|notice|info|debug]
   #syslog_priority: info
   # Facility in the system log.
   #syslog_facility: daemon
-  # Debug lines too; trace for still more. [on|off|trace]
+  # Debug lines too; trace is the same as on. [on|off|trace]
   #debug: off
   # Time in front of a line: seconds, none, milliseconds. [on|off|hires]
   #timestamp: hires
@@ -278,8 +282,8 @@ quorum:
   #blackbox: on
   # The same for one subsystem only.
   #logger_subsys:
-      # Name of the subsystem: MAIN, TOTEM, KNET, SERV, CFG, CPG, QUORUM, VOTEQ, CMAP, MON, WD, YKD, QB, LOG,
-      # ICMAP or QDEVICE.
+      # Name of the subsystem: MAIN, TOTEM, KNET, SYNC, SERV, CFG, CPG, QUORUM, VOTEQ, CMAP, MON, WD, SAM,
+      # YKD, QB, LOG, ICMAP or QDEVICE.
     #- subsys:
       # As logging.to_stderr. [yes|no]
     #  to_stderr:
@@ -303,12 +307,13 @@ quorum:
   # Real-time scheduling of motet-membership: auto while the machine makes it wait for a processor and for a
   # minute or more after that, yes always, no never. [auto|yes|no]
   #sched_rr: auto
-  # Its priority: max, min or a number from 1 to 99; with sched_rr no a nice value from -20 to 19, max being
-  # the best.
+  # Real-time priority of motet-membership: max, min or a number from 1 to 99; with sched_rr no a nice value
+  # from -20 to 19, max being the best and 0 the default.
   #priority: 50
   # Moves the processes to the root control group when real-time scheduling needs it. [yes|no|auto]
   #move_to_root_cgroup: auto
-  # Accepts small socket buffers when the privilege for large ones is missing. [yes|no]
+  # Without effect: Motet always accepts small socket buffers when the privilege for large ones is missing.
+  # [yes|no]
   #allow_knet_handle_fallback: no
   # Directory of the ring id and other state; by default /var/lib/motet, which is also used, with a warning,
   # where this one cannot be written. The option --state-dir wins.
@@ -318,12 +323,12 @@ quorum:
 #uidgid:
     # User, by name or number.
   #- uid:
-    # Group, by name or number. Only the group that a process runs as counts, and only for a user without an
-    # item of his own.
+    # Group, by name or number. Only the group that a process runs as counts, and only for a user who has no
+    # item.
   #  gid:
     # read may look at everything; member may also join cpg_groups, write below cmap_prefixes and use libsam;
     # admin, the default, may run the cluster. It wins over a grant through cmap. A reload ends the
-    # connections of who loses a right. [read|member|admin]
+    # connections of a user who loses a right. [read|member|admin]
   #  role:
     # Groups that a member may join, separated by blanks; a name that ends with * stands for all that begin
     # so.
@@ -343,7 +348,7 @@ quorum:
     #memory_used:
       # What happens above max. [none|watchdog|reboot|shutdown]
       #recovery: none
-      # Largest allowed value.
+      # Largest allowed share of the memory, in percent; not set, the memory is not watched.
       #max:
       # Time between two looks. [500 to 120000 ms]
       #poll_period: 3000
@@ -351,12 +356,12 @@ quorum:
     #load_15min:
       # What happens above max. [none|watchdog|reboot|shutdown]
       #recovery: none
-      # Largest allowed value.
+      # Largest allowed load average of 15 minutes; not set, the load is not watched.
       #max:
       # Time between two looks. [500 to 120000 ms]
       #poll_period: 3000
 
-# Services of others, each a program that is started and confined like Motet's own workers; see
+# Services of third parties, each a program that is started and confined like Motet's own workers; see
 # motet-service(7).
 #services:
     # Name of the service, in log and status and of its socket NAME.sock: lower-case letters, digits and -, at

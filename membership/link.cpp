@@ -241,7 +241,7 @@ bool Link::submit(node::Node& node, const Held& held, Instant now) {
             switch (node.submit(services_, submitted->body, guarantee, h.unit_first != 0, h.unit_last != 0, now, told, held.record.position_after)) {
                 case node::Submitted::taken: kept_ = held.record.position_after; return true;
                 case node::Submitted::no_room: return false;
-                case node::Submitted::refused: broken_ = "the worker submits a message that belongs to none of its services"; return true;
+                case node::Submitted::refused: broken_ = "the worker's message is malformed, or of another service"; return true;
             }
             return true;
         }
@@ -282,7 +282,7 @@ bool Link::submit_sync(node::Node& node, const ring::Record& record, Instant now
     const feed::SubmitHeader& h = submitted->header;
     if (record.type == static_cast<std::uint16_t>(feed::Submit::sync_multicast)) {
         const node::Submitted result = node.submit_sync(services_, h.round, submitted->body, now);
-        if (result == node::Submitted::refused) broken_ = "the worker submits a message that belongs to none of its services";
+        if (result == node::Submitted::refused) broken_ = "the worker's message is malformed, or of another service";
         return result != node::Submitted::no_room;
     }
     if (record.type != static_cast<std::uint16_t>(feed::Submit::sync_done)) broken_ = "a submission has an unknown type";
@@ -349,7 +349,7 @@ std::size_t Link::take_over(NodeId self) {
         }
         const auto header = wire::decode_service_header(submitted->body, false);
         if (!header || !contains(services_, header->service()) || header->size != submitted->body.size()) {
-            broken_ = "the worker submits a message that belongs to none of its services";
+            broken_ = "the worker's message is malformed, or of another service";
             break;
         }
         if (defect("own messages not given")) continue;

@@ -84,7 +84,7 @@ bool Replica::is_foreign(Member from, const Message& message) {
         fail("node " + std::to_string(from.node) +
              " leads a later state, which was recovered without this replica. Keep this directory: it may have "
              "acknowledged commands that the other state lacks. To take that state, move the directory aside; to keep this "
-             "one, stop that replica");
+             "state, stop that replica");
     peers_[from] = {.report = {}, .foreign = true};
     return true;
 }

@@ -118,7 +118,7 @@ void Replica::apply() {
         const Entry& entry = log_.at(applied_ + 1);
         const Config& config = log_.config_at(applied_ + 1);
         if (config.version > settings_.version)
-            return fail("the replicas have agreed on version " + std::to_string(config.version) + "; upgrade this one");
+            return fail("the replicas have agreed on version " + std::to_string(config.version) + "; upgrade this replica");
         const bool other_voters =
             applied_ != 0 && entry.kind == Kind::config && config.voters != log_.config_at(applied_).voters;
         voters_changed_ = voters_changed_ || other_voters || (entry.kind == Kind::nodes && entry.data != encoded(nodes_));

@@ -141,7 +141,7 @@ void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version)
     if (checkpoint.index <= commit_) return;
     if (checkpoint.config.version > settings_.version)
         return fail("the replicas have agreed on version " + std::to_string(checkpoint.config.version) +
-                    "; upgrade this one");
+                    "; upgrade this replica");
     // Entries behind it may have been acknowledged, so a log that has it stays.
     if (log_.has(checkpoint.index, checkpoint.term)) {
         commit_ = checkpoint.index;
@@ -149,7 +149,8 @@ void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version)
         return;
     }
     if (const std::uint32_t layout = checkpoint.layout.value_or(donor_version); layout > settings_.version)
-        return fail("it needs a snapshot, and that is written by version " + std::to_string(layout) + "; upgrade this one");
+        return fail("the snapshot that is needed was written by version " + std::to_string(layout) +
+                    "; upgrade this replica");
     // The term first: a snapshot on disk must not be of a later one.
     if (!host_.sync() || !host_.restore_received()) return fail("a snapshot cannot be restored");
     log_ = Log(checkpoint);

@@ -32,7 +32,7 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     EXPECT_TRUE(has(text, "Node 3 fell silent: last heard 1043 ms before.")) << text;
     EXPECT_TRUE(has(text, "That node's events are not known here")) << text;
     EXPECT_TRUE(has(text, "has been quorate since")) << text;
-    EXPECT_TRUE(has(text, "The cause was the change of the ring above.")) << text;
+    EXPECT_TRUE(has(text, "The decision followed the change of the ring above.")) << text;
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 

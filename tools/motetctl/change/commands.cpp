@@ -27,7 +27,7 @@ constexpr const char* kOptions =
     "  --stop-members    allow a change that stops members of the ring, and do not ask first\n"
     "  --lose-quorum     allow a change that costs quorum, or could leave two quorate parts\n"
     "  --overwrite       allow a change that replaces a newer file, edits, or a node's own settings\n"
-    "  --drop-resources  allow a change that stops resources which cannot move, or drops a new node's resources\n"
+    "  --drop-resources  allow a change that stops resources which cannot move, or drops a machine's own resources\n"
     "  --allow-fencing   allow a change that gets a node fenced or reset, or adds a node that nothing can fence\n"
     "  --force           allow all five\n"
     "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.\n";

@@ -40,12 +40,12 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
         if (!seen.ring.contains(id)) missing.push_back(std::to_string(id));
     if (!missing.empty())
         return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
-    if (goal.quorate && !seen.quorate) return "it is not quorate";
+    if (goal.quorate && !seen.quorate) return "the node is not quorate";
     if (goal.device_votes && !seen.device_votes)
         return has_witness(seen.loaded) ? "the node gets no vote of the witness; does it reach the witness's UDP port?"
                                         : "its quorum device does not vote; see corosync-qdevice-tool -s there";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
-        return "it is not well" + trouble;
+        return "the node is not well" + trouble;
     return "";
 }
 
@@ -381,7 +381,7 @@ Status Run::look_back() {
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
         if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))
-            errors.push_back(is.called() + ": something has started Motet again; see journalctl -u corosync");
+            errors.push_back(is.called() + ": something has started Motet or Pacemaker again; see journalctl -u corosync");
     }
     return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }

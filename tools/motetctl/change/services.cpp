@@ -56,7 +56,7 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     // Last, as they may need quorum, or pull Pacemaker in.
     const Indexes were_down = survey.those(
         start.goal.watched, [all](const Machine& one) { return all || !one.seen.running || !one.seen.unfinished.empty(); });
-    steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting what needs Motet"));
+    steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting dependent units"));
     return steps;
 }
 

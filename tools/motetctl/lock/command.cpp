@@ -53,7 +53,7 @@ std::string why(Turn turn, const std::optional<Process>& older) {
     if (turn == Turn::no_quorum) return "this node has no quorum; see motetctl quorum";
     if (turn != Turn::older_release)
         return "the ring is being formed, or is so new that a lost node may still hold the lock";
-    if (!older) return "a node of the ring runs Motet 0.3, whose locks this one cannot see; upgrade it";
+    if (!older) return "a node of the ring runs Motet 0.3, whose locks this node cannot see; upgrade that node";
     return "process " + std::to_string(older->pid) + " on node " + std::to_string(older->node) +
            " is a motetctl lock of Motet 0.3; stop it if it only serves";
 }

@@ -97,9 +97,7 @@ std::string about_node(const std::vector<History>& all, std::int64_t node, std::
     const std::string recorded = causes(*there, time_ms);
     if (!recorded.empty()) return "    That node recorded:\n" + recorded;
     return "    That node recorded no start and no end of a process then: look at the network between the nodes, or "
-           "whether the "
-           "machine "
-           "stood still.\n";
+           "whether the machine stood still.\n";
 }
 
 // Events of release 0.3 name none.
@@ -192,7 +190,7 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                       ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
         ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
-        out += "  The cause was the change of the ring above.\n";
+        out += "  The decision followed the change of the ring above.\n";
     return out + now + "  What would change the decision: motetctl quorum.\n";
 }
 
