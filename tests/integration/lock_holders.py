@@ -23,13 +23,22 @@ def noted():
     return notes.read_text().split()
 
 
+def stays_in_queue(observer, ring):
+    """A newcomer of 0.4 gives the old command time to end only if the ring has changed."""
+    wait_for("the end of the hold", lambda: len(observer.status()["cpg"]["groups"]) < 2, 30)
+    page = observer.status()["cpg"]
+    queued = [group["name"] for group in page["groups"]] == ["motet-locks/queue/job"]
+    checks.that("at a stop the holder leaves the queue only with its node", queued or page["ring"] != ring, page)
+
+
 def stop_in_order(slow):
     """The holder ignores SIGTERM. The next asks only when the lock shows no holder, so it has not seen that one go."""
     notes.write_text("")
     first, second = cluster.node(1), cluster.node(2)
     holder = lock(first, ["--untraced", "--lease", 4, "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
     wait_for("the holder", noted, 30)
-    pid = first.pids()[slow]
+    pid, ring = first.pids()[slow], second.status()["cpg"]["ring"]
+    wait_for("the holder's groups in the status", lambda: len(second.status()["cpg"]["groups"]) > 1, 30)
     signal_all([pid], signal.SIGSTOP)
     if slow == "motet-quorum":  # the holder is to be waiting for its answer
         wait_for("a quarter of the lease", lambda: len(noted()) > 100, 30)
@@ -39,6 +48,8 @@ def stop_in_order(slow):
         for _ in range(3000):
             if "holds" not in second.ctl("lock", "--list").stdout:
                 break
+    if slow == "motet-sam":
+        stays_in_queue(second, ring)
     follower = lock(second, ["job"], "note new; sleep 0.1; note new")
     status = holder.wait(60)
     signal_all([pid], signal.SIGCONT)
