@@ -40,11 +40,10 @@ totem:
   # on is short for crypto_cipher aes256 and crypto_hash sha256. [on|off]
   #secauth: off
   # File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count;
-  # by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey. Encrypted rdma uses it
-  # too.
+  # by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey.
   #keyfile:
   # The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so
-  # prefer keyfile. Encrypted rdma uses it too.
+  # prefer keyfile.
   #key:
   # Use of several links: best one, all at once, in turn. [passive|active|rr]
   #link_mode: passive

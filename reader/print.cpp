@@ -168,8 +168,7 @@ std::string manual_key(const Key& key) {
     else facts += " Changes: " + std::string(config::when(key.reload)) + ".";
     if (key.has(config::kLater)) facts += " Without effect in Motet.";
     if (key.has(config::kRefused)) facts += " Refused by Motet.";
-    if (key.has(config::kKnetOnly)) facts += key.has(config::kUdpsToo) ? " Only with transport knet or udps." : " Only with transport knet.";
-    if (key.has(config::kRdmaOnly)) facts += " Only with transport rdma.";
+    if (!config::only_with(key).empty()) facts += " " + std::string(config::only_with(key));
     return out + roff(facts) + "\n";
 }
 

@@ -20,10 +20,17 @@ std::string yaml_name(const Key& key) {
     return home.empty() ? std::string(key.name) : home + "." + std::string(key.name);
 }
 
+std::string_view only_with(const Key& key) {
+    if (key.has(kRdmaOnly)) return "Only with transport rdma.";
+    if (!key.has(kKnetOnly)) return "";
+    if (key.has(kRdmaToo)) return key.has(kUdpsToo) ? "Only with transport knet, udps or rdma." : "Only with transport knet or rdma.";
+    return key.has(kUdpsToo) ? "Only with transport knet or udps." : "Only with transport knet.";
+}
+
 std::vector<std::string> remarks(const Key& key) {
     std::vector<std::string> out;
     if (key.has(kRequired)) out.emplace_back("Required.");
-    if (key.has(kKnetOnly)) out.emplace_back(key.has(kUdpsToo) ? "Only with transport knet or udps." : "Only with transport knet.");
+    if (!only_with(key).empty()) out.emplace_back(only_with(key));
     if (key.has(kLenient)) out.emplace_back("In Corosync's syntax any other word stands for the default.");
     if (key.has(kRefused)) out.emplace_back("Refused by Motet.");
     if (key.has(kLater)) out.emplace_back("Without effect in Motet.");

@@ -10,7 +10,8 @@ namespace motet::config {
 
 std::string_view when(Reload reload);              // "at reload and through cmap"
 std::string yaml_name(const Key& key);             // as the file has it: "nodelist.ring<n>_addr"
-std::vector<std::string> remarks(const Key& key);  // "Only with transport knet."
+std::string_view only_with(const Key& key);        // "Only with transport knet."; empty if all transports use the key
+std::vector<std::string> remarks(const Key& key);  // "Required."
 // A few lines: name, sentence, value, default, when a change takes effect, remarks.
 std::string explain(const Key& key);
 

@@ -30,13 +30,14 @@ enum Trait : std::uint16_t {
     kLater = 2,       // known, without effect in this build
     kRefused = 4,     // this build cannot do it: anything but the default is an error
     kInert = 8,       // accepted for old files, without effect
-    kKnetOnly = 16,   // means nothing to udp and udpu, nor, with few exceptions, to rdma
+    kKnetOnly = 16,   // means nothing to udp and udpu, nor to udps and rdma without kUdpsToo and kRdmaToo
     kLenient = 32,    // Corosync takes any other word for the default
     kRequired = 64,
     kOldName = 128,   // another key has replaced it
     kRdmaOnly = 256,  // means nothing to the other transports
     kUdpsToo = 512,   // beside kKnetOnly: means the same to udps
     kDscp = 1024,     // a number that also has names, see dscp.h
+    kRdmaToo = 2048,  // beside kKnetOnly: rdma uses it too
 };
 
 struct Key {
