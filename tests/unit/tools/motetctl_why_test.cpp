@@ -36,6 +36,13 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 
+TEST(MotetctlWhy, TellsADecisionBeforeTheRingFromOneAfterIt) {
+    History history = here();
+    history.events.push_back(event(501'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
+    const std::string text = explain({history});
+    EXPECT_TRUE(has(text, "The decision came shortly before the change of the ring above.")) << text;
+}
+
 TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
     const std::string text = explain({{.node = 1, .place = "", .events = events_of(R"({"events":[
         {"time_ms":10,"kind":"view","text":"ring 9.9: 1 members: 9; joined: 9","left":[3,4],"silent_ms":[70,-1],"announced":false},
