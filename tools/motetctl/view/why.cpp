@@ -190,8 +190,9 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                       ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
         ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
-        out += ring->time_ms <= number_of(*decision, "time_ms") ? "  The decision followed the change of the ring above.\n"
-                                                                : "  The decision came shortly before the change of the ring above.\n";
+        out += ring->time_ms <= number_of(*decision, "time_ms")
+                   ? "  The decision followed the change of the ring above.\n"
+                   : "  The decision came shortly before the change of the ring above.\n";
     return out + now + "  What would change the decision: motetctl quorum.\n";
 }
 
