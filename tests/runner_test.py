@@ -14,6 +14,7 @@ from dataclasses import dataclass
 TESTS = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(TESTS / "integration"))
 from harness import Checks, alive
+from harness.traffic import DELIVERED, JOIN, JOINED, LEFT, NODEDOWN, PROCDOWN, missed
 
 # Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
 # The harness gets a clock that only sleeping moves, and on which a long wait runs over New Year.
@@ -159,6 +160,21 @@ def told(done: Run, status: int, late: int) -> bool:
     )
 
 
+def missed_messages(checks: Checks) -> None:
+    receiver, sender = (1, 10), (2, 20)
+    sent = [(DELIVERED, *sender, number) for number in range(3)]
+    for name, got, own, wanted in (
+        ("nothing", sent, sent, []),
+        ("a hole", sent[::2], sent, [(0, 2)]),
+        ("everything", [], sent, [(-1, 3)]),
+        ("nothing that was sent before it joined", [], [*sent, (JOINED, *receiver, JOIN)], []),
+        ("the last message of a process that has left", [*sent[:2], (LEFT, *sender, PROCDOWN)], sent, [(1, 3)]),
+        ("nothing of a node that was cut off", [*sent[:2], (LEFT, *sender, NODEDOWN)], sent, []),
+    ):
+        found = missed(got, receiver, own, sender)
+        checks.that(f"a member is seen to miss {name}", found == wanted, found)
+
+
 def main() -> None:
     checks = Checks()
     for name, body in WRONG.items():
@@ -191,6 +207,7 @@ def main() -> None:
     ):
         done = run(body, listed)
         checks.that(f"in CI {name}", done.runner.returncode == 0 and done.summary.returncode == status, done)
+    missed_messages(checks)
     checks.end()
 
 

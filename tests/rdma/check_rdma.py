@@ -10,7 +10,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from harness import Checks
 from harness.rdma import Machine
-from harness.traffic import ACCEPTED, DELIVERED, final_order_faults, holes, read_log
+from harness.traffic import ACCEPTED, DELIVERED, final_order_faults, missed, read_log
 
 TIME_LIMIT = 600     # seconds in the machine: it is emulated
 
@@ -46,14 +46,14 @@ def compare(checks, name, paths):
         return
     faults = final_order_faults({f"node {n}": r for n, r in logs.items()})
     checks.that(f"{name}: every member delivers in one order", not faults, faults)
+    member = {n: next((r[1:3] for r in records if r[0] == ACCEPTED), (n, 0)) for n, records in logs.items()}
     for n, records in logs.items():
         accepted = [r for r in records if r[0] == ACCEPTED]
         delivered = {r[1:] for r in records if r[0] == DELIVERED}
         lost = [r for r in accepted if r[1:] not in delivered]
         checks.that(f"{name}: node {n} is delivered its own {len(accepted)} messages", accepted and not lost, lost[:5])
-        others = {r[1:3] for m, theirs in logs.items() if m != n for r in theirs if r[0] == ACCEPTED}
-        for node, pid in sorted(others):
-            missing = holes(records, node, pid)
+        for node in sorted(set(logs) - {n}):
+            missing = missed(records, member[n], logs[node], member[node])
             checks.that(f"{name}: node {n} misses nothing of node {node}", not missing, missing[:5])
 
 

@@ -146,6 +146,21 @@ def holes(records: Records, node: int, pid: int) -> list[tuple[int, int]]:
     return missing
 
 
+def missed(records: Records, receiver: tuple[int, int], theirs: Records, sender: tuple[int, int]) -> list[tuple[int, int]]:
+    """The holes, and with the sender's own records also what is missing before its process left, or that nothing came at all."""
+    got = [r for r in records if r[0] in (DELIVERED, LEFT) and r[1:3] == sender]
+    own = [r for r in theirs if r[:3] in ((DELIVERED, *sender), (JOINED, *receiver))]
+    count = max((r[3] + 1 for r in own if r[0] == DELIVERED), default=0)
+    if all(r[0] == LEFT for r in got):
+        return [(-1, count)] if own and own[-1][0] == DELIVERED else []  # unless the receiver joined after the last one
+    cut_short = [r[0] for r in got[-2:]] == [DELIVERED, LEFT] and got[-1][3] == PROCDOWN and got[-2][3] + 1 < count
+    return holes(records, *sender) + ([(got[-2][3], count)] if cut_short else [])
+
+
+def _missed(member: Member, of: Member) -> list[tuple[int, int]]:
+    return missed(member.records, (member.number, member.pid), of.records, (of.number, of.pid))
+
+
 def check_traffic(checks: Checks, name: str, members: Sequence[Member], gone: Sequence[Member] = ()) -> None:
     """Finished members of one group: all in one order, nothing lost or doubled, everybody served to the end. `gone` ended early."""
     stayed = [m for m in members if m not in gone]
@@ -157,7 +172,7 @@ def check_traffic(checks: Checks, name: str, members: Sequence[Member], gone: Se
         own = [r for r in m.records if r[0] == ACCEPTED]
         lost = [r for r in own if r[1:] not in delivered]
         checks.that(f"{name}: {m.name} is delivered its own {len(own)} messages", own and not lost, (len(lost), lost[:3]))
-        missing = {other.name: gaps[:3] for other in stayed if (gaps := holes(m.records, other.number, other.pid))}
+        missing = {other.name: gaps[:3] for other in stayed if (gaps := _missed(m, other))}
         checks.that(f"{name}: {m.name} misses nothing of {len(stayed)} members", not missing, list(missing.items())[:5])
 
 
@@ -170,7 +185,7 @@ def check_complete(checks: Checks, name: str, done: Sequence[Member]) -> None:
     """For members that stayed together from the beginning to the end."""
     for m in done:
         for other in done:
-            missing = holes(m.records, other.number, other.pid)
+            missing = _missed(m, other)
             checks.that(f"{name}: node {m.number} misses nothing of node {other.number}", not missing, missing[:5])
         delivered = {r[1:] for r in m.records if r[0] == DELIVERED}
         own = [r for r in m.records if r[0] == ACCEPTED]
