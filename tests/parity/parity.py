@@ -74,6 +74,8 @@ def examine(players, history, kind):
         beginning = history.only(range(max(index for _, index in doubts) + 1))
         replay = play_all(players, beginning, kind, sorted({transport for transport, _ in doubts}))
         replay.keep(f"{history.seed}-replay")
+        for transport in replay.verdicts:
+            result.runs[transport].crashes.extend(replay.runs[transport].crashes)
         for transport, index in doubts:
             result.verdicts[transport][index] = confirm(result.verdicts[transport][index], replay.verdicts[transport][index])
     return result

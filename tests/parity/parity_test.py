@@ -117,6 +117,9 @@ def comparing():
     against, stalled = Verdict(UNLISTED), Verdict(STALLED)
     words = [confirm(*plays).word for plays in ((against, against), (against, Verdict(EQUAL)), (against, stalled), (stalled, against))]
     checks.that("a difference counts only if it comes twice without a stall", words == [UNLISTED, ONCE, STALLED, STALLED], words)
+    breach = Verdict(UNLISTED, breaks_order=True)
+    words = [confirm(*plays).word for plays in ((breach, Verdict(EQUAL)), (stalled, breach))]
+    checks.that("a breach of Order counts at once", words == [UNLISTED, UNLISTED], words)
 
 
 def rules():

@@ -22,6 +22,7 @@ class Verdict:
     word: str
     details: tuple[str, ...] = ()  # if listed, the names of the rules
     repeated: bool = False
+    breaks_order: bool = False
 
     def __str__(self):
         return self.word + (f" ({'; '.join(self.details)})" if self.details else "")
@@ -40,9 +41,10 @@ def judge(history, corosync, motet):
         world, our, their = (states[index : index + 2] for states in (worlds, ours, theirs))
         cases = [Case(each, step, *world, their[1], *our, history.versioned) for each in shortfalls(step, world, our, their)]
         rules = [rule_for(case) for case in cases]
-        faults = breaches(history, motet, index)[:1] + [str(case.difference) for case, rule in zip(cases, rules) if not rule]
+        breach = breaches(history, motet, index)[:1]
+        faults = breach + [str(case.difference) for case, rule in zip(cases, rules) if not rule]
         if faults:
-            verdicts.append(Verdict(STALLED if motet.scenes[index].stalls else UNLISTED, tuple(faults)))
+            verdicts.append(Verdict(STALLED if motet.scenes[index].stalls else UNLISTED, tuple(faults), breaks_order=bool(breach)))
         elif rules:
             verdicts.append(Verdict(LISTED, tuple(sorted(set(rules)))))
         else:
@@ -53,6 +55,9 @@ def judge(history, corosync, motet):
 
 def confirm(first, replay):
     """What counts of a step that was against Motet in the first play."""
+    for verdict in (first, replay):
+        if verdict.breaks_order and verdict.word == UNLISTED:  # once is enough to lose data
+            return verdict
     if not replay.is_against_motet:
         return Verdict(STALLED if first.word == STALLED else ONCE, first.details)
     return Verdict(UNLISTED if first.word == replay.word == UNLISTED else STALLED, first.details, repeated=True)
