@@ -93,6 +93,8 @@ def main() -> None:
     files(checks)
     if os.path.exists(os.path.join(BUILD, "motet-metrics")):
         metric(checks)
+    else:
+        print("skip - the metric: built without libmicrohttpd")
     checks.end()
 
 

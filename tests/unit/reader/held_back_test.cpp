@@ -74,8 +74,10 @@ TEST(HeldBack, ATransportKeepsItsDefaultsInCorosyncsSyntax) {
     MOTET_NEEDS_KNET();
     expect_each_takes_each({conf(""), conf("secauth: on"), conf("crypto_cipher: aes128\ncrypto_hash: sha1"),
                             conf("transport: udps"), conf("transport: udpu"), conf("transport: udp")});
-    if (compiled(conf("transport: rdma")))
-        expect_each_takes_each({conf("transport: rdma"), conf("transport: rdma", kAllowed), conf("transport: udps")});
+#ifndef HAVE_RDMA
+    GTEST_SKIP() << "built without rdma";
+#endif
+    expect_each_takes_each({conf("transport: rdma"), conf("transport: rdma", kAllowed), conf("transport: udps")});
 }
 
 TEST(HeldBack, TheKeyHasToStayInTheFileWhileItIsUsed) {

@@ -425,11 +425,14 @@ TEST_F(ServiceVectors, AreRefusedWhenAnyTailIsMissing) {
 }
 
 TEST_F(ServiceVectors, IncludeAnUnservedLoadGeneratorThatBreaksTheSizeRule) {
+    int found = 0;
     for (const Vector& v : vectors()) {
         if (v.decoded.value("service", 0) != 4) continue;
+        ++found;
         const Decoded<Grouped> grouped = decode_grouped(v.message, false);
         EXPECT_EQ(decode_service_header(grouped->payload, false).why, Malformed::length) << v.name;
     }
+    EXPECT_GT(found, 0);
 }
 
 // Goal and method as for the frames: extreme bytes everywhere, then random cuts with random changes.

@@ -110,6 +110,7 @@ TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
     pass(kTimeout);
     probes.clear();
     pass(kTimeout);
+    EXPECT_FALSE(probes.empty());
     for (const auto& [node, count] : probes) EXPECT_LE(count, 16) << node;
 }
 
@@ -117,6 +118,7 @@ TEST_F(ManyPeers, NorDoesAStallOfLessThanARound) {
     form(kCount / 2 + 1);
     delay = kRound * 2 / 5;
     pass(kRound * 2);
+    EXPECT_FALSE(probes.empty());
     for (const auto& [node, count] : probes) EXPECT_LE(count, 2) << node;
 }
 

@@ -270,7 +270,9 @@ TEST_F(RdmaLink, NoSessionEndsBesideANodeThatWouldHaveToAsk) {
 
 TEST_F(RdmaLink, NothingOnTheFabricShowsAFrame) {
     start(2);
+    const std::size_t before = fabric(1).sent.size();
     say(1, "a secret that is easy to find");
+    ASSERT_GT(fabric(1).sent.size(), before);
     for (const Bytes& datagram : fabric(1).sent) EXPECT_EQ(as_text(datagram).find("secret"), std::string_view::npos);
 }
 

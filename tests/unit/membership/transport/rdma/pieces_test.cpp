@@ -259,10 +259,12 @@ TEST(SendSlots, NeverFillUpWithoutASignalUnderWay) {
     std::uint32_t random = 1;
     SendSlots slots(16, 40);
     std::vector<std::uint32_t> signalled;
+    int full = 0;
     for (int i = 0; i < 5000; ++i) {
         random = random * 1664525 + 1013904223;
         const std::uint32_t slot = slots.take(1 + (random >> 16) % 7);
         if (slot == SendSlots::kNone) {
+            ++full;
             ASSERT_FALSE(slots.stuck());
             ASSERT_FALSE(signalled.empty());
             ASSERT_TRUE(slots.retire(signalled.front()));
@@ -272,6 +274,7 @@ TEST(SendSlots, NeverFillUpWithoutASignalUnderWay) {
         if ((random >> 24) % 5 == 0) slots.give_back();
         else if (slots.wants_signal(slot)) signalled.push_back(slot);
     }
+    EXPECT_GT(full, 0);
 }
 
 }  // namespace
