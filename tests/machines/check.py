@@ -26,6 +26,7 @@ import contextlib
 import hashlib
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -336,9 +337,9 @@ def agree(checks: Checks, ring: str, nodes: tuple[str, ...]) -> None:
     for node in nodes:
         start_member(node)
     time.sleep(10)
-    for signal, seconds in (("USR1", 1), ("TERM", 0)):   # sends no more; ends
+    for name, seconds in (("USR1", 1), ("TERM", 0)):   # sends no more; ends
         for node in nodes:
-            run(node, f"kill -{signal} $(cat pid)", check=False)
+            run(node, f"kill -{name} $(cat pid)", check=False)
         time.sleep(seconds)
     logs = {}
     with tempfile.TemporaryDirectory() as directory:
@@ -398,7 +399,7 @@ def side_by_side(checks: Checks, *lanes: Callable[[], None]) -> None:
         except (Exception, SystemExit) as error:  # pylint: disable=broad-except
             checks.that("a step came to its end", False, f"{type(error).__name__}: {error}")
 
-    threads = [threading.Thread(target=guarded, args=(lane,)) for lane in lanes]
+    threads = [threading.Thread(target=guarded, args=(lane,), daemon=True) for lane in lanes]
     for thread in threads:
         thread.start()
     for thread in threads:
@@ -505,6 +506,8 @@ def main() -> int:
         if "tutorial" in steps:
             tutorial.check(checks, make_root("bookworm", directory / "empty", tutorial.EMPTY), packages["bookworm"])
 
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    tool("down", "--all")  # of a run that was killed, or kept
     try:
         # Alone and first, as the page names the addresses of its machines.
         side_by_side(checks, first_cluster)
