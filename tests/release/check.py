@@ -3,12 +3,14 @@
 
 It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
 tests/release/results.txt. A result counts for all commits that differ only in that file and in documents; the others are dropped.
+The pages of the guide whose commands the machines run count as sources.
 Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
 """
 
 from __future__ import annotations
 
 import argparse
+import fcntl
 import hashlib
 import os
 import re
@@ -23,23 +25,27 @@ from parts import PARTS
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
-from harness.processes import signal_all, tree
+from harness.processes import alive, signal_all, tree
 
 RESULTS = "tests/release/results.txt"
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
-DOCUMENT = re.compile(rf"docs/.*|.*\.md|{RESULTS}")
+DOCUMENT = re.compile(rf"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md)(docs/.*|.*\.md|{RESULTS})")
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
+ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
-# As a test says it, and as the runner of tests sums it up. CI's summary judges its own skips: what they leave out has a part here.
-SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;", re.M)
+# As a test says it, the runner of tests and CI's summary. The parts of the earlier releases run what suspend.py leaves out in CI.
+SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;|^SKIP (?!tests/integration/suspend\.py: the upgrade)", re.M)
 REPEATED = re.compile(r"^LATE .* will be repeated", re.M)
+RUN = re.compile(r"^(\w+) (\w+) (\S+) (passed|passed-late|failed|skipped|interrupted) (\d+)\s*$", re.M)
+# Make hands its own variables down, and these would select among the tests of a part.
+NOT_INHERITED = re.compile(r"MAKEFLAGS|MFLAGS|MAKELEVEL|TEST|SEEDS?|FIRST|STEPS|ENGINE|RELEASE|RDMA|GTEST_.*|MOTET_.*")
 
 
 class Run(NamedTuple):
     sources: str
     commit: str
     part: str
-    result: str  # passed, passed-late, failed, skipped or interrupted
+    result: str
     seconds: str
 
 
@@ -55,6 +61,14 @@ def judge(status: int, log: str) -> str:
     return "passed-late" if REPEATED.search(log) else "passed"
 
 
+def stop(pids: list[int]) -> None:
+    signal_all(pids, signal.SIGTERM)
+    end = time.monotonic() + ENDING_SECONDS
+    while (pids := list(filter(alive, pids))) and time.monotonic() < end:
+        time.sleep(0.1)
+    signal_all(pids, signal.SIGKILL)
+
+
 class Release:
     def __init__(self, top: Path, home: Path, parts: dict[str, str]) -> None:
         self.top, self.home, self.parts = top, home, parts
@@ -62,8 +76,8 @@ class Release:
         files = [line for line in git("ls-tree", "-r", "HEAD", place=top).splitlines() if not DOCUMENT.fullmatch(line.split("\t")[1])]
         self.sources = hashlib.sha256("\n".join(files).encode()).hexdigest()[:12]
         self.work = home / self.sources
-        lines = (top / RESULTS).read_text().splitlines() if (top / RESULTS).exists() else []
-        self.runs = [Run(*words) for words in map(str.split, lines) if len(words) == len(Run._fields) and words[0] == self.sources]
+        text = (top / RESULTS).read_text(errors="replace") if (top / RESULTS).exists() else ""
+        self.runs = [Run(*words) for words in RUN.findall(text) if words[0] == self.sources]
 
     def of(self, part: str) -> list[Run]:
         return [run for run in self.runs if run.part == part]
@@ -80,6 +94,7 @@ class Release:
         place = self.work / "tree"
         if not (place / ".git").exists():
             git("clone", "-q", "-n", self.top, place, place=self.top)
+        (place / ".git/index.lock").unlink(missing_ok=True)  # of a run that was killed
         git("fetch", "-q", self.top, "HEAD", place=place)
         git("checkout", "-q", "-f", "--detach", self.commit, place=place)
         return place
@@ -90,10 +105,9 @@ class Release:
         print(f"{part}: {log}", flush=True)
         self.runs.append(Run(self.sources, self.commit, part, "interrupted", "0"))
         self.save()
-        # Make hands its own variables down, and these would select among the tests of a part.
-        inherited = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "TEST", "SEED", "SEEDS", "STEPS", "ENGINE", "RELEASE", "RDMA", "GTEST_FILTER")
-        environment = {name: value for name, value in os.environ.items() if name not in inherited}
-        environment["EARLIER"] = str(self.home / "earlier")
+        environment = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
+        # The clone is built as CI builds it, whichever part comes first.
+        environment |= {"EARLIER": str(self.home / "earlier"), "CONFIGURE_FLAGS": "CFLAGS=-O1 CXXFLAGS=-O1"}
         began = time.monotonic()
         with open(log, "wb") as file:
             process = subprocess.Popen(
@@ -105,7 +119,7 @@ class Release:
             result = "failed"
         finally:
             if process.poll() is None:
-                signal_all(tree(process.pid), signal.SIGTERM)  # the suites take their machines down
+                stop(tree(process.pid))
                 process.wait()
         self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}")
         self.save()
@@ -131,15 +145,23 @@ def main(arguments: list[str], top: Path = TOP, parts: dict[str, str] = PARTS) -
             parser.error(f"there is no part {wish}; the parts are {' '.join(parts)}")
     if not (top / ".git").exists():
         sys.exit("check-release: needs a clone of the repository, since it checks a commit and builds earlier releases")
-    release = Release(top, Path(os.environ.get("RELEASE_DIR", "/var/tmp/motet-release")).resolve(), parts)
-    if any(not DOCUMENT.fullmatch(name) for name in git("diff", "--name-only", "HEAD", place=top).splitlines()):
-        print(f"check-release: changes that are not committed are left out; this checks {release.commit}")
-    try:
-        for part in parts:
-            if part.startswith(only or "") and not release.has_passed(part):
-                release.run(part)
-    except KeyboardInterrupt:
-        print("check-release: interrupted; the same command goes on from here")
+    home = Path(os.environ.get("RELEASE_DIR", "/var/tmp/motet-release")).resolve()
+    home.mkdir(parents=True, exist_ok=True)
+    with open(home / "lock", "w") as lock:
+        try:
+            if only != ("none",):
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            sys.exit(f"check-release: another run uses {home}; wait for its end, or see its table with PARTS=none")
+        release = Release(top, home, parts)
+        if any(not DOCUMENT.fullmatch(name) for name in git("diff", "--name-only", "HEAD", place=top).splitlines()):
+            print(f"check-release: changes that are not committed are left out; this checks {release.commit}")
+        try:
+            for part in parts:
+                if part.startswith(only or "") and not release.has_passed(part):
+                    release.run(part)
+        except KeyboardInterrupt:
+            print("check-release: interrupted; the same command goes on from here")
     return 0 if release.table() else 1
 
 

@@ -15,7 +15,7 @@ PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
 
 # The short ones first: a fault that they find makes the long ones needless.
 PARTS = {
-    "ci": ".ci/run",
+    "ci": "git clean -qxdf -e /packages && .ci/run",
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
     "rdma": "make check-rdma",
     "parity": "make check-parity",

@@ -3,6 +3,7 @@
 step of the suites."""
 
 import contextlib
+import fcntl
 import io
 import os
 import re
@@ -53,16 +54,27 @@ def results():
     commit("docs/page.8", "text")
     commit("README.md", "text")
     expect("a commit of results and documents keeps them", release(good), 0, done, [])
+    commit("docs/guide/tutorial.md", "text")
+    expect("a commit of a page whose commands are run does not", release(good), 0, ["a passed", "b passed"], ["a", "b"])
     commit("source", "two")
-    expect("a commit of sources does not", release(good), 1, ["a failed", "b passed"], ["a", "b"])
+    expect("nor does a commit of sources", release(good), 1, ["a failed", "b passed"], ["a", "b"])
     for command, result in (
         ("exit 77", "skipped"),
         ("echo 'skip - it: no root'", "skipped"),
         ("echo '3 test programs passed, 0 failed, 1 skipped in 9 s; 0 late and repeated'", "skipped"),
+        ("echo 'SKIP tests/integration/lock.py: both are killed'", "skipped"),
         ("echo 'not ok - it: wrong'", "failed"),
     ):
         commit("source", command)
         expect(f"{command}: {result}", release({"a": command}), 1, [f"a {result}"], ["a"])
+    with open(f"{directory}/work/lock") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        expect("the table can be read beside a run", release({"a": "true"}, "none"), 1, ["a failed"], [])
+        try:
+            said = release({"a": "true"})
+        except SystemExit as refusal:
+            said = refusal.code
+        checks.that("a second run is refused", "another run" in said, said)
 
 
 def nothing_is_left_out():
