@@ -208,7 +208,7 @@ def tolerated(site: Site) -> None:
     for n in (1, 2, 3):
         site.key(n).write_text("k" * 5000)
         site.key(n).chmod(0o400)
-        totem = f"totem {{\nversion: 2\ntransport: udps\nkeyfile: {site.key(1)}\n}}\n"
+        totem = f"totem {{\nversion: 2\ntransport: udps\nkeyfile: {site.key_of_each()}\n}}\n"
         site.file(n).write_text(f"{totem}nodelist {{\n{nodes}}}\nquorum {{\nprovider: corosync_votequorum\ntwo_node: 1\n}}\n")
         site.on(n)
     site.wait_ring(1, 3)

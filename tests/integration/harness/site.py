@@ -23,6 +23,7 @@ INSIDE = "MOTET_SITE"
 ON = """#!/bin/sh
 n=$1; shift
 export MACHINE=$n MOTET_CONFIG=$SITE/$n/etc/$FILE MOTET_RUNTIME_DIR=$SITE/$n/run MOTET_STATE_DIR=$SITE/$n/state
+[ ! -d $SITE/etc ] || set -- unshare --mount sh -c 'mount --bind $SITE/$MACHINE/etc $SITE/etc && exec "$@"' - "$@"
 exec nsenter --net=/run/netns/m$n "$@"
 """
 # With $SITE/kill-at the command that calls it is killed at the so-manieth call that changes something, before or just behind it.
@@ -119,6 +120,11 @@ class Site:
 
     def key(self, n: int) -> Path:
         return self.dir / str(n) / "etc" / "authkey"
+
+    def key_of_each(self) -> Path:
+        """One path at which, from now on, each machine has its own key."""
+        (self.dir / "etc").mkdir(exist_ok=True)
+        return self.dir / "etc" / "authkey"
 
     def edit(self, n: int, old: str, new: str) -> None:
         text = self.file(n).read_text()
