@@ -85,10 +85,11 @@ def called_back(case):
     node = case.difference.node
     if not (case.difference.kind == LAPSE and case.step.has(Stop, Kill, Cut) and case.view.lapse <= 2 * T):
         return False
-    # A node returns only if a fault has kept it out: an earlier one, or the other event of this step.
-    if case.world_before.is_plain() and not isinstance(case.step, Both):
-        return False
     stayed = case.view.members & case.before[node].members
+    # A node returns only if a fault has kept it out: a bad link, a partition, or the other event of this step.
+    was_apart = not (case.view.members - stayed) & case.world_before.around(node)
+    if case.world_before.is_plain() and not was_apart and not isinstance(case.step, Both):
+        return False
     return stayed != case.view.members and case.file.surplus(stayed) <= 0
 
 
@@ -134,10 +135,12 @@ def other_file(case):
         return False
     if not _may_be_quorum(case.file, members):
         return True
-    # Corosync ends wait_for_all when the votes add up, also if a node is missing and another one brings more votes by a newer file.
+    # Corosync ends wait_for_all when the votes add up, also if a node is missing: another one brings more votes by a newer file, or
+    # the node expects fewer since it met a quorate one with another file.
     missing = set(case.file.votes) - members
     if case.has_option("wait_for_all") and missing:
-        if sum(case.world.loaded[node].votes.get(node, 0) for node in members) >= sum(case.file.votes.values()):
+        present = sum(case.world.loaded[node].votes.get(node, 0) for node in members)
+        if any(present >= sum(file.votes.values()) for file in (case.file, *case.world.met[case.difference.node])):
             return True
     # corosync-qnetd gives no vote by ffsplit while its clients' node lists differ.
     lists = {frozenset(file.votes) for file in case.world.loaded.values()}

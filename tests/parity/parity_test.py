@@ -150,6 +150,8 @@ def rules():
     expect("a node that never was", UNLISTED, needed, "123+", moment)
     sound = history(file("1234"), Stop(4))
     expect("a node that was out without a fault", UNLISTED, sound, "123+", moment, earlier="124+ 3-")
+    moved = history(file("1234"), Cut((nodes("124"), nodes("3"))), Cut((nodes("123"), nodes("4"))))
+    expect("a partition gives back one node and takes a needed one", "called-back", moved, "123+ 4-", moment | rings("4-"), "124+ 3-")
     swapped = history(file("1234"), Stop(3), Both(Kill(nodes("4")), Start(nodes("3"))))
     expect("a node starts while a needed one dies", "called-back", swapped, "123+", moment, earlier="124+")
 
@@ -176,6 +178,10 @@ def rules():
     comes = history(file("123"), Stop(3), Start(nodes("3"), file("1234567", edition=2)))
     expect("a side at work loses quorum to such a file", UNLISTED, comes, "123+", "123-", earlier="12+")
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
+    waiting = file("123", "wait_for_all", edition=2)
+    for first, wanted in ((file("12", "two_node"), "other-file"), (file("123"), UNLISTED)):
+        returns = history(first, Stop(3), Stop(2), Start(nodes("2"), waiting), Stop(1), Start(nodes("1"), waiting))
+        expect(f"wait_for_all after a ring with {first}", wanted, returns, rings("12-") | {2: rings("12+")[2]}, "12-", earlier="2-")
     stale = history(file("123", device="ffsplit"), Stop(1), Start(nodes("1"), file("12", device="ffsplit", edition=2)), Stop(3))
     expect("a tie while the device's server sees two lists", "other-file", stale, "12+", {**rings("12+"), 2: rings("12-")[2]})
     arbitrated = file("1234", device="ffsplit")
