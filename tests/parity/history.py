@@ -52,6 +52,7 @@ class World:
     started_with: dict[int, File] = field(default_factory=dict)  # of the nodes that run; some options change only at a start
     loaded: dict[int, File] = field(default_factory=dict)  # of the same, after reloads
     met: dict[int, tuple[File, ...]] = field(default_factory=dict)  # the files of others that each could hear since its start
+    told: dict[int, tuple[File, ...]] = field(default_factory=dict)  # these, and those that the others had been told of
     losses: tuple[Loss, ...] = ()
 
     @property
@@ -93,17 +94,19 @@ class World:
 
     def after(self, step):
         world = step.change(self)
-        met = {}
+        met, told = {}, {}
         for node in world.running:
             files = [*world.met.get(node, ()), *(world.loaded[other] for other in world.around(node) - {node})]
             met[node] = tuple({file.edition: file for file in files}.values())
-        return replace(world, met=met)
+            files += [file for other in world.around(node) for file in world.told.get(other, ())]
+            told[node] = tuple({file.edition: file for file in files}.values())
+        return replace(world, met=met, told=told)
 
     def without(self, nodes):
         def rest(table):
             return {node: value for node, value in table.items() if node not in nodes}
 
-        return replace(self, started_with=rest(self.started_with), loaded=rest(self.loaded), met=rest(self.met))
+        return replace(self, started_with=rest(self.started_with), loaded=rest(self.loaded), met=rest(self.met), told=rest(self.told))
 
 
 class Step:

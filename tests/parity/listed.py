@@ -130,7 +130,7 @@ def other_file(case):
     if not case.lacks_only_quorum():
         return False
     members = case.view.members & case.world.running
-    files = [file for node in members for file in (*case.world.own_files(node), *case.world.met[node])]
+    files = [file for node in members for file in (*case.world.own_files(node), *case.world.told[node])]
     if len({file.edition for file in files}) == 1:
         return False
     if not _may_be_quorum(case.file, members):

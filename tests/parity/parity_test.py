@@ -178,6 +178,10 @@ def rules():
     comes = history(file("123"), Stop(3), Start(nodes("3"), file("1234567", edition=2)))
     expect("a side at work loses quorum to such a file", UNLISTED, comes, "123+", "123-", earlier="12+")
     expect("a quorum by both files", UNLISTED, restarted_with(file("12", edition=2)), "12+", "12-", earlier="1-")
+    new = file("12", edition=2)
+    for between, wanted in (((Start(nodes("2"), new), Stop(1)), "other-file"), ((Stop(1), Start(nodes("2"), new)), UNLISTED)):
+        rolled = history(file("12345"), Kill(nodes("1345")), Start(nodes("1"), new), Stop(2), *between, Start(nodes("1")))
+        expect(f"{between[0]} first, after the last holder of a file has gone", wanted, rolled, "12+", "12-", earlier="2-")
     waiting = file("123", "wait_for_all", edition=2)
     for first, wanted in ((file("12", "two_node"), "other-file"), (file("123"), UNLISTED)):
         returns = history(first, Stop(3), Stop(2), Start(nodes("2"), waiting), Stop(1), Start(nodes("1"), waiting))
