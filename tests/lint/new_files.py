@@ -24,8 +24,8 @@ RELEASES = (
     "596c320ddb6152ae1909355c44c8aa695ff9875a",
     "3b21c64ce1f61d065eee69ff3068d16b8b116686",
 )
-# Any commit on which CI has passed; moving it forward shortens CI.
-LAST_ANALYSED = "17fea366272cd34a992a17c4634de0511a1d9771"
+# Any commit on which make lint has passed; moving it forward shortens CI.
+LAST_ANALYSED = "185cd7ab4ce84b378aac1d98d9fe43641266786d"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
