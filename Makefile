@@ -24,7 +24,7 @@ help:
 	@echo "make lint       include layering, format, static analysis"
 	@echo "make fuzz       feed every parser and service with rubbish"
 	@echo "make deb        Debian packages; make rpm: RPM packages"
-	@echo "make check-machines  the packages on real systemd machines, about 20 minutes"
+	@echo "make check-machines  the packages on real systemd machines, an hour or two"
 	@echo "make check-kernels   storage clusters on emulated machines, some hours"
 	@echo "make check-architectures  a ring on arm64 and ppc64el, cross-built and emulated"
 	@echo "make check-release  all that a release needs, for many hours; it goes on where it was interrupted"
