@@ -67,7 +67,7 @@ def results():
     ):
         commit("source", command)
         expect(f"{command}: {result}", release({"a": command}), 1, [f"a {result}"], ["a"])
-    with open(f"{directory}/work/lock") as lock:
+    with open(Path(os.environ["RELEASE_DIR"], "lock")) as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         expect("the table can be read beside a run", release({"a": "true"}, "none"), 1, ["a failed"], [])
         try:
