@@ -378,7 +378,7 @@ def older_release(directory: Path, root: Path, commit: str, *how: str) -> Path |
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
             print(f"skip - the upgrade from {commit} needs a repository with that commit")
             return None
-        # Without optimisation and debugging information it is built in half the time, and nothing is measured with it.
+        # Without optimisation and debugging information it is built sooner, and nothing is measured with it.
         quickly = {"DEB_BUILD_OPTIONS": f"noopt nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
         build(directory, root, archive, "0.1.0", out, *how, **quickly)
     return out
