@@ -109,18 +109,16 @@ class Release:
         # The clone is built as CI builds it, whichever part comes first.
         environment |= {"EARLIER": str(self.home / "earlier"), "CONFIGURE_FLAGS": "CFLAGS=-O1 CXXFLAGS=-O1"}
         began = time.monotonic()
-        with open(log, "wb") as file:
-            process = subprocess.Popen(
-                self.parts[part], shell=True, cwd=place, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
-            )
         try:
+            with open(log, "wb") as file:
+                process = subprocess.Popen(
+                    self.parts[part], shell=True, cwd=place, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
+                )
             result = judge(process.wait(LIMIT_SECONDS), log.read_text(errors="replace"))
         except subprocess.TimeoutExpired:
             result = "failed"
         finally:
-            if process.poll() is None:
-                stop(tree(process.pid))
-                process.wait()
+            stop(tree(os.getpid())[1:])  # not by `process`: an interruption may come before Popen has returned
         self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}")
         self.save()
 
