@@ -4,6 +4,9 @@
 // go on believing in the ring they were in. A ring can also be given up half way, or be counted by any part of its members. After
 // each step no two nodes may be quorate that report disjoint members. What an option promises besides is checked too.
 //
+// Leases appear only beside a tie breaker, whose preferred node changes with the ring: a quorate ring then shares a node with the one
+// before it, and not with all earlier ones. Its members end their leases to the nodes outside before they count it.
+//
 // Without arguments: what fits `make check`. --deep: some minutes. --only NAME: one combination. Exit status 1: a promise is
 // broken; the shortest way there is printed.
 #include <algorithm>
@@ -53,6 +56,7 @@ struct Node {
     bool seen_all = false;      // was in a counted ring of all, or with one that had been
     unsigned ring = 0;          // nodes with the same number share a ring; 0: none
     Mask reported = 0;          // members of the last counted ring
+    Mask leases_ended = 0;      // those that have since been in a quorate ring without this node
     bool partly = false;        // which not all of its members counted, or a ring was given up since
     bool breaking = false;      // its ring delivers nothing more
     Votes votes;
@@ -131,6 +135,12 @@ public:
         return true;
     }
     bool quorate(unsigned i) const { return nodes_[i].up && nodes_[i].votes.quorate(); }
+    bool quorate_by_leases(unsigned i) const {
+        if (!quorate(i) || nodes_[i].leases_ended == 0) return quorate(i);
+        std::vector<Vote> leases;
+        for_each(all() & ~nodes_[i].leases_ended, [&](unsigned k) { leases.push_back({k + 1, 1}); });
+        return nodes_[i].votes.by_leases(leases, {}).quorate();
+    }
 
     std::vector<Action> actions(bool interruptions) const {
         std::vector<Action> list;
@@ -203,7 +213,7 @@ public:
     std::string broken(const World& before, const Action& a) const {
         for (unsigned i = 0; i < size(); ++i)
             for (unsigned k = i + 1; k < size(); ++k)
-                if (quorate(i) && quorate(k) && (nodes_[i].reported & nodes_[k].reported) == 0)
+                if ((nodes_[i].reported & nodes_[k].reported) == 0 && quorate_by_leases(i) && quorate_by_leases(k))
                     return "two quorate parts: " + text(nodes_[i].reported) + " and " + text(nodes_[k].reported);
         if (a.kind != Kind::form) return "";
         unsigned agree = 0, members = 0;
@@ -238,6 +248,7 @@ public:
             scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1 | n.breaking << 2));
             scratch.push_back(static_cast<std::uint8_t>(n.ring));
             scratch.push_back(static_cast<std::uint8_t>(n.reported));
+            scratch.push_back(static_cast<std::uint8_t>(n.leases_ended));
             n.votes.save(scratch);
         }
         Key k{0x9E3779B97F4A7C15ull, 0xC2B2AE3D27D4EB4Full};
@@ -321,6 +332,9 @@ private:
             Sent out;
             nodes_[i].votes.activate(out);
             nodes_[i].reported = a.nodes;
+            nodes_[i].leases_ended = 0;
+            if (c_->tie_breaker && quorate(i))
+                for_each(all() & ~a.nodes, [&](unsigned k) { nodes_[k].leases_ended |= nodes_[k].up ? a.nodes : 0; });
         });
         if (!c_->device || a.kind != Kind::form) return;
         for_each(a.nodes, [&](unsigned i) {
