@@ -131,10 +131,10 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     if (beat.session != peer.session) {
         peer.urgent = true;
         peer.report.has_ours = 0;
-        send(from, peer, answer);
+        send(from, peer, answer, now);
         return false;
     }
-    if (beat.probe.number < peer.last_probe) send(from, peer, answer);  // it was overtaken, and is not lost
+    if (beat.probe.number < peer.last_probe) send(from, peer, answer, now);  // it was overtaken, and is not lost
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
     take_list(peer, beat);  // the answer says whether it is admitted
@@ -146,7 +146,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     }
     // It has come to count this node as a member, so it will grant what it has refused before.
     if (beat.wants_lease && peer.member && peer.held.until() <= now) peer.urgent = true;
-    send(from, peer, answer);
+    send(from, peer, answer, now);
     return true;
 }
 
@@ -265,10 +265,10 @@ void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
     update_reachable(to, peer);
     beat.wants_lease = peer.held.wanted();
     peer.urgent = false;
-    send(to, peer, std::move(beat));
+    send(to, peer, std::move(beat), now);
 }
 
-void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat) {
+void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) {
     beat.header.nodeid = config_.self;
     beat.header.target = to;
     beat.session = session_;
@@ -277,7 +277,7 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat) {
     beat.departure = peer.left;
     beat.quorate = quorum_.quorate;
     beat.stored = stored_;
-    beat.quorate_ring = ring_for(peer);
+    beat.quorate_ring = ring_for(peer, now);
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
@@ -420,10 +420,12 @@ std::vector<NodeId> Heartbeats::members() const {
 
 // Nodes whose lists differ may never form a ring, so this is how they learn of each other's file. A node without quorum may
 // be the only one that hears two quorate rings, and may be a member of one of them.
-std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer) const {
+std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer, Instant now) const {
     std::optional<wire::QuorateRing> found;
     if (!peer.link.usable() || (quorum_.quorate && peer.member && peer.report.quorate)) return found;
-    if (counted_ && quorum_.quorate) return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
+    // After a pause the worker's word is old, and the members may have gone on. Only their leases show that they have not.
+    if (counted_ && quorum_.quorate && !has_broken_lease(now))
+        return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
     if (quorum_.quorate || !peer.report.quorate) return found;
     for (const auto& [node, each] : peers_) {
         const std::optional<wire::QuorateRing>& ring = each.report.quorate_ring;
@@ -458,11 +460,14 @@ bool Heartbeats::holds_all_leases(Instant now) const {
     });
 }
 
-bool Heartbeats::needs_new_ring(Instant now) const {
-    const auto broken = [&](const auto& each) {
+bool Heartbeats::has_broken_lease(Instant now) const {
+    return std::ranges::any_of(peers_, [&](const auto& each) {
         return each.second.member && each.second.heartbeats && !each.second.held.unbroken(now);
-    };
-    return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || std::ranges::any_of(peers_, broken));
+    });
+}
+
+bool Heartbeats::needs_new_ring(Instant now) const {
+    return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || has_broken_lease(now));
 }
 
 bool Heartbeats::is_stored(std::uint64_t ring_seq) const {

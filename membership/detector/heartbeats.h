@@ -123,9 +123,10 @@ private:
     bool on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
     void probe_in_turn(Instant now);
     void send_probe(NodeId to, Peer& peer, Instant now);
-    void send(NodeId to, Peer& peer, wire::Heartbeat beat);
+    void send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now);
+    bool has_broken_lease(Instant now) const;
     std::vector<NodeId> members() const;  // this node too
-    std::optional<wire::QuorateRing> ring_for(const Peer& peer) const;
+    std::optional<wire::QuorateRing> ring_for(const Peer& peer, Instant now) const;
     std::optional<wire::QuorateRing> ring_outside() const;
     void forget_removed(Instant now);
     void tell_non_members();
