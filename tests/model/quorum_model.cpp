@@ -125,12 +125,14 @@ public:
     }
     bool one_ring_of_all() const { return settled() && up() == all() && nodes_[0].reported == all(); }
     // Nodes of one ring have counted the same last. (Where a ring was counted by some of its members only, they may decide
-    // differently about the next one; never so that two parts are quorate.)
+    // differently about the next one; never so that two parts are quorate. With allow_downscale each node also keeps its own
+    // expected votes from ring to ring.)
     bool same_memory(Mask nodes) const {
         for (unsigned i = 0; i < size(); ++i)
             for (unsigned k = 0; k < i; ++k)
                 if ((nodes >> i & 1) != 0 && (nodes >> k & 1) != 0 && nodes_[i].ring == nodes_[k].ring && nodes_[i].ring != 0 &&
-                    (nodes_[i].reported != nodes_[k].reported || nodes_[i].partly || nodes_[k].partly))
+                    (nodes_[i].reported != nodes_[k].reported || nodes_[i].partly || nodes_[k].partly ||
+                     (c_->downscale && nodes_[i].votes.expected_votes() != nodes_[k].votes.expected_votes())))
                     return false;
         return true;
     }
