@@ -25,7 +25,7 @@ from parts import PARTS
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
-from harness.processes import alive, signal_all, tree
+from harness.processes import alive, children, signal_all, tree
 
 RESULTS = "tests/release/results.txt"
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
@@ -108,7 +108,7 @@ class Release:
         environment = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
         # The clone is built as CI builds it, whichever part comes first.
         environment |= {"EARLIER": str(self.home / "earlier"), "CONFIGURE_FLAGS": "CFLAGS=-O1 CXXFLAGS=-O1"}
-        began = time.monotonic()
+        began, others = time.monotonic(), children(os.getpid())
         try:
             with open(log, "wb") as file:
                 process = subprocess.Popen(
@@ -118,7 +118,8 @@ class Release:
         except subprocess.TimeoutExpired:
             result = "failed"
         finally:
-            stop(tree(os.getpid())[1:])  # not by `process`: an interruption may come before Popen has returned
+            # Not by `process`: an interruption may come before Popen has returned.
+            stop([pid for child in children(os.getpid()) if child not in others for pid in tree(child)])
         self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}")
         self.save()
 
