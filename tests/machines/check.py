@@ -374,13 +374,14 @@ def older_release(directory: Path, root: Path, commit: str, *how: str) -> Path |
     """Builds an older release, which needs the repository; where the result is."""
     archive, out = directory / f"{commit}.tar.xz", directory / f"{commit}-{root.name}"
     if not (out / "built-from").exists():
-        command = f"git archive --prefix=motet-0.1.0/ {commit} | xz -0 > {archive}"
+        version = "0.4.0" if commit == LAST_RELEASE else "0.1.0"  # as each called itself
+        command = f"git archive --prefix=motet-{version}/ {commit} | xz -0 > {archive}"
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
             print(f"skip - the upgrade from {commit} needs a repository with that commit")
             return None
         # Without optimisation and debugging information it is built sooner, and nothing is measured with it.
         quickly = {"DEB_BUILD_OPTIONS": f"noopt nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
-        build(directory, root, archive, "0.1.0", out, *how, **quickly)
+        build(directory, root, archive, version, out, *how, **quickly)
     return out
 
 
