@@ -70,6 +70,7 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
         beat.has_reachable = in.u32();
         if (!in.ok()) return {{}, Malformed::truncated};
         if (in.remaining() >= sizeof(std::uint64_t)) beat.stored = in.u64();
+        if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     const bool ascending = std::ranges::adjacent_find(reachable, std::greater_equal{}) == reachable.end();
@@ -96,7 +97,8 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     w.u8(static_cast<std::uint8_t>(beat.departure));
     write_quorate_ring(w, beat.quorate_ring);
     w.u32(beat.has_reachable);
-    if (beat.stored) w.u64(*beat.stored);
+    if (beat.stored || beat.probes_sent != 0) w.u64(beat.stored.value_or(UINT64_MAX));
+    if (beat.probes_sent != 0) w.u64(beat.probes_sent);
 }
 
 }  // namespace motet::wire

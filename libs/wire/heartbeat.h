@@ -44,6 +44,7 @@ struct Heartbeat {
     std::optional<QuorateRing> quorate_ring;
     // The ring sequence on the sender's disk. Up to release 0.4 a node says nothing, and stores each before it uses it.
     std::optional<std::uint64_t> stored;
+    std::uint64_t probes_sent = 0;  // to the receiver so far; only beside `reachable`, and 0 up to release 0.4
 };
 
 // Never 0, and the same on every machine.

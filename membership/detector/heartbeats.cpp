@@ -162,7 +162,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         if (beat.probe.number <= peer.session_from) return false;
         peer.session = beat.session;
         peer.session_from = peer.link.sent();
-        peer.last_probe = 0;
+        peer.last_probe = beat.probes_sent;  // those may have been meant for an earlier process of this node
         peer.urgent = true;
         peer.held.peer_restarted();
         peer.report.reachable.clear();
@@ -281,6 +281,7 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
+        beat.probes_sent = peer.link.sent();  // a process that has accepted no session of this node has no list either
         peer.report.has_ours = 0;  // until it says which list it has now
     }
     frame_.clear();
@@ -424,7 +425,7 @@ std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer, Instant 
     std::optional<wire::QuorateRing> found;
     if (!peer.link.usable() || (quorum_.quorate && peer.member && peer.report.quorate)) return found;
     // After a pause the worker's word is old, and the members may have gone on. Only their leases show that they have not.
-    if (counted_ && quorum_.quorate && !has_broken_lease(now))
+    if (counted_ && quorum_.quorate && !ringless_ && !has_broken_lease(now))
         return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
     if (quorum_.quorate || !peer.report.quorate) return found;
     for (const auto& [node, each] : peers_) {
