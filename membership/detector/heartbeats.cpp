@@ -282,7 +282,7 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
         beat.probes_sent = peer.link.sent();  // a process that has accepted no session of this node has no list either
-        peer.report.has_ours = 0;  // until it says which list it has now
+        peer.report.has_ours = 0;             // until it says which list it has now
     }
     frame_.clear();
     wire::encode_heartbeat(beat, frame_);
