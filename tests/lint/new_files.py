@@ -25,7 +25,7 @@ RELEASES = (
     "3b21c64ce1f61d065eee69ff3068d16b8b116686",
 )
 # Any commit on which make lint has passed; moving it forward shortens CI.
-LAST_ANALYSED = "185cd7ab4ce84b378aac1d98d9fe43641266786d"
+LAST_ANALYSED = "f7f0c47"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
