@@ -66,7 +66,7 @@ def main():
             print("skip - the confinement of a service: needs root")
         since = len(one.log())
         rubbish = one.client("etc/examples/counter/counter-client", "add", "x" * 65, 1)
-        checks.that("a client that breaks the service's rules is cut off, the service stays", rubbish.wait(timeout=20) == 1 and "makes no sense" in one.log()[since:] and read(one, "a") == 13,
+        checks.that("a client that breaks the service's rules is cut off, the service stays", rubbish.wait(timeout=20) == 1 and one.wait_log("makes no sense", 10, since) and read(one, "a") == 13,
                     (rubbish.returncode, one.log()[since:][-500:]))
 
     # A program that anybody could have written over is not started.

@@ -53,7 +53,7 @@ def follows(checks: Checks, transport: str) -> None:
         hosts(host1=1, host2=2, host3=3)
         reload = one.run("corosync-cfgtool", "-R")
         news = "host3 (node 3, link 0): no address -> 127.0.0.3"
-        checks.that("a reload tells a new address, unless it is known", news in reload.stderr or f"address: {news}" in one.log(), reload)
+        checks.that("a reload tells a new address, unless it is known", news in reload.stderr or one.wait_log(f"address: {news}"), reload)
         hosts(host1=1, host2=2, host3=4)
         for node in (one, two):
             node.wait_log("127.0.0.3 -> 127.0.0.4", 40)

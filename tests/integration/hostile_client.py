@@ -44,13 +44,16 @@ def one(checks, area, kind, all_cut, seed):
     check_traffic(checks, kind, [m.finish() for m in members])
     checks.that(f"{kind}: no process was replaced", node.pids() == pids, (pids, node.pids(), node.log()[since:][-600:]))
     checks.that(f"{kind}: it was connected", connections > 0, connections)
-    lines = [line for line in node.log()[since:].splitlines() if f"process {pid} " in line and "is cut off: " in line]
+    cut_off = lambda: [line for line in node.log()[since:].splitlines() if f"process {pid} " in line and "is cut off: " in line]  # noqa: E731
+    wait_for("a line for each connection", lambda: not all_cut or len(cut_off()) >= connections, 10, cut_off)
+    lines = cut_off()
     if all_cut:
         checks.that(f"{kind}: all {connections} connections are cut off", cuts == connections, cuts)
         checks.that(f"{kind}: a line for each names the process and what it did", len(lines) == connections and all("cut off: it" in x for x in lines), (len(lines), lines[:3]))
     else:
         checks.that(f"{kind}: at most a line for each connection", len(lines) <= connections, (len(lines), lines[:3]))
     if kind == "crowd":
+        node.wait_log("is refused", 10, since)
         checks.that("crowd: those beyond the limit are refused, and one line says so", cuts >= connections - 4096 and node.log()[since:].count("is refused") == 1,
                     (connections, cuts, node.log()[since:][-500:]))
     total = len(node.log()[since:].splitlines())

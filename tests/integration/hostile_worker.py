@@ -45,6 +45,7 @@ def one_role(checks, role, table):
         if role not in children(one):
             return print(f"skip - {role}: this build does not start it")
         done = wait_for(f"{LIVES} lives", lambda: children(one).get(role, {}).get("restarts", 0) >= LIVES, 40)
+        wait_for("the last answer in the log", lambda: ANSWER[LIVES] in one.log().partition("hostile: " + SAYS[LIVES])[2], 10, one.log)
         log = one.log()
         checks.that(f"{role}: all {LIVES} lives were tried", done, log[-1500:])
         for life in range(1, LIVES + 1):

@@ -60,7 +60,7 @@ def main() -> None:
         shown = one.run("corosync-cmapctl", "totem.")
         checks.that("cmap does not show it", "totem.cluster_name" in shown.stdout and secret not in shown.stdout, shown.stdout[-300:])
         exposed = "every user can read the cluster's key"
-        checks.that("a file that others can read is warned of", exposed in one.log() and exposed in one.ctl("status").stdout, one.log())
+        checks.that("a file that others can read is warned of", one.wait_log(exposed) and exposed in one.ctl("status").stdout, one.log())
         os.chmod(area.config, 0o640)
         os.chown(area.config, 0, 100)
         checks.that("also if only a group can", "! group 100 can read" in one.ctl("status").stdout, one.ctl("status").stdout)

@@ -78,6 +78,7 @@ def firewall(checks):
             cluster.run(1, "nft", "add", "chain", "inet", "t", "o", "{ type filter hook output priority 0 ; }")
             cluster.run(1, "nft", "add", "rule", "inet", "t", "o", "ip", "daddr", "10.77.0.2", "udp", "dport", "5405", "drop")
             said = wait_for("EPERM", lambda: "EPERM" in cluster.node(1).links().get((2, 0), {}).get("cause", ""), 15)
+            cluster.node(1).wait_log("EPERM")
             checks.that("firewall: the errno and the firewall are named", said and re.search("link 0 to node 2 .*EPERM.*firewall", cluster.log(1)), cluster.node(1).links())
             checks.that("firewall: sends that fail are counted per peer", cluster.node(1).links()[2, 0]["send_errors"] > 0 and cluster.node(1).links()[3, 0]["send_errors"] == 0, cluster.node(1).links())
             checks.that("firewall: not one line per packet", len(re.findall("EPERM", cluster.log(1))) <= 2, cluster.log_tails(20))
@@ -89,7 +90,7 @@ def firewall(checks):
         cluster.run(3, "ip", "neigh", "replace", "10.77.0.1", "lladdr", "02:00:00:00:00:99", "dev", "eth0", "nud", "permanent")
         heard = wait_for("one way", lambda: cluster.node(3).links().get((1, 0), {}).get("one_way") is True, 20)
         checks.that("one way: node 3 says that it hears node 1, which does not hear it", heard and
-                    "we hear node 1, node 1 does not hear us" in cluster.log(3), cluster.node(3).links())
+                    cluster.node(3).wait_log("we hear node 1, node 1 does not hear us"), cluster.node(3).links())
         checks.that("one way: node 1 hears nothing and says so", "nothing heard of node 3" in cluster.node(1).links()[3, 0]["cause"], cluster.node(1).links())
         cluster.run(3, "ip", "neigh", "del", "10.77.0.1", "dev", "eth0")
         checks.that("one way: one ring again", wait_for("link up", lambda: up(cluster, 3, 1, 0), 20) and cluster.wait_members(3, (1, 2, 3), 30), cluster.log_tails())

@@ -127,6 +127,7 @@ def log_file(checks: Checks) -> None:
         checks.that("the node with a log file is up", up(node), node.log()[-500:])
         fill(os.ttyname(theirs))
         goes_on(checks, node, "the log file")
+        wait_for("the second worker in the log", lambda: node.log().count("motet-cpg is ready") >= 2, 10)
         checks.that("other places still have every line", node.log().count("motet-cpg is ready") == 2, node.log()[-800:])
         node.run("corosync-cfgtool", "-L")
         checks.that(

@@ -155,7 +155,7 @@ def killed(checks, where, node):
     checks.that("killed, its successor serves on the same socket", ask(where, timeout=10)[0].status == 200, "")
     now = node.pids()
     checks.that("nobody else was disturbed", now["motet-metrics"] != before and node.members() == 1 and
-                re.search(r"motet-metrics \(pid %d\) ended" % before, node.log()), node.log()[-500:])
+                node.wait_log(f"motet-metrics (pid {before}) ended"), node.log()[-500:])
     node.process.send_signal(signal.SIGUSR2)
     checks.that("a new supervisor takes it over", node.wait_log("has taken over", 15) and ask(where)[0].status == 200 and
                 node.pids()["motet-metrics"] == now["motet-metrics"], node.log()[-800:])
@@ -167,8 +167,9 @@ def reloads(checks, area, node, where):
     for listen, said in (("0.0.0.0:9664", "not a loopback address"), ("192.0.2.1:80", "not a loopback address"), ("127.0.0.1", "neither a path nor"),
                          ("127.0.0.1:0", "neither a path nor"), ("localhost:80", "neither a path nor"), ("[::]:80", "not a loopback address"), ("metrics.sock", "neither a path nor")):
         area.write("motet.yaml", re.sub("listen: .*", f'listen: "{listen}"', text))
+        since = len(node.log())
         p = node.run(binary("corosync-cfgtool"), "-R", timeout=20)
-        checks.that(f"a reload with {listen} is refused and says why", p.returncode != 0 and said in node.log(), (p.stdout, p.stderr, node.log()[-400:]))
+        checks.that(f"a reload with {listen} is refused and says why", p.returncode != 0 and node.wait_log(said, 5, since), (p.stdout, p.stderr, node.log()[-400:]))
         p = subprocess.run([binary("motet"), "--check", "--config", node.config, "--node", "1"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         checks.that(f"--check with {listen} names line and key", p.returncode == 1 and re.search(r"motet\.yaml:\d+:\d+: metrics\.listen: .*" + said, p.stderr), p.stderr)
     area.write("motet.yaml", re.sub("listen: .*", "listen: 127.0.0.1:9", text))

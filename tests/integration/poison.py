@@ -30,6 +30,7 @@ def poison(checks, node, what, how):
     checks.that(f"{what}: three others are answered every call, once and in order", all(e[0] == 0 and int(e[1][0]) > 10 for e in ends), ends)
     now = child(node, "fragile")
     checks.that(f"{what}: it has ended two processes, not three", now.get("restarts") == before.get("restarts") + 2, (before, now))
+    node.wait_log("is cut off: its request that ends at position", 10, since)
     log = node.log()[since:]
     checks.that(f"{what}: the log names connection and reason, once", log.count("will be disconnected: the same request crashed two workers") == 1 and
                 log.count("fragile died while handling a request of connection") == 2 and log.count("is cut off: its request that ends at position") == 1, log[-1500:])

@@ -71,6 +71,8 @@ def what_comes_later(checks: Checks) -> None:
             node.wait_members(1, 30),
             node.log()[-1500:],
         )
+        node.wait_log(" warning motet-admin: logging.logfile")
+        node.wait_log("Choose another port")
         checks.that("the log file is one warning", node.log().count(" warning motet-admin: logging.logfile") == 1, node.log())
         checks.that(
             "the port is one error that says what to do",
@@ -144,6 +146,7 @@ exit 4
             extended and any("n1 has no address" in line for line in manager.lines),
             manager.lines,
         )
+        node.wait_log("n1 has no address")
         checks.that("with one line", node.log().count("n1 has no address") == 1, node.log())
         with open(os.path.join(area.dir, "resolves"), "w"):
             pass

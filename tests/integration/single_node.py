@@ -164,7 +164,7 @@ def runtime_directory_removed(checks, node):
     os.kill(before, signal.SIGKILL)
     wait_for("a new membership", lambda: node.pids().get("motet-membership", before) != before and node.ctl("health").returncode == 0, 20)
     names = [sorted(os.listdir(path)) for path in (node.run_dir, node.run_dir + ".gone")]
-    checks.that("a runtime directory that was removed is made again, and the log says so", names[0] == names[1] and "made again" in node.log(), names)
+    checks.that("a runtime directory that was removed is made again, and the log says so", names[0] == names[1] and node.wait_log("made again"), names)
 
 
 def second_start(checks, node):
@@ -247,6 +247,7 @@ def access(checks, node):
 
     since = len(node.log())
     served, out = result()
+    node.wait_log(f"user {user.pw_uid}", 5, since)
     lines = [line for line in node.log()[since:].splitlines() if f"user {user.pw_uid}" in line and "a connection" in line]
     checks.that("an unlisted user is refused, with one line of the log", not served and len(lines) == 1, (out, node.log()[since:]))
     with open(node.config) as f:
@@ -279,6 +280,7 @@ def unprivileged(checks):
         node.start()
         checks.that("as an ordinary user: the node is served", node.wait_members(1), node.log()[-1500:])
         status = node.status()
+        node.wait_log("not enforced")
         lines = [line for line in node.log().splitlines() if "not enforced" in line]
         checks.that("as an ordinary user: one warning says what is not enforced", len(lines) == 1 and status["supervisor"]["unenforced"], (lines, status.get("supervisor")))
         confined = {p: re.findall(r"^(NoNewPrivs|Seccomp):\s*(\d)", open(f"/proc/{pid}/status").read(), re.M) for p, pid in node.pids().items()}
@@ -299,7 +301,8 @@ def main():
         options_and_checks(checks, area)
     with Cluster(1) as area:
         node = area.nodes[0]
-        said = [node.log().count(f"{child} is ready") for child in ("motet-membership", "motet-cpg")]
+        lines = ("motet-membership is ready", "motet-cpg is ready")
+        said = [node.log().count(line) for line in lines if node.wait_log(line)]
         checks.that("readiness of every child is said once", said == [1, 1], node.log())
         administration(checks, node)
         runtime_directory_removed(checks, node)

@@ -66,6 +66,7 @@ def silent_round(checks, area, number, rate):
     out = silent.communicate(timeout=90)[0].strip()
     if not checks.that(f"{name} is cut off", silent.returncode == 0 and out.startswith("cut off"), (silent.returncode, out, sent)):
         return
+    node.wait_log("is cut off: it does not read", 10, since)
     lines = [line for line in node.log()[since:].splitlines() if f"process {silent.pid} " in line and "is cut off: it does not read" in line]
     checks.that(f"{name}: one line of the log says so and why", len(lines) == 1, node.log()[since:][-800:])
     print(f"# {name}: {sent} messages of the flooder; {out}", flush=True)

@@ -96,8 +96,9 @@ def keys(checks: Checks) -> None:
             bad = bad or (p.stdout + p.stderr if p.returncode else "")
         done = [m.finish(stop=True) for m in running]
         checks.that(f"keys: {rounds} reloads succeed", not bad, bad)
-        checks.that("keys: each was taken",
-                    all(cluster.log(n).count("the old key is forgotten") == rounds for n in ALL), cluster.log_tails(20))
+        forgotten = lambda: [cluster.log(n).count("the old key is forgotten") for n in ALL]  # noqa: E731
+        wait_for("the last key on every node", lambda: min(forgotten()) >= rounds, 10, forgotten)
+        checks.that("keys: each was taken", set(forgotten()) == {rounds}, cluster.log_tails(20))
         check_order(checks, "keys", done)
         check_complete(checks, "keys", done)
         checks.steady("keys: the ring is the same", [cluster.node(n).ring() for n in ALL] == before, cluster.log_tails(20))

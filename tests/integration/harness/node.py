@@ -145,6 +145,7 @@ class Node(abc.ABC):
         return wait_for(f"a ring of {count} at node {self.number}", lambda: self.members() == count, seconds)
 
     def log(self) -> str:
+        """A line arrives through other processes, later than the effect that it reports: a test that expects one waits for it."""
         try:
             with open(self.log_path, errors="replace") as file:
                 return file.read()
