@@ -403,6 +403,7 @@ def descriptors(checks: Checks, node: Node) -> None:
     checks.that("with few descriptors clients are refused first", ask(node, READ, "cpg") == [NO_RESOURCES], "")
     checks.that("root is still served", ask(node, ROOT, "cpg") == [OK, OK] and bool(node.status()), node.log()[-500:])
     for name in ("motet-quorum", "motet-confdb", "motet-membership"):
+        node.wait_log(f"{name} is ready")
         since = len(node.log())
         os.kill(node.pids()[name], signal.SIGKILL)
         node.wait_log(f"{name} is ready", 20, since)

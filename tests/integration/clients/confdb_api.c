@@ -35,10 +35,24 @@ static void add(const char *what, const void *name, size_t name_len, const void 
 	snprintf(told + used, sizeof told - used, "%s(%.*s,%.*s,%.*s) ", what, (int)name_len, (const char *)name, (int)key_len, (const char *)key,
 		 (int)value_len, (const char *)value);
 }
+/* Statistics change at any time, and a track on the root hears of them. */
+static int is_statistic(hdb_handle_t object)
+{
+	hdb_handle_t parent;
+	char name[256];
+	size_t length = sizeof name;
+	if (confdb_object_parent_get(h, object, &parent) != CS_OK)
+		return 0;
+	if (parent != OBJECT_PARENT_HANDLE)
+		return is_statistic(parent);
+	return confdb_object_name_get(h, object, name, &length) == CS_OK && length == 7 && memcmp(name, "runtime", 7) == 0;
+}
 static void on_key(confdb_handle_t handle, confdb_change_type_t type, hdb_handle_t parent, hdb_handle_t object, const void *name, size_t name_len,
 		   const void *key, size_t key_len, const void *value, size_t value_len)
 {
 	static const char *const kinds[] = {"key", "rep", "del"};
+	if (is_statistic(parent))
+		return;
 	check(handle == h && type <= OBJECT_KEY_DELETED, "a key's notice names the handle");
 	last_first = parent;
 	last_second = object;
