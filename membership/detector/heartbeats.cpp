@@ -44,7 +44,7 @@ Peer* Heartbeats::peer(NodeId node) {
     if (const auto found = peers_.find(node); found != peers_.end()) return &found->second;
     const bool ours = !config_.block_unlisted || config_.nodes.contains(node);
     if (node == 0 || node == config_.self || !ours || peers_.size() >= kNodesMax) return nullptr;
-    return &peers_.emplace(node, Peer(epoch_)).first->second;
+    return &peers_.emplace(node, Peer(epoch_, forgotten_probes_)).first->second;
 }
 
 // A node that has been taken out of the configuration is remembered until what it was granted has run out.
@@ -52,7 +52,9 @@ void Heartbeats::forget_removed(Instant now) {
     if (!config_.block_unlisted) return;
     std::erase_if(peers_, [&](const auto& each) {
         const auto& [node, peer] = each;
-        return !peer.member && !peer.link.good() && peer.granted.until() <= now && !config_.nodes.contains(node);
+        if (peer.member || peer.link.good() || peer.granted.until() > now || config_.nodes.contains(node)) return false;
+        forgotten_probes_ = std::max(forgotten_probes_, peer.link.sent());
+        return true;
     });
 }
 

@@ -151,6 +151,8 @@ private:
     std::vector<NodeId> reachable_;                        // the peers with a good link, ascending
     std::uint32_t digest_ = wire::digest({});
     std::optional<std::uint64_t> stored_;
+    // A forgotten node may come back with the same process, which believes only probes with higher numbers.
+    std::uint64_t forgotten_probes_ = 0;
     Bytes frame_;
 };
 

@@ -12,6 +12,9 @@ namespace motet::detector {
 
 class LinkMonitor {
 public:
+    // The first probe has the next number.
+    explicit LinkMonitor(std::uint64_t sent = 0) : sent_(sent), answered_(sent) {}
+
     // A probe leaves. Returns its number.
     std::uint64_t probe(Instant now);
     // Whether this is the number of a probe that is later than all that have been answered.

@@ -31,7 +31,7 @@ struct Report {
 };
 
 struct Peer {
-    explicit Peer(std::uint64_t epoch) : held(epoch) {}
+    explicit Peer(std::uint64_t epoch, std::uint64_t probes_sent = 0) : link(probes_sent), held(epoch) {}
 
     // It belongs to the ring of this node, or to the one that is being formed, and is not given up.
     bool member = false;

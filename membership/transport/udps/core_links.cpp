@@ -37,6 +37,8 @@ void Core::reconfigure(CoreConfig config, Instant now) {
         // The rest of the old list must stay ordered for find().
         if (old) peers_.erase(peers_.begin() + static_cast<std::ptrdiff_t>(*old));
         Peer& peer = *peers.back();
+        // It may have been listed before and still know this session, and then it never asks.
+        peer.knows_us |= !old && now != Instant{};
         for (std::uint8_t n = 0; n < kLinksMax; ++n) {
             std::unique_ptr<OneLink>& link = peer.links[n];
             Path::Settings settings = config.links[n].path;

@@ -365,5 +365,21 @@ TEST_F(Udps, NodesComeAndGoWhileItRuns) {
     EXPECT_EQ(nodes_[3].frames.size(), 2u) << "known peers stay known";
 }
 
+TEST_F(Udps, ARunningNodeThatIsListedAgainHearsThisOne) {
+    start_all();
+    CoreConfig config;
+    config.self = 1;
+    config.cluster_name = "c";
+    config.peers = {{2, 1}};
+    nodes_[1].core->reconfigure(config, now_);
+    config.peers.push_back({3, 1});
+    nodes_[1].core->reconfigure(config, now_);
+    pass(seconds(1));
+    nodes_[1].core->multicast(frame(1));
+    pass(milliseconds(2));
+    EXPECT_EQ(nodes_[3].frames.size(), 1u);
+    EXPECT_TRUE(up(1, 3, 0));
+}
+
 }  // namespace
 }  // namespace motet::transport::udps
