@@ -25,7 +25,7 @@ RELEASES = (
     "3b21c64ce1f61d065eee69ff3068d16b8b116686",
 )
 # Any commit on which make lint has passed; moving it forward shortens CI.
-LAST_ANALYSED = "f7f0c47"
+LAST_ANALYSED = "6c210c38cf7de98d07c8312e2f4a6ea1748edfb7"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
