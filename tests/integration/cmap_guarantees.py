@@ -120,13 +120,21 @@ def motetctl(checks, node):
     with told.open("w") as f:
         watch = node.client("motetctl", "confdb", "watch", "loaded", stdin=subprocess.PIPE, stdout=f)
     wait_for("the watch to begin", lambda: "\n" in told.read_text(), 20)
-    ctl("set", "loaded.a=2")
-    ctl("create", "loaded.new.key=x")
-    ctl("delete", "loaded.new")
-    wait_for("the last change", lambda: "object_deleted" in told.read_text(), 20, told.read_text)
+    watch.send_signal(signal.SIGSTOP)  # it reads each notice when the value is replaced and the object is gone
+    ctl("set", "loaded.a=2", "loaded.a=3", "loaded.b.c=4")
+    for number in (5, 6):
+        tool(node, "-s", "loaded.number", "u32", str(number))
+    ctl("create", "loaded.new.inner.key=x")
+    ctl("delete", "loaded.new.inner", "loaded.b", "loaded.new")
+    watch.send_signal(signal.SIGCONT)
+    wait_for("the last change", lambda: told.read_text().count("object_deleted") == 3, 20, told.read_text)
     watch.communicate("q\n", timeout=10)
     out = told.read_text().partition("\n")[2]
-    checks.that("watch tells changes", out == "key_replaced> loaded.a=2\nobject_created> loaded.new\nkey_created> loaded.new.key=x\nobject_deleted> loaded.new\n", out)
+    checks.that("watch tells changes", out.splitlines() == [
+        "key_replaced> loaded.a=2", "key_replaced> loaded.a=3", "key_replaced> loaded.b.c=4",
+        "key_created> loaded.number=5", "key_replaced> loaded.number=6",
+        "object_created> loaded.new", "object_created> loaded.new.inner", "key_created> loaded.new.inner.key=x",
+        "object_deleted> loaded.new.inner", "object_deleted> loaded.b", "object_deleted> loaded.new"], out)
     checks.that("delete removes objects", ctl("delete", "one", "loaded").returncode == 0 and get(node, "one.two.key") is None)
     checks.that("bad usage is 2", ctl("what").returncode == 2)
 

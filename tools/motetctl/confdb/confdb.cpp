@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <unordered_map>
 
 #include "libs/base/json.h"
 #include "tools/motetctl/confdb/confdb_tree.h"
@@ -17,6 +18,8 @@ namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
+// Of a watch. The notice of a deletion has no handle, so the paths pile up; at this number they are dropped, and the service is asked.
+constexpr std::size_t kPathsMax = 1 << 18;
 constexpr const char* kHelp =
     "Usage: motetctl confdb COMMAND\n"
     "  dump [PATH]            everything, or everything below an object\n"
@@ -161,6 +164,7 @@ private:
             hdb_handle_t object = 0;
             if (!tree().find(words_[i], object)) return fail(words_[i], "there is no such object");
             if (const cs_error_t error = confdb_track_changes(handle_, object, CONFDB_TRACK_DEPTH_RECURSIVE); error != CS_OK) return fail(words_[i], error);
+            note_paths(object);
         }
         patience_.rest();
         int fd = -1;
@@ -179,10 +183,29 @@ private:
         }
     }
 
-    // Names in notices are the object's own; the path is asked for, and is empty when the object is gone already.
-    void notice(const char* what, const char* json_what, hdb_handle_t object, std::string path, const std::string& key, const std::string& value, bool has_value) {
-        if (path.empty()) path = tree().path_of(object);
-        if (!key.empty()) path += "." + key;
+    // A notice names its object by handle, and the object may be gone when the notice is read. So paths are noted beforehand.
+    void note_paths(hdb_handle_t top) {
+        hdb_handle_t parent = 0;
+        if (confdb_object_parent_get(handle_, top, &parent) == CS_OK) note_path(parent, path_of(parent));
+        std::vector<std::pair<hdb_handle_t, std::string>> open{{top, path_of(top)}};
+        while (!open.empty()) {
+            patience_.step();
+            const auto [object, path] = open.back();
+            open.pop_back();
+            note_path(object, path);
+            for (const auto& [child, name] : tree().children(object)) open.emplace_back(child, join(path, name));
+        }
+    }
+    void note_path(hdb_handle_t object, const std::string& path) {
+        if (paths_.size() >= kPathsMax) paths_.clear();
+        paths_[object] = path;
+    }
+    std::string path_of(hdb_handle_t object) const {
+        const auto noted = paths_.find(object);
+        return noted != paths_.end() ? noted->second : tree().path_of(object);
+    }
+
+    void notice(const char* what, const char* json_what, const std::string& path, const std::string& value, bool has_value) {
         JsonWriter line;
         line.open('{').field("event", json_what).field("path", path);
         if (has_value) line.field("value", value);
@@ -196,19 +219,17 @@ private:
                        const void* value, size_t value_len) {
         static const char* const kinds[] = {"created", "replaced", "deleted"};
         const std::string what = std::string("key_") + kinds[type] + "> ", name(static_cast<const char*>(key), key_len);
-        TreeKey now;
-        // The value by its type, if it still is the one of the notice; else as bytes.
-        std::string text(static_cast<const char*>(value), value_len);
-        if (type != OBJECT_KEY_DELETED && watching->tree().read(object, "", name, now)) text = now.value;
-        watching->notice(what.c_str(), (std::string("key_") + kinds[type]).c_str(), object, "", name, text, type != OBJECT_KEY_DELETED);
+        const bool has_value = type != OBJECT_KEY_DELETED;
+        const std::string text = has_value ? watching->tree().text_of(object, name, std::string(static_cast<const char*>(value), value_len)) : "";
+        watching->notice(what.c_str(), (std::string("key_") + kinds[type]).c_str(), join(watching->path_of(object), name), text, has_value);
     }
     static void on_created(confdb_handle_t, hdb_handle_t object, hdb_handle_t parent, const void* name, size_t length) {
-        const std::string above = watching->tree().path_of(parent);
-        watching->notice("object_created> ", "object_created", object, (above.empty() ? "" : above + ".") + std::string(static_cast<const char*>(name), length), "", "", false);
+        const std::string path = join(watching->path_of(parent), {static_cast<const char*>(name), length});
+        watching->note_path(object, path);
+        watching->notice("object_created> ", "object_created", path, "", false);
     }
     static void on_deleted(confdb_handle_t, hdb_handle_t parent, const void* name, size_t length) {
-        const std::string above = watching->tree().path_of(parent);
-        watching->notice("object_deleted> ", "object_deleted", parent, (above.empty() ? "" : above + ".") + std::string(static_cast<const char*>(name), length), "", "", false);
+        watching->notice("object_deleted> ", "object_deleted", join(watching->path_of(parent), {static_cast<const char*>(name), length}), "", false);
     }
     static void on_reload(confdb_handle_t, confdb_reload_type_t) {}
 
@@ -218,6 +239,7 @@ private:
     const std::vector<std::string> words_;
     const bool json_;
     std::string entries_;
+    std::unordered_map<hdb_handle_t, std::string> paths_;
     Patience patience_{"motetctl", tools::Limit::kBrief_ms};
     confdb_handle_t handle_ = 0;
 };

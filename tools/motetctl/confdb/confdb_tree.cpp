@@ -103,6 +103,8 @@ std::pair<std::string, std::string> split_last(std::string_view path) {
     return {std::string(path.substr(0, dot)), std::string(path.substr(dot + 1))};
 }
 
+std::string join(const std::string& path, std::string_view name) { return (path.empty() ? "" : path + ".") + std::string(name); }
+
 bool ConfdbTree::step(hdb_handle_t parent, std::string_view part, hdb_handle_t& child) const {
     unsigned long index = 0;
     if (part.ends_with(']')) {
@@ -178,14 +180,29 @@ void ConfdbTree::walk(hdb_handle_t object, const std::string& path, const std::f
             std::free(value);
             each({level.path, name, kTypes[type <= CONFDB_VALUETYPE_ANY ? type : CONFDB_VALUETYPE_ANY], value_text(bytes, type), type >= CONFDB_VALUETYPE_STRING});
         }
-        std::vector<Level> children;
-        hdb_handle_t child = 0;
-        confdb_object_iter_start(handle_, level.object);
-        while (confdb_object_iter(handle_, level.object, &child, name, &length) == CS_OK)
-            children.push_back({child, (level.path.empty() ? "" : level.path + ".") + std::string(name, length)});
-        if (keys == 0 && children.empty() && !level.path.empty()) each({level.path, "", "", "", false});
-        for (auto at = children.rbegin(); at != children.rend(); ++at) open.push_back(std::move(*at));
+        const auto below = children(level.object);
+        if (keys == 0 && below.empty() && !level.path.empty()) each({level.path, "", "", "", false});
+        for (auto at = below.rbegin(); at != below.rend(); ++at) open.push_back({at->first, join(level.path, at->second)});
     }
+}
+
+std::vector<std::pair<hdb_handle_t, std::string>> ConfdbTree::children(hdb_handle_t object) const {
+    std::vector<std::pair<hdb_handle_t, std::string>> found;
+    hdb_handle_t child = 0;
+    char name[256];
+    std::size_t length = 0;
+    confdb_object_iter_start(handle_, object);
+    while (confdb_object_iter(handle_, object, &child, name, &length) == CS_OK) found.emplace_back(child, std::string(name, length));
+    return found;
+}
+
+std::string ConfdbTree::text_of(hdb_handle_t object, const std::string& name, const std::string& bytes) const {
+    void* now = nullptr;
+    std::size_t length = 0;
+    confdb_value_types_t type{};
+    const bool known = confdb_key_get_typed2(handle_, object, name.c_str(), &now, &length, &type) == CS_OK;
+    std::free(now);
+    return value_text(bytes, known && (type == CONFDB_VALUETYPE_STRING || length == bytes.size()) ? type : CONFDB_VALUETYPE_ANY);
 }
 
 std::string ConfdbTree::path_of(hdb_handle_t object) const {

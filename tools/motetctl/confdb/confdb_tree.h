@@ -31,6 +31,10 @@ public:
     bool read(hdb_handle_t object, const std::string& path, const std::string& name, TreeKey& out) const;
     // Everything below, objects in their order, each with its keys first.
     void walk(hdb_handle_t object, const std::string& path, const std::function<void(const TreeKey&)>& each) const;
+    // With their names, in their order.
+    std::vector<std::pair<hdb_handle_t, std::string>> children(hdb_handle_t object) const;
+    // The value of a notice as text. A notice has no type: that of the key is taken if the key is still there and the value fits it.
+    std::string text_of(hdb_handle_t object, const std::string& name, const std::string& bytes) const;
     std::string path_of(hdb_handle_t object) const;
     // In the type of the key that is there, else as a string. CS_ERR_INVALID_PARAM: not a number of that type.
     cs_error_t write(hdb_handle_t object, const std::string& name, const std::string& text) const;
@@ -42,5 +46,6 @@ private:
 
 // "a.b.c" to the part before the last dot and the one behind it.
 std::pair<std::string, std::string> split_last(std::string_view path);
+std::string join(const std::string& path, std::string_view name);
 
 }  // namespace motet::ctl
