@@ -138,7 +138,7 @@ class Trial:
         self.verdicts: list[tuple[str, bool, object]] = []
         self.times: dict[str, float] = {}
         self.ends_on = "-"
-        self.late = ""  # the wait that ran out before the fault
+        self.late = ""  # why the cluster was not ready for the fault
 
     def run(self) -> Trial:
         case = self.case
@@ -214,7 +214,8 @@ class Trial:
         self.need("the resource on node 3", lambda: self.running() == ["n3"] and dc.status() == healthy)
         report = dc.report()
         if report is None or report.find(f"summary/current_dc[@name='{dc.name}']") is None:
-            raise RuntimeError(f"{dc.name} has not stayed DC")
+            # A join can end in an election, and that goes to the controller that has used the most processor time.
+            raise Late(f"{dc.name} has not stayed DC", 0)
 
     def firewall(self, parts: list[SbdNode], match: str, action: str) -> bool:
         rule = f"iif eth0 {match} counter {action}"
@@ -323,7 +324,8 @@ class Trial:
 
     def summary(self) -> str:
         times = [f"{what} {f'{at - self.struck:.1f}' if at < math.inf else '-'}" for what, at in self.times.items()]
-        return f"{self.case}: {', '.join(times)}, ends on {self.ends_on}{', FAILED' if self.failed() else ''}"
+        why = self.late or "; ".join(f"{name}: {evidence}" for name, good, evidence in self.verdicts if not good)
+        return f"{self.case}: {', '.join(times)}, ends on {self.ends_on}{f', FAILED ({why})' if self.failed() else ''}"
 
     def tell(self) -> None:
         """From the fault on, or all of it if it never came to that."""
