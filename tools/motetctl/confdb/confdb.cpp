@@ -18,8 +18,8 @@ namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
-// Of a watch. The notice of a deletion has no handle, so the paths pile up; at this number they are dropped, and the service is asked.
-constexpr std::size_t kPathsMax = 1 << 18;
+// Of a watch. The notice of a deletion has no handle, so paths pile up; after so many new ones all are noted afresh.
+constexpr std::size_t kNewPathsMax = 1 << 18;
 constexpr const char* kHelp =
     "Usage: motetctl confdb COMMAND\n"
     "  dump [PATH]            everything, or everything below an object\n"
@@ -160,12 +160,13 @@ private:
 
     int watch() {
         watching = this;
+        note_paths();
         for (std::size_t i = 1; i < words_.size(); ++i) {
             hdb_handle_t object = 0;
             if (!tree().find(words_[i], object)) return fail(words_[i], "there is no such object");
             if (const cs_error_t error = confdb_track_changes(handle_, object, CONFDB_TRACK_DEPTH_RECURSIVE); error != CS_OK) return fail(words_[i], error);
-            note_paths(object);
         }
+        note_paths();   // of objects that were made just before the tracks
         patience_.rest();
         int fd = -1;
         confdb_fd_get(handle_, &fd);
@@ -180,29 +181,35 @@ private:
                 if (got == 0 || byte == 'q') return kOk;
             }
             if (waiting[0].revents != 0 && confdb_dispatch(handle_, CS_DISPATCH_ALL) != CS_OK) return fail("watch", "the service is gone");
+            if (paths_.size() < paths_noted_ + kNewPathsMax) continue;
+            paths_.clear();
+            note_paths();
+            patience_.rest();
         }
     }
 
     // A notice names its object by handle, and the object may be gone when the notice is read. So paths are noted beforehand.
-    void note_paths(hdb_handle_t top) {
-        hdb_handle_t parent = 0;
-        if (confdb_object_parent_get(handle_, top, &parent) == CS_OK) note_path(parent, path_of(parent));
-        std::vector<std::pair<hdb_handle_t, std::string>> open{{top, path_of(top)}};
+    void note_paths() {
+        std::vector<std::pair<hdb_handle_t, std::string>> open;
+        for (std::size_t i = 1; i < words_.size(); ++i) {
+            hdb_handle_t top = 0, parent = 0;
+            if (!tree().find(words_[i], top)) continue;
+            open.emplace_back(top, words_[i]);
+            if (confdb_object_parent_get(handle_, top, &parent) == CS_OK) paths_[parent] = split_last(words_[i]).first;
+        }
         while (!open.empty()) {
             patience_.step();
             const auto [object, path] = open.back();
             open.pop_back();
-            note_path(object, path);
+            paths_[object] = path;
             for (const auto& [child, name] : tree().children(object)) open.emplace_back(child, join(path, name));
         }
-    }
-    void note_path(hdb_handle_t object, const std::string& path) {
-        if (paths_.size() >= kPathsMax) paths_.clear();
-        paths_[object] = path;
+        paths_noted_ = paths_.size();
     }
     std::string path_of(hdb_handle_t object) const {
-        const auto noted = paths_.find(object);
-        return noted != paths_.end() ? noted->second : tree().path_of(object);
+        if (const auto noted = paths_.find(object); noted != paths_.end()) return noted->second;
+        const std::string asked = tree().path_of(object);
+        return asked.empty() && object != OBJECT_PARENT_HANDLE ? "?" : asked;
     }
 
     void notice(const char* what, const char* json_what, const std::string& path, const std::string& value, bool has_value) {
@@ -225,7 +232,7 @@ private:
     }
     static void on_created(confdb_handle_t, hdb_handle_t object, hdb_handle_t parent, const void* name, size_t length) {
         const std::string path = join(watching->path_of(parent), {static_cast<const char*>(name), length});
-        watching->note_path(object, path);
+        watching->paths_[object] = path;
         watching->notice("object_created> ", "object_created", path, "", false);
     }
     static void on_deleted(confdb_handle_t, hdb_handle_t parent, const void* name, size_t length) {
@@ -240,6 +247,7 @@ private:
     const bool json_;
     std::string entries_;
     std::unordered_map<hdb_handle_t, std::string> paths_;
+    std::size_t paths_noted_ = 0;
     Patience patience_{"motetctl", tools::Limit::kBrief_ms};
     confdb_handle_t handle_ = 0;
 };
