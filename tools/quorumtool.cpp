@@ -51,25 +51,15 @@ struct Options {
 struct Seen {
     bool heard = false;
     bool quorate = false;
-    std::uint64_t ring_seq = 0;
+    quorum_ring_id ring{};
     std::vector<std::uint32_t> members;
 } seen;
 
-struct VoteRing {
-    bool heard = false;
-    votequorum_ring_id_t ring{};
-} vote_ring;
-
-void on_quorum(quorum_handle_t, uint32_t quorate, uint64_t ring_seq, uint32_t entries, uint32_t* members) {
+void on_quorum(quorum_handle_t, uint32_t quorate, quorum_ring_id ring, uint32_t entries, const uint32_t* members) {
     seen.heard = true;
     seen.quorate = quorate != 0;
-    seen.ring_seq = ring_seq;
+    seen.ring = ring;
     seen.members.assign(members, members + entries);
-}
-
-void on_vote_nodes(votequorum_handle_t, uint64_t, votequorum_ring_id_t ring, uint32_t, uint32_t*) {
-    vote_ring.heard = true;
-    vote_ring.ring = ring;
 }
 
 template <class Call>
@@ -111,14 +101,15 @@ private:
             std::fprintf(stderr, "Cannot initialize CMAP service\n");
             return false;
         }
-        quorum_callbacks_t callbacks{on_quorum};
-        if (const cs_error_t e = patiently([&] { return quorum_initialize(&quorum_, &callbacks, &type_); }); e != CS_OK) {
+        quorum_model_v1_data_t callbacks{QUORUM_MODEL_V1, on_quorum, nullptr};
+        auto* const model = reinterpret_cast<quorum_model_data_t*>(&callbacks);
+        if (const cs_error_t e = patiently([&] { return quorum_model_initialize(&quorum_, QUORUM_MODEL_V1, model, &type_, nullptr); }); e != CS_OK) {
             quorum_ = 0;
             std::fprintf(stderr, "Cannot initialize QUORUM service\n");
             return false;
         }
         if (type_ == QUORUM_SET && provider() == "corosync_votequorum") {
-            votequorum_callbacks_t votes{nullptr, nullptr, on_vote_nodes};
+            votequorum_callbacks_t votes{};
             if (const cs_error_t e = patiently([&] { return votequorum_initialize(&votequorum_, &votes); }); e != CS_OK) {
                 votequorum_ = 0;
                 std::fprintf(stderr, "Cannot initialize VOTEQUORUM service\n");
@@ -163,18 +154,7 @@ private:
                 return false;
             }
         }
-        return seen.heard && fetch_votes();
-    }
-    bool fetch_votes() {
-        if (votequorum_ == 0) return true;
-        if (const cs_error_t e = votequorum_trackstart(votequorum_, 0, CS_TRACK_CURRENT); e != CS_OK) {
-            std::fprintf(stderr, "Unable to start votequorum status tracking: %s\n", cs_strerror(e));
-            return false;
-        }
-        vote_ring.heard = false;
-        for (int i = 0; i < kTriesMax && !vote_ring.heard; ++i)
-            if (votequorum_dispatch(votequorum_, CS_DISPATCH_ONE) != CS_OK) return false;
-        return votequorum_dispatch(votequorum_, CS_DISPATCH_ALL) == CS_OK;
+        return seen.heard;
     }
 
     int status() {
@@ -191,9 +171,9 @@ private:
         std::printf("Nodes:            %zu\n", seen.members.size());
         std::printf("Node ID:          %s\n", id_text(local_node(), false).c_str());
         if (votequorum_ != 0)
-            std::printf("Ring ID:          %" PRIx32 ".%" PRIx64 "\n", vote_ring.ring.nodeid, vote_ring.ring.seq);
+            std::printf("Ring ID:          %" PRIx32 ".%" PRIx64 "\n", seen.ring.nodeid, seen.ring.seq);
         else
-            std::printf("Ring ID:          %" PRIx64 "\n", seen.ring_seq);
+            std::printf("Ring ID:          %" PRIx64 "\n", seen.ring.seq);
         std::printf("Quorate:          %s\n", seen.quorate ? "Yes" : "No");
         votequorum_info info{};
         if (votequorum_ != 0) {
@@ -346,7 +326,6 @@ private:
                     return kFailure;
                 }
             }
-            if (!fetch_votes()) return kFailure;
             if (show() == kFailure) return kFailure;
             std::printf("\n");
             std::fflush(stdout);

@@ -5,6 +5,7 @@ corosync-quorumtool and ours print the same on Motet.
 quorum_mixed.py [--kill] [KINDS [ROUNDS]]: e.g. mcm (default). ROUNDS > 0: so many random partitions besides, under load (the
 long form). --kill: quorum workers die in between and no client may notice.
 """
+import pathlib
 import random
 import re
 import shutil
@@ -14,6 +15,7 @@ import sys
 import time
 
 from harness import BUILD, Checks, Cluster, binary, need_namespaces, skip, wait_for
+from harness.processes import signal_all, tree
 from harness.quorum import Watch, faults, field, settled, tool
 
 OURS = os.path.join(BUILD, ".libs", "corosync-quorumtool")
@@ -75,6 +77,12 @@ def short(cluster, checks, watches):
     motet = cluster.kinds.index("m") + 1
     compare_tools(cluster, checks, motet, "with a majority")
 
+    told = pathlib.Path(cluster.file("monitor"))
+    with told.open("w") as f:
+        monitor = cluster.node(motet).client("corosync-quorumtool", "-m", stdout=f)
+    wait_for("the monitor to begin", lambda: "Ring ID" in told.read_text(), 20)
+    signal_all(tree(monitor.pid), signal.SIGSTOP)
+
     last = cluster.n
     cluster.sh("isolate", last)
     checks.that("the majority stays quorate", settled(watches[:-1], everybody[:-1], True))
@@ -85,6 +93,12 @@ def short(cluster, checks, watches):
         compare_tools(cluster, checks, last, "without a majority", changing=False)
     cluster.sh("heal", last)
     checks.that("after the merge all are quorate", settled(watches, everybody, True))
+
+    def shown():
+        return [(ring, int(nodes)) for nodes, ring in re.findall(r"Nodes: +(\d+)\n.*\nRing ID: +(\S+)\n", told.read_text())]
+    signal_all(tree(monitor.pid), signal.SIGCONT)
+    wait_for("the monitor to catch up", lambda: len({nodes for _, nodes in shown()}) > 1 and shown()[-1][1] == cluster.n, 20, shown)
+    checks.that("a monitor that reads late shows each ring with its own id", len(set(shown())) == len(dict(shown())), shown())
 
     wait_for("expected votes to be taken", lambda: tool(cluster, motet, "-e", 5).returncode == 0, 10)
     checks.that("expected votes set on Motet are known everywhere", wait_for(
