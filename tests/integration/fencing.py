@@ -213,7 +213,11 @@ class Trial:
         healthy = ({"n1", "n2", "n3"}, True, {"recorder": "n3"})
         self.need("the resource on node 3", lambda: self.running() == ["n3"] and dc.status() == healthy)
         report = dc.report()
-        if report is None or report.find(f"summary/current_dc[@name='{dc.name}']") is None:
+        if report is None:
+            raise RuntimeError("crm_mon says nothing")
+        if any(self.first(part.name, "state is now lost", since=0) < math.inf for part in self.parts):
+            raise RuntimeError("a node was lost before the fault")
+        if report.find(f"summary/current_dc[@name='{dc.name}']") is None:
             # A join can end in an election, and that goes to the controller that has used the most processor time.
             raise Late(f"{dc.name} has not stayed DC", 0)
 
