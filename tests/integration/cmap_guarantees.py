@@ -116,9 +116,10 @@ def motetctl(checks, node):
     with open(path, "w") as f:
         f.write("# comment\nloaded.a=1\nloaded.b.c=two words\n")
     checks.that("load reads lines", ctl("load", path).returncode == 0 and get(node, "loaded.b.c") == "two words")
+    checks.that("a final dot changes no path", ctl("dump", "loaded.").stdout == ctl("get", "loaded.").stdout == ctl("dump", "loaded").stdout)
     told = pathlib.Path(node.cluster.file("told"))
     with told.open("w") as f:
-        watch = node.client("motetctl", "confdb", "watch", "loaded", stdin=subprocess.PIPE, stdout=f)
+        watch = node.client("motetctl", "confdb", "watch", "loaded.", stdin=subprocess.PIPE, stdout=f)
     wait_for("the watch to begin", lambda: "\n" in told.read_text(), 20)
     watch.send_signal(signal.SIGSTOP)  # it reads each notice when the value is replaced and the object is gone
     ctl("set", "loaded.a=2", "loaded.a=3", "loaded.b.c=4")
@@ -127,15 +128,17 @@ def motetctl(checks, node):
     ctl("create", "loaded.new.inner.key=x")
     ctl("delete", "loaded.new.inner", "loaded.b", "loaded.new")
     watch.send_signal(signal.SIGCONT)
-    wait_for("the last change", lambda: told.read_text().count("object_deleted") == 3, 20, told.read_text)
+    wait_for("the watch to catch up", lambda: told.read_text().count("object_deleted") == 3, 20, told.read_text)
+    ctl("delete", "loaded")
+    wait_for("the last change", lambda: told.read_text().count("object_deleted") == 4, 20, told.read_text)
     watch.communicate("q\n", timeout=10)
     out = told.read_text().partition("\n")[2]
     checks.that("watch tells changes", out.splitlines() == [
         "key_replaced> loaded.a=2", "key_replaced> loaded.a=3", "key_replaced> loaded.b.c=4",
         "key_created> loaded.number=5", "key_replaced> loaded.number=6",
         "object_created> loaded.new", "object_created> loaded.new.inner", "key_created> loaded.new.inner.key=x",
-        "object_deleted> loaded.new.inner", "object_deleted> loaded.b", "object_deleted> loaded.new"], out)
-    checks.that("delete removes objects", ctl("delete", "one", "loaded").returncode == 0 and get(node, "one.two.key") is None)
+        "object_deleted> loaded.new.inner", "object_deleted> loaded.b", "object_deleted> loaded.new", "object_deleted> loaded"], out)
+    checks.that("delete removes objects", ctl("delete", "one").returncode == 0 and get(node, "one.two.key") is None)
     checks.that("bad usage is 2", ctl("what").returncode == 2)
 
 

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <unordered_map>
+#include <utility>
 
 #include "libs/base/json.h"
 #include "tools/motetctl/confdb/confdb_tree.h"
@@ -104,7 +105,7 @@ private:
         TreeKey key;
         if (key_too && tree().find_key(path, object, name) && tree().read(object, split_last(path).first, name, key)) return show(key), kOk;
         if (!tree().find(path, object)) return fail(path, "there is no such object or key");
-        tree().walk(object, path, [this](const TreeKey& one) { show(one); });
+        tree().walk(object, path.ends_with('.') ? split_last(path).first : path, [this](const TreeKey& one) { show(one); });
         return kOk;
     }
 
@@ -182,7 +183,7 @@ private:
             }
             if (waiting[0].revents != 0 && confdb_dispatch(handle_, CS_DISPATCH_ALL) != CS_OK) return fail("watch", "the service is gone");
             if (paths_.size() < paths_noted_ + kNewPathsMax) continue;
-            paths_.clear();
+            earlier_paths_ = std::exchange(paths_, {});   // notices of objects that are gone may still be queued
             note_paths();
             patience_.rest();
         }
@@ -194,8 +195,8 @@ private:
         for (std::size_t i = 1; i < words_.size(); ++i) {
             hdb_handle_t top = 0, parent = 0;
             if (!tree().find(words_[i], top)) continue;
-            open.emplace_back(top, words_[i]);
-            if (confdb_object_parent_get(handle_, top, &parent) == CS_OK) paths_[parent] = split_last(words_[i]).first;
+            open.emplace_back(top, path_of(top));
+            if (confdb_object_parent_get(handle_, top, &parent) == CS_OK) paths_[parent] = path_of(parent);
         }
         while (!open.empty()) {
             patience_.step();
@@ -207,9 +208,9 @@ private:
         paths_noted_ = paths_.size();
     }
     std::string path_of(hdb_handle_t object) const {
-        if (const auto noted = paths_.find(object); noted != paths_.end()) return noted->second;
-        const std::string asked = tree().path_of(object);
-        return asked.empty() && object != OBJECT_PARENT_HANDLE ? "?" : asked;
+        for (const auto* paths : {&paths_, &earlier_paths_})
+            if (const auto noted = paths->find(object); noted != paths->end()) return noted->second;
+        return tree().path_of(object);
     }
 
     void notice(const char* what, const char* json_what, const std::string& path, const std::string& value, bool has_value) {
@@ -246,7 +247,7 @@ private:
     const std::vector<std::string> words_;
     const bool json_;
     std::string entries_;
-    std::unordered_map<hdb_handle_t, std::string> paths_;
+    std::unordered_map<hdb_handle_t, std::string> paths_, earlier_paths_;
     std::size_t paths_noted_ = 0;
     Patience patience_{"motetctl", tools::Limit::kBrief_ms};
     confdb_handle_t handle_ = 0;

@@ -210,7 +210,8 @@ std::string ConfdbTree::path_of(hdb_handle_t object) const {
     for (int depth = 0; object != OBJECT_PARENT_HANDLE && depth < kDepthMax; ++depth) {
         char name[256];
         std::size_t length = 0;
-        if (confdb_object_name_get(handle_, object, name, &length) != CS_OK || confdb_object_parent_get(handle_, object, &object) != CS_OK) break;
+        if (confdb_object_name_get(handle_, object, name, &length) != CS_OK || confdb_object_parent_get(handle_, object, &object) != CS_OK)
+            return path.empty() ? "?" : "?." + path;
         path = std::string(name, length) + (path.empty() ? "" : "." + path);
     }
     return path;

@@ -35,7 +35,7 @@ public:
     std::vector<std::pair<hdb_handle_t, std::string>> children(hdb_handle_t object) const;
     // The value of a notice as text. A notice has no type: that of the key is taken if the key is still there and the value fits it.
     std::string text_of(hdb_handle_t object, const std::string& name, const std::string& bytes) const;
-    std::string path_of(hdb_handle_t object) const;
+    std::string path_of(hdb_handle_t object) const;   // ? stands for objects that are gone
     // In the type of the key that is there, else as a string. CS_ERR_INVALID_PARAM: not a number of that type.
     cs_error_t write(hdb_handle_t object, const std::string& name, const std::string& text) const;
 
