@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Storage clusters on emulated machines with Debian's kernel, systemd and the packages. Needs root and a Debian host.
 
-A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on the last release and is
-upgraded in place. Then it is saved, and each fault strikes a fresh copy. Right is: no acknowledged write is lost, no file system is
-mounted twice or damaged, and only the faulty node is fenced. ENGINE=corosync plays the faults on Debian's Corosync.
+A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on an earlier release and is
+upgraded in place: `gfs2` on the last one, the others on 0.4, which kept file systems mounted. Then it is saved, and each fault strikes a
+fresh copy. Right is: no acknowledged write is lost, no file system is mounted twice or damaged, and only the faulty node is fenced.
+ENGINE=corosync plays the faults on Debian's Corosync.
 
 The part `witness` is a pair that gets one under running sbd. The part `selinux` has cases of its own, which --faults does not select.
 """
@@ -26,8 +27,11 @@ from clusters import CLUSTERS
 from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
+sys.path.insert(0, str(HERE.parent))
+from releases import LAST_RELEASE, RELEASES
+
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
-LAST_RELEASE = "3b21c64"
+KEEPS_MOUNTS = "0.4"  # the last release whose membership process kept file systems mounted
 PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness"]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
 PACKAGES += " psmisc e2fsprogs openssh-server"
@@ -41,14 +45,20 @@ def engine_of(folder):
     return found
 
 
-def last_release():
-    """Its packages, built once."""
-    tree = HOME / LAST_RELEASE
+def first_release(kind):
+    """On which a cluster over udps begins."""
+    return KEEPS_MOUNTS if kind.can_restart_under_mount else LAST_RELEASE
+
+
+def packages_of(release):
+    """They are built once."""
+    commit = RELEASES[release]
+    tree = HOME / commit
     if not list(tree.glob("packages/motet_*.deb")):
         shutil.rmtree(tree, ignore_errors=True)
         script = 'unset MAKEFLAGS MAKELEVEL; git clone -q -n "$0" "$1" && cd "$1" && git checkout -q "$2" && make deb'
-        if subprocess.run(["sh", "-c", script, HERE.parents[1], tree, LAST_RELEASE], stdout=subprocess.DEVNULL, timeout=3600).returncode:
-            sys.exit(f"check-kernels: release {LAST_RELEASE} cannot be built from this tree; name its packages with --previous")
+        if subprocess.run(["sh", "-c", script, HERE.parents[1], tree, commit], stdout=subprocess.DEVNULL, timeout=3600).returncode:
+            sys.exit(f"check-kernels: release {release} cannot be built from this tree; name the packages to begin on with --previous")
     return tree / "packages"
 
 
@@ -63,8 +73,8 @@ def make_systems(options):
         rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
     if "witness" in options.only:
         rack.vms("make", HOME / "knet", HOME / "witness", *engine_of(options.packages))
-    if any(part.endswith("udps") for part in options.only):
-        rack.vms("make", HOME / "knet", HOME / "udps", *engine_of(options.previous or last_release()))
+    for release in {first_release(CLUSTERS[part.split("/")[0]]) for part in options.only if part.endswith("udps")}:
+        rack.vms("make", HOME / "knet", HOME / f"udps-{release}", *engine_of(options.previous or packages_of(release)))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
 
 
@@ -78,7 +88,7 @@ class Part:
         self.results = []
 
     def set_up(self, cluster):
-        self.rack.boot(HOME / self.transport)
+        self.rack.boot(HOME / ("knet" if self.transport == "knet" else f"udps-{first_release(self.kind)}"))
         cluster.set_up(self.transport, HOME / "writer")
         if self.has_late_upgrade:
             cluster.restart_under_mount()
@@ -192,7 +202,7 @@ def parse():
     faults = ["late-upgrade", *(FAULTS | witnessed.FAULTS)]
     parser.add_argument("--faults", nargs="*", choices=faults, default=faults, metavar="FAULT", help=" ".join(faults))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
-    parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages of the last release; by default they are built")
+    parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages on which udps begins; by default they are built")
     parser.add_argument("--jobs", type=int, default=max(1, (os.cpu_count() or 1) // 2), help="parts side by side; each needs 2 processors")
     parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept with their packages")
     options = parser.parse_args()

@@ -3,7 +3,7 @@
 
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
-clang-tidy passes over a source that it has passed in the commit LAST_ANALYSED, if neither it nor a header of ours that it includes nor
+clang-tidy passes over a source that it has passed in the last release, if neither it nor a header of ours that it includes nor
 .clang-tidy has changed since; --all analyses these too.
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
@@ -19,13 +19,10 @@ import shutil
 import subprocess
 import sys
 
-RELEASES = (
-    "397fc09137c08d174dd256c38664e561c5158cdd",
-    "596c320ddb6152ae1909355c44c8aa695ff9875a",
-    "3b21c64ce1f61d065eee69ff3068d16b8b116686",
-)
-# Any commit on which make lint has passed; moving it forward shortens CI.
-LAST_ANALYSED = "6c210c38cf7de98d07c8312e2f4a6ea1748edfb7"
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from releases import RELEASES
+
+COMMITS = list(RELEASES.values())
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
@@ -42,8 +39,8 @@ def changes(*between: str) -> list[list[str]] | None:
 def new_files() -> list[str] | None:
     """Files added since then, followed through renames release by release; None where the history does not reach back so far."""
     names: set[str] = set()
-    for first in range(len(RELEASES)):
-        since = changes(*RELEASES[first:][:2])
+    for first in range(len(COMMITS)):
+        since = changes(*COMMITS[first:][:2])
         if since is None:
             return None
         names |= {change[-1] for change in since if change[0] == "A" or change[1] in names}
@@ -63,7 +60,7 @@ def reads(name: str, found: set[str]) -> set[str]:
 
 
 def changed_sources(sources: list[str]) -> list[str]:
-    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", LAST_ANALYSED], capture_output=True, text=True)
+    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", COMMITS[-1]], capture_output=True, text=True)
     changed = set(answer.stdout.split())
     if answer.returncode != 0 or ".clang-tidy" in changed:
         return sources

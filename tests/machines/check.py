@@ -47,15 +47,13 @@ from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbe
 from lab import back_to_corosync, succeeds, tool, works_again
 
 TOP = HERE.parent.parent
-sys.path.insert(0, str(TOP / "tests/integration"))
+sys.path[:0] = [str(TOP / "tests/integration"), str(TOP / "tests")]
 from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E402
+from releases import LAST_RELEASE, RELEASES, own_version  # noqa: E402
 
 HOME = Path(os.environ.get("MACHINES_DIR", "/var/tmp"))
-FIRST_RELEASE = "397fc09"
-SECOND_RELEASE = "355fe9d"
-RELEASE_BEFORE = "596c320"
-LAST_RELEASE = "3b21c64"
 SUITES = ("bookworm", "trixie")
+UPGRADED_FROM = {"bookworm": ("0.3", "0.4"), "trixie": ("0.3",)}  # in the step day_two; the step database has the last release
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
@@ -370,11 +368,11 @@ def unit_tests(checks: Checks, directory: Path, root: Path, tarball: Path, versi
         checks.that(f"{root.name}: all unit tests pass (logs in {out})", False, error)
 
 
-def older_release(directory: Path, root: Path, commit: str, *how: str) -> Path | None:
+def older_release(directory: Path, root: Path, release: str, *how: str) -> Path | None:
     """Builds an older release, which needs the repository; where the result is."""
+    commit, version = RELEASES[release], own_version(release)
     archive, out = directory / f"{commit}.tar.xz", directory / f"{commit}-{root.name}"
     if not (out / "built-from").exists():
-        version = "0.4.0" if commit == LAST_RELEASE else "0.1.0"  # as each called itself
         command = f"git archive --prefix=motet-{version}/ {commit} | xz -0 > {archive}"
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
             print(f"skip - the upgrade from {commit} needs a repository with that commit")
@@ -448,8 +446,8 @@ def main() -> int:
     for suite in suites if set(steps) != {"units"} else ():
         if suite not in given:
             build(directory, root[suite], options.tarball, options.version, packages[suite])
-    before = older_release(directory, root["trixie"], SECOND_RELEASE) if {"package", "pcs"} & set(steps) else None
-    last = {suite: older_release(directory, root[suite], RELEASE_BEFORE) for suite in SUITES if "day_two" in steps}
+    before = older_release(directory, root["trixie"], "0.2") if {"package", "pcs"} & set(steps) else None
+    last = {suite: [older_release(directory, root[suite], r) for r in UPGRADED_FROM[suite]] for suite in SUITES if "day_two" in steps}
     checks = Checks()
 
     def single_machines() -> None:
@@ -467,7 +465,7 @@ def main() -> int:
             fresh = root["fresh"] if suite == "trixie" else make_root(suite, directory / "fresh-bookworm", FRESH_BOOKWORM)
             day_two.check(checks, fresh, packages[suite])
             tool("down", *day_two.NODES, day_two.IMAGE)
-            if old := last[suite]:
+            for old in filter(None, last[suite]):
                 day_two.upgrade(checks, fresh, packages[suite], old)
                 tool("down", *day_two.NODES[:3], day_two.IMAGE)
         if "pair" in steps:
@@ -492,7 +490,7 @@ def main() -> int:
             back(checks)
 
     def another() -> None:
-        if "upgrade" in steps and (first := older_release(directory, root["bookworm"], FIRST_RELEASE, "--install")):
+        if "upgrade" in steps and (first := older_release(directory, root["bookworm"], "0.1", "--install")):
             up(UPGRADED, root)
             upgrade(checks, packages["bookworm"], first)
             tool("down", *UPGRADED)  # their clients would keep the processors busy

@@ -134,7 +134,7 @@ def add_arbiter(checks: Checks, address: str) -> None:
 
 
 def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
-    """From the packages of 0.3, as docs/guide/upgrading.md has it."""
+    """From the packages of 0.3 or later, as docs/guide/upgrading.md has it."""
     three = NODES[:3]
     number = prepare(root, before, three)
     does(checks, FIRST, "motetctl create --start --name demo " + " ".join(f"{name}=10.77.0.{number[name]}" for name in three))

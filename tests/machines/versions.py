@@ -13,11 +13,21 @@ from lab import HERE, Checks
 
 SCRIPT = "etc/packaging/version"
 SOURCE = HERE.parent.parent
-# The earlier releases all called themselves 0.1.0, and release 0.1 had no packages.
+
+
+def packages(own: str, *more: str) -> dict[str, str]:
+    """Of a release from 0.4 on."""
+    names = (*FIRST_PACKAGES, "libmotet-rsm0", "libmotet-rsm-dev", *more)
+    return dict.fromkeys(names, own) | {"corosync": f"3.1.9+motet{own}+motet"}
+
+
+# The releases up to 0.3 all called themselves 0.1.0, and release 0.1 had no packages.
 FIRST_PACKAGES = ("motet", "libmotet-clients", "libmotet-service0", "libmotet-dev")
 EARLIER = {
     "0.2": dict.fromkeys(FIRST_PACKAGES, "0.1.0~deb13"),
     "0.3": dict.fromkeys((*FIRST_PACKAGES, "libmotet-rsm0"), "0.1.0+20261226065632.413.g596c320~deb13") | {"corosync": "3.1.9+motet"},
+    "0.4": packages("0.4.0+20261228065001.585.g3b21c64~deb13"),
+    "0.5": packages("0.5.0+20261230233648.780.gd4d12ea~deb13", "motet-witness"),
 }
 EARLIER_RELATIONS = {
     "motet": "Provides: corosync (= 3.1.9+motet)\nConflicts: corosync (<< 3.1.9+motet), corosync (>> 3.1.9+motet)\n",
@@ -85,7 +95,10 @@ def upgrades(checks: Checks) -> None:
     for release, old in EARLIER.items():
         behind = {name: (was, versions.get(name)) for name, was in old.items() if not is_before(was, versions.get(name, "0"))}
         checks.that(f"dpkg sorts every package after that of {release}", not behind, behind)
-        said = simulate(entries(old, EARLIER_RELATIONS, installed), offered, EARLIER_PIN if "corosync" in old else "", "dist-upgrade")
+        # From 0.4 on, the packages make room for a package corosync with a version of its own.
+        between = {name: text.replace(">> 3.1.9+motet)", ">= 3.1.9+motet+)") for name, text in EARLIER_RELATIONS.items()}
+        had = EARLIER_RELATIONS if release in ("0.2", "0.3") else between
+        said = simulate(entries(old, had, installed), offered, EARLIER_PIN if "corosync" in old else "", "dist-upgrade")
         upgraded = all(f"Inst {name} [{was}] ({versions.get(name)} " in said for name, was in old.items())
         checks.that(f"apt upgrades all of {release}, and removes nothing", upgraded and "Remv " not in said, said)
     old = entries(EARLIER["0.3"], EARLIER_RELATIONS, installed)

@@ -1,7 +1,12 @@
 """The parts of make check-release. Each is a shell command for a clone of the commit, and needs no other part, so the work can go on at
 another machine. $EARLIER is the folder for the build trees of earlier releases."""
 
-RELEASES = {"0.1": "397fc09", "0.2": "355fe9d", "0.3": "596c320", "0.4": "3b21c64"}
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from releases import RELEASES
+
 MACHINES = {
     "tutorial": "tutorial",
     "migration": "migrate,cluster,back,upgrade",

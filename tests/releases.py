@@ -1,0 +1,9 @@
+"""The earlier releases, the oldest first: the version and its commit. All suites that upgrade or compare take them from here."""
+
+RELEASES = {"0.1": "397fc09", "0.2": "355fe9d", "0.3": "596c320", "0.4": "3b21c64", "0.5": "d4d12ea"}
+LAST_RELEASE = list(RELEASES)[-1]
+
+
+def own_version(release):
+    """What that release calls itself."""
+    return "0.1.0" if release in ("0.1", "0.2", "0.3") else f"{release}.0"
