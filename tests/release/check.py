@@ -2,7 +2,7 @@
 """Says whether the current commit can be released; `make check-release` runs it.
 
 It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
-tests/release/results.txt. A result counts for all commits that differ only in that file and in documents; the others are dropped.
+release-results.txt in the working directory. A result counts for all commits that differ only in documents; the others are dropped.
 The pages of the guide whose commands the machines run count as sources.
 Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
 """
@@ -27,9 +27,9 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
 from harness.processes import alive, children, signal_all, tree
 
-RESULTS = "tests/release/results.txt"
+RESULTS = Path("release-results.txt")
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
-DOCUMENT = re.compile(rf"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md)(docs/.*|.*\.md|{RESULTS})")
+DOCUMENT = re.compile(r"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md)(docs/.*|.*\.md)")
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
@@ -76,7 +76,7 @@ class Release:
         files = [line for line in git("ls-tree", "-r", "HEAD", place=top).splitlines() if not DOCUMENT.fullmatch(line.split("\t")[1])]
         self.sources = hashlib.sha256("\n".join(files).encode()).hexdigest()[:12]
         self.work = home / self.sources
-        text = (top / RESULTS).read_text(errors="replace") if (top / RESULTS).exists() else ""
+        text = RESULTS.read_text(errors="replace") if RESULTS.exists() else ""
         self.runs = [Run(*words) for words in RUN.findall(text) if words[0] == self.sources]
 
     def of(self, part: str) -> list[Run]:
@@ -86,9 +86,9 @@ class Release:
         return any(run.result.startswith("passed") for run in self.of(part)[-1:])
 
     def save(self) -> None:
-        new = self.top / f"{RESULTS}.new"
+        new = RESULTS.with_suffix(".new")
         new.write_text(HEADING + "".join(" ".join(run) + "\n" for run in self.runs))
-        new.replace(self.top / RESULTS)
+        new.replace(RESULTS)
 
     def clone(self) -> Path:
         place = self.work / "tree"

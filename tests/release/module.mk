@@ -1,5 +1,5 @@
 # Whether the current commit can be released. PARTS="rdma machines" runs only the parts whose names begin so.
-EXTRA_DIST += tests/release/build-earlier tests/release/check.py tests/release/earlier.py tests/release/parts.py tests/release/results.txt
+EXTRA_DIST += tests/release/build-earlier tests/release/check.py tests/release/earlier.py tests/release/parts.py
 .PHONY: check-release check-earlier
 check-release:
 	@$(srcdir)/tools/prepare check-release
