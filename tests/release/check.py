@@ -34,7 +34,7 @@ LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
 # As a test says it, the runner of tests and CI's summary. The parts of the earlier releases run what suspend.py leaves out in CI.
-SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;|^SKIP (?!tests/integration/suspend\.py: the upgrade)", re.M)
+SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;|^SKIP (?!tests/integration/quorum/suspend\.py: the upgrade)", re.M)
 REPEATED = re.compile(r"^LATE .* will be repeated", re.M)
 RUN = re.compile(r"^(\w+) (\w+) (\S+) (passed|passed-late|failed|skipped|interrupted) (\d+)\s*$", re.M)
 # Make hands its own variables down, and these would select among the tests of a part.

@@ -11,8 +11,8 @@ check-earlier: tests-built
 	@$(srcdir)/tests/release/build-earlier '$(RELEASE)' '$(TREE)'
 	@MOTET_BUILD='$(abs_builddir)'; MOTET_OTHER_BUILD='$(abspath $(TREE))'; export MOTET_BUILD MOTET_OTHER_BUILD; status=0; \
 	$(PYTHON3) $(srcdir)/tests/release/earlier.py "$$MOTET_OTHER_BUILD" || status=1; \
-	$(PYTHON3) $(srcdir)/tests/integration/upgrade.py "$$MOTET_OTHER_BUILD" || status=1; \
-	test ! -f "$$MOTET_OTHER_BUILD/membership/detector/lease.h" || $(PYTHON3) $(srcdir)/tests/integration/suspend.py || status=1; \
+	$(PYTHON3) $(srcdir)/tests/integration/compatibility/upgrade.py "$$MOTET_OTHER_BUILD" || status=1; \
+	test ! -f "$$MOTET_OTHER_BUILD/membership/detector/lease.h" || $(PYTHON3) $(srcdir)/tests/integration/quorum/suspend.py || status=1; \
 	exit $$status
 
 dist_check_SCRIPTS += tests/release/release_test.py

@@ -64,7 +64,7 @@ def results():
         ("exit 77", "skipped"),
         ("echo 'skip - it: no root'", "skipped"),
         ("echo '3 test programs passed, 0 failed, 1 skipped in 9 s; 0 late and repeated'", "skipped"),
-        ("echo 'SKIP tests/integration/lock.py: both are killed'", "skipped"),
+        ("echo 'SKIP tests/integration/locks/lock.py: both are killed'", "skipped"),
         ("echo 'not ok - it: wrong'", "failed"),
     ):
         commit("source", command)

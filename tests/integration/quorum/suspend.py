@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through an upgrade in place.
+
+The upgrade needs the tree of a release that has leases, 0.3 or later, in MOTET_OTHER_BUILD."""
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path[0] += "/.."
+from harness import BUILD, Checks, Cluster, Node, binary, wait_for
+from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
+
+QUORUM = "quorum:\n  provider: corosync_votequorum\n"
+ONCE_SUSPENDED = ["unshare", "--time", "--boottime", "86400"]
+PROGRAMS = ("motet", *(f"motet-{name}" for name in ("config", "membership", "cpg", "confdb", "quorum", "sam", "admin", "mounts")))
+
+
+def suspended(checks: Checks) -> None:
+    """The others go on without the node, and do not answer when it wakes: it has only its own clock to go by."""
+    with Cluster(3, start=False, extra=QUORUM) as cluster:
+        *others, sleeper = cluster.nodes
+        slept = cluster.write("slept", "\0" * 8)
+        sleeper.before = ["env", f"LD_PRELOAD={binary('slept')}", f"MOTET_TEST_SLEPT={slept}"]
+        for node in cluster.nodes:
+            node.start()
+        sleeper.before = []
+        cluster.wait_members(3)
+        *awake, asleep = witnesses = [Witness(cluster, n) for n in (1, 2, 3)]
+        wait_together(witnesses)
+
+        sleeper.pause()
+        time.sleep(0.1)  # no clock may go back
+        began = time.monotonic_ns()
+        wait_together(awake)
+        for node in others:
+            node.pause()
+        with open(slept, "r+b") as file:
+            file.write(struct.pack("q", time.monotonic_ns() - began))
+        sleeper.resume()
+        wait_not_quorate(asleep)
+        checks.that("after a suspend the node answers nobody by its old leases", not overlaps(witnesses), overlaps(witnesses))
+        for node in others:
+            node.resume()
+        wait_together(witnesses, 60)
+
+
+def install(tree: str, folder: str) -> None:
+    """As a package does: running programs keep their old files."""
+    for name in PROGRAMS:
+        built = [path for path in (os.path.join(tree, ".libs", name), os.path.join(tree, name)) if os.path.exists(path)]
+        if built or name not in ("motet-admin", "motet-mounts"):  # older releases lack these
+            shutil.copy(built[0], os.path.join(folder, "new"))
+            os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
+
+
+def troubles(node: Node) -> list[str]:
+    """But for the warning that every plain pair has."""
+    return [text for text in node.report("health")["health"]["troubles"] if "without a tie breaker" not in text]
+
+
+def replaced(checks: Checks, name: str, before: str) -> None:
+    """The supervisor and the workers become this release, beside the membership process of `before`."""
+    with Cluster(2, start=False, extra=QUORUM) as cluster:
+        one, two = cluster.nodes
+        folder = cluster.file("programs")
+        os.mkdir(folder)
+        install(before, folder)
+        two.before, two.program = ONCE_SUSPENDED, os.path.join(folder, "motet")
+        for node in cluster.nodes:
+            node.start()
+        two.before = []
+        cluster.wait_members(2)
+        witnesses = [Witness(cluster, n) for n in (1, 2)]
+        wait_together(witnesses)
+
+        checks.watch()
+        began, worker = time.monotonic(), two.pids()["motet-quorum"]
+        install(BUILD, folder)
+        os.kill(two.daemon(), signal.SIGUSR2)
+        two.wait_log("motet-membership still runs the program from before", 30)
+        checks.that(f"{name}: the quorum worker is a new one", two.pids()["motet-quorum"] != worker)
+        time.sleep(3)  # longer than a lease
+        checks.steady(f"{name}: quorum is kept", not upsets(witnesses, began), upsets(witnesses, began))
+        wait_for("good health", lambda: not troubles(two), 20, lambda: troubles(two))
+        children = two.status()["supervisor"]["children"]
+        crashed = [child for child in children if child["last_exit"] not in ("", "replaced after an upgrade")]
+        checks.that(f"{name}: the node is well, and no process has ended but for the upgrade", children and not crashed, children)
+
+        # A worker that takes the leases for longer than they are would wait for a day.
+        os.kill(two.pids()["motet-membership"], signal.SIGSTOP)
+        one.pause()
+        wait_not_quorate(witnesses[1], 8)
+        events = two.report("events")["events"]
+        hung = [event for event in events if (event.get("process"), event["kind"]) == ("membership", "hung")]
+        checks.in_time(f"{name}: leases run out before membership is replaced", not hung, hung)
+
+
+def going_back(checks: Checks, older: str) -> None:
+    """Its workers would take the leases for longer than they are."""
+    with Cluster(1, start=False) as cluster:
+        node, folder = cluster.node(1), cluster.file("programs")
+        os.mkdir(folder)
+        install(BUILD, folder)
+        node.program = os.path.join(folder, "motet")
+        node.start().wait_members(1)
+        install(older, folder)
+        os.kill(node.daemon(), signal.SIGUSR2)
+        checks.that("an older release does not take over", node.wait_log("cannot take over", 10))
+
+
+def main() -> None:
+    checks = Checks()
+    suspended(checks)
+    if subprocess.run([*ONCE_SUSPENDED, "true"], capture_output=True, check=False).returncode != 0:
+        print("skip - upgrades: no time namespace can be made here")
+    else:
+        replaced(checks, "from this release", BUILD)
+        if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
+            replaced(checks, "from an older release", older)
+            if "CLOCK_BOOTTIME" not in Path(older, "libs/loop/loop.cpp").read_text():  # one with today's clock may take over
+                going_back(checks, older)
+        else:
+            print("skip - the upgrade from an older release: MOTET_OTHER_BUILD names no build tree")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
