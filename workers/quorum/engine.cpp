@@ -100,6 +100,8 @@ void QuorumEngine::on_outside(ByteView bytes) {
     }
 }
 
+std::string QuorumEngine::status_json() { return core_.status_json(loop::monotonic_now()); }
+
 void QuorumEngine::values(metrics::ValueWriter& out) const {
     out.u8("stats.worker.quorum.quorate", core_.quorate() ? 1 : 0);
     out.u32("stats.worker.quorum.members", static_cast<std::uint32_t>(core_.members().size()));

@@ -29,7 +29,7 @@ public:
     void on_time(Instant now) override { core_.on_time(now, *this); }
     // Requests of quorum clients are answered at any time, also while a synchronisation runs: a device has to poll then.
     bool synchronised() const override { return synchronised_; }
-    std::string status_json() override { return core_.status_json(); }
+    std::string status_json() override;
     void on_stopping() override { core_.on_leave(*this); }
     void values(metrics::ValueWriter& out) const override;
     std::uint32_t service_of(worker::ConnId conn) const override { return core_.service_of(conn); }

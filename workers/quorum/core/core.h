@@ -89,7 +89,7 @@ public:
     NodeId self() const { return settings_.self; }
     Provider provider() const { return settings_.provider; }
     std::uint32_t service_of(ConnId conn) const;   // Corosync's number of what a client uses
-    std::string status_json() const;    // bounded; for the status page: the decision, its reasons, and what would change it
+    std::string status_json(Instant now) const;    // bounded; for the status page: the decision, its reasons, and what would change it
     std::vector<std::string> troubles() const;   // for Health, beside the lack of quorum
     std::size_t differences() const { return comparison_.troubles().size() + (unsatisfied_file() != nullptr ? 1 : 0); }
     bool device_is_silent() const;

@@ -104,6 +104,13 @@ Words explain(const Votes& v) {
     return {sum, change + by_hand(v)};
 }
 
+void write_leases(JsonWriter& json, const wire::LeaseTable& table, Instant now) {
+    json.open("leases", '[');
+    for (const wire::LeaseTable::Entry& lease : std::span(table.entries).first(std::min(table.entries.size(), kNodesShown)))
+        json.open('{').field("node", lease.node).field("ends_in_ms", (std::max(lease.until, now) - now).ms()).close();
+    json.close();
+}
+
 }  // namespace
 
 bool Core::device_is_silent() const {
@@ -132,11 +139,12 @@ std::vector<std::string> Core::troubles() const {
     return out;
 }
 
-std::string Core::status_json() const {
+std::string Core::status_json(Instant now) const {
     JsonWriter json;
     json.open('{').field("provider", provider_name(settings_.provider)).field("synchronised", synchronised_).field("quorate", quorate());
     json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", settings_.self);
     json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
+    write_leases(json, leases_, now);
     const FileRule* const other_file = unsatisfied_file();
     json.field("overruled", other_file != nullptr).open("troubles", '[');
     for (const std::string& trouble : troubles()) json.value(trouble);

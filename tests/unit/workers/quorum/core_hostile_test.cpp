@@ -58,7 +58,7 @@ TEST(Hostile, NodesThatComeAndGoForeverAreForgotten) {
         n.core.on_activate(kVotequorumService, seq, n.notes);
         EXPECT_LE(n.core.votes().voters().size(), Votes::kVotersMax);
     }
-    EXPECT_LT(n.core.status_json().size(), 60000u);
+    EXPECT_LT(n.core.status_json({}).size(), 60000u);
 }
 
 TEST(Hostile, RequestsOfTheWrongSizeKindOrOrderEndTheConnection) {

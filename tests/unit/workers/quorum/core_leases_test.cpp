@@ -237,6 +237,16 @@ TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
     EXPECT_FALSE(c.quorate(2));
 }
 
+TEST(Leases, AreShownWithTheTimeThatIsLeft) {
+    Cluster c(3, votes_of(1, 3));
+    c.ring(first(3));
+    Node& node = c.node(1);
+    node.core.on_leases({1, false, {{1, kUntil}, {3, kUntil - seconds(3)}}, {{2, kUntil}}, {}}, node.notes);
+    const std::string shown = node.core.status_json(kUntil - seconds(2));
+    EXPECT_NE(shown.find(R"("leases":[{"node":1,"ends_in_ms":2000},{"node":3,"ends_in_ms":0}])"), std::string::npos)
+        << shown;
+}
+
 TEST(Leases, CarryTheProvidersWithoutVotesToo) {
     for (const Provider provider : {Provider::none, Provider::majority, Provider::all}) {
         Settings s = votes_of(1, 3);

@@ -292,7 +292,7 @@ TEST(Providers, MajorityAndAllCountTheNodeList) {
         ASSERT_EQ(n.track(7, 4), kOk);
         EXPECT_TRUE(ring({1, 2, 3}, 12));
         EXPECT_EQ(n.notes.events[7], (Lines{"nodelist 1.12 [1 2 3] joined [3] left []", "quorum 1 1.12 [1 2 3]"}));
-        EXPECT_EQ(n.core.status_json().find("\"provider\":\"majority\"") != std::string::npos, provider == Provider::majority);
+        EXPECT_EQ(n.core.status_json({}).find("\"provider\":\"majority\"") != std::string::npos, provider == Provider::majority);
     }
 }
 
@@ -318,11 +318,11 @@ TEST(Providers, AReloadDuringASynchronisationDecidesNothing) {
 TEST(Report, SaysWhyAndWhatWouldChangeIt) {
     Cluster c(3);
     c.ring({1, 2, 3});
-    EXPECT_NE(c.node(1).core.status_json().find("\"why\":\"3 votes of 3 present, 2 needed\",\"change\":\"the loss of 2 votes\""),
-              std::string::npos) << c.node(1).core.status_json();
+    EXPECT_NE(c.node(1).core.status_json({}).find("\"why\":\"3 votes of 3 present, 2 needed\",\"change\":\"the loss of 2 votes\""),
+              std::string::npos) << c.node(1).core.status_json({});
     c.ring({1});
-    EXPECT_NE(c.node(1).core.status_json().find("\"change\":\"1 more vote, that is node 2 or 3 back; if all nodes that are not here are off: corosync-quorumtool -e"), std::string::npos)
-        << c.node(1).core.status_json();
+    EXPECT_NE(c.node(1).core.status_json({}).find("\"change\":\"1 more vote, that is node 2 or 3 back; if all nodes that are not here are off: corosync-quorumtool -e"), std::string::npos)
+        << c.node(1).core.status_json({});
 }
 
 TEST(Save, ASuccessorDecidesAndTellsAsTheOneBeforeWouldHave) {
@@ -343,7 +343,7 @@ TEST(Save, ASuccessorDecidesAndTellsAsTheOneBeforeWouldHave) {
     Bytes again;
     heir.core.save(again);
     EXPECT_EQ(saved, again);
-    EXPECT_EQ(heir.core.status_json(), c.node(1).core.status_json());
+    EXPECT_EQ(heir.core.status_json({}), c.node(1).core.status_json({}));
     for (Core* core : {&c.node(1).core, &heir.core}) {
         Notebook notes;
         for (const std::uint32_t service : {kQuorumService, kVotequorumService}) {
@@ -371,7 +371,7 @@ TEST(Save, WhatIsCutOrChangedIsRefusedOrHarmless) {
         Bytes bad = saved;
         bad[at] ^= 0xff;
         Node heir(c.settings(1));
-        if (heir.core.restore(bad)) heir.core.status_json();
+        if (heir.core.restore(bad)) heir.core.status_json({});
     }
 }
 

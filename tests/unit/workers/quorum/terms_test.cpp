@@ -176,7 +176,7 @@ TEST(MissedChange, ANewerFileIsNamedWhileItIsInForceAndGoesWhenItIsWithdrawn) {
 TEST(WayOut, ThatIsNamedGivesQuorumWithADeviceThatIsGone) {
     Site site(file_of(2, {{"quorum.device.model", "net"}}), 2);
     site.ring({1});
-    EXPECT_NE(site.node(1).core.status_json().find("corosync-quorumtool -v 2 here"), std::string::npos);
+    EXPECT_NE(site.node(1).core.status_json({}).find("corosync-quorumtool -v 2 here"), std::string::npos);
     ASSERT_EQ(site.node(1).open(8, client::Interface::votequorum), kOk);
     ASSERT_EQ(site.node(1).ask(8, Request::set_votes, record(std::array{1U, 2U})), kOk);
     site.deliver({1});
@@ -336,7 +336,7 @@ TEST(MissedChange, AfterAllHaveMetNoTwoPartsAreQuorate) {
         site.reload(all, file_of(4, {{"totem.config_version", "3"}}));
         for (const NodeId id : all)
             ASSERT_TRUE(site.quorate(id) && site.troubles(id).empty())
-                << "seed " << seed << " node " << id << site.node(id).core.status_json();
+                << "seed " << seed << " node " << id << site.node(id).core.status_json({});
     }
 }
 
