@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""Runs tests side by side and prints a line for each: run.py [--source DIR] [--jobs N] [--only NAMES] TEST... or --list FILE
+"""Runs tests side by side and prints a line for each: run.py [--source DIR] [--jobs N] [--only NAMES] [--repeat] TEST... or --list FILE
 
 Most tests wait for clusters, so more of them run at once than there are processors. A script may say in a comment how it is run:
     # Runs first: WHY     it takes long, so the others run beside it
     # Runs alone: WHY     nothing else runs meanwhile
 What a test prints goes to TEST.log, its result to TEST.trs. Exit status 77 means skipped.
 
-A test is late if it prints `late - `, no `not ok - `, and ends with status 75. It is then repeated once, alone, with the same
-MOTET_TEST_SEED. Any other failure is final, as is a process that a test leaves behind (leftovers.py).
+A failure is final, as is a process that a test leaves behind (leftovers.py). The one exception needs --repeat, with which the runner
+measures when the machine stalls. A test is then late if it prints `late - `, no `not ok - `, and ends with status 75, and a stall was
+measured while it ran. It is repeated once, alone, with the same MOTET_TEST_SEED.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "integration"))
+from harness import stalls
 from harness.build import SKIPPED
 from harness.processes import signal_all, tree
 from harness.verdict import LATE
@@ -50,7 +52,7 @@ class Test:
         self.first = re.search(r"^# Runs first: \S", head, re.M) is not None
         self.process: multiprocessing.process.BaseProcess | None = None
         self.started = 0.0
-        self.seconds = 0.0
+        self.seconds = self.processor_seconds = 0.0
         self.result = ""
         self.repeated = False  # because it was late
 
@@ -74,7 +76,9 @@ class Test:
         """Looks whether it has ended, and stops it when it takes too long."""
         assert self.process is not None
         self.seconds = time.monotonic() - self.started
-        status = self.process.exitcode
+        before = os.times()
+        status = self.process.exitcode  # collects the process, and with it the processor time of all below it
+        self.processor_seconds = sum(os.times()[2:4]) - sum(before[2:4])
         if status is None and self.seconds > self.limit:
             self.stop()
             with open(self.output(".log"), "a") as log:
@@ -92,7 +96,8 @@ class Test:
         if WRONG_LINE.search(log):
             return "FAIL"
         if LATE_LINE.search(log):
-            return "LATE" if status == LATE and not self.repeated else "FAIL"
+            excused = status == LATE and not self.repeated and stalls.measured(self.started, self.started + self.seconds)
+            return "LATE" if excused else "FAIL"
         return {0: "PASS", SKIPPED: "SKIP"}.get(status, "FAIL")
 
     def faults(self) -> list[str]:
@@ -188,7 +193,8 @@ def run(tests: list[Test], jobs: int) -> None:
                     waiting.append(test)
                     continue
                 done += 1
-                print(f"{test.result}  {test.name:<{width}} {test.seconds:6.1f} s  ({done}/{len(tests)})", flush=True)
+                times = f"{test.seconds:6.1f} s, processor {test.processor_seconds:5.1f} s"
+                print(f"{test.result}  {test.name:<{width}} {times}  ({done}/{len(tests)})", flush=True)
     finally:
         for test in running:
             test.stop()
@@ -199,6 +205,7 @@ def main() -> int:
     parser.add_argument("--source", type=pathlib.Path, default=pathlib.Path("."), help="the source tree")
     parser.add_argument("--jobs", type=int, default=0, help="tests at once; by default two for each processor")
     parser.add_argument("--only", default="", help="names of tests, with blanks between them")
+    parser.add_argument("--repeat", action="store_true", help="repeat a test that was late while the machine stalled")
     parser.add_argument("--needs", metavar="PROGRAMS", help="print what has to be built for the tests, and run none")
     parser.add_argument("--list", type=pathlib.Path, metavar="FILE", help="tests with a name and a command on each line")
     parser.add_argument("tests", nargs="*")
@@ -208,13 +215,17 @@ def main() -> int:
     if options.needs is not None:
         print(" ".join(needs(names, options.source, options.needs.split())))
         return 0
-    for stale in pathlib.Path("tests").glob("**/*.trs"):
-        stale.unlink()
     tests = [long.get(name) or Test(name, options.source) for name in names]
+    for test in tests:
+        test.output(".trs").unlink(missing_ok=True)
+    os.environ.pop(stalls.VARIABLE, None)
     seed = os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
     os.environ["srcdir"] = str(options.source.resolve())  # as automake's own runner does, for tests that read files of the source tree
     begun = time.monotonic()
-    run(tests, options.jobs or 2 * (os.cpu_count() or 1))
+    with stalls.measuring() if options.repeat else contextlib.nullcontext():
+        run(tests, options.jobs or 2 * len(os.sched_getaffinity(0)))
+        if found := stalls.measured(begun, time.monotonic()):
+            print(f"stalls of the machine: {len(found)}, the longest {max(found)} s")
     failed = [t for t in tests if t.result == "FAIL"]
     skipped = sum(t.result == "SKIP" for t in tests)
     seconds = time.monotonic() - begun

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""tests/run.py and tests/summary.py on scripts that fail on purpose: wrong is never repeated, late once, and CI knows its skips."""
+"""tests/run.py and tests/summary.py on scripts that fail on purpose: only a stall that the runner has measured leads to a
+repeat, and CI knows its skips."""
 
 from __future__ import annotations
 
+import concurrent.futures
 import os
 import pathlib
 import subprocess
@@ -17,38 +19,52 @@ from harness import Checks, alive
 from harness.traffic import DELIVERED, JOIN, JOINED, LEFT, NODEDOWN, PROCDOWN, missed
 
 # Every script notes its seed, so it knows whether this is its first run. Record is what real fixtures have, here without a node.
-# The harness gets a clock that only sleeping moves, and on which a long wait runs over New Year.
+# The harness is shown only the stalls that stall() makes up, so a real one changes nothing here. Its calendar is at New Year.
 PROLOGUE = """
-import os, struct, subprocess, sys, threading, time
-from harness import verdict
-from harness.cluster import Record
+import os, signal, struct, subprocess, sys, threading, time
+from harness import processes, stalls, verdict
+from harness.cluster import Record, freeze
 first = not os.path.exists("seeds")
 with open("seeds", "a") as file:
     print(verdict.seed(), file=file)
+class Clock:
+    ahead, localtime, sleep = 0, time.localtime, time.sleep
+    offset = time.mktime((2030, 12, 31, 23, 59, 58, 0, 0, -1)) - time.monotonic()
+    monotonic = classmethod(lambda cls: time.monotonic() + cls.ahead)
+    time = classmethod(lambda cls: cls.monotonic() + cls.offset)
+verdict.time = sys.modules["harness.cluster"].time = Clock
+real, os.environ[stalls.VARIABLE] = os.environ.get(stalls.VARIABLE, ""), "stalls"
+open("stalls", "w").close()
 checks, log = verdict.Checks(), []
 record = Record([lambda: "\\n".join(log)])
 def delivered(*numbers):
     with open("deliveries", "wb") as file:
         file.write(b"".join(struct.pack("4I", 1, 1, 100, n) for n in numbers))
     record.client("ordercheck", ("--log", "deliveries"))
-def wait():
-    verdict.wait_for("something", lambda: not first, 0)
-class Clock:
-    now, localtime = time.mktime((2030, 12, 31, 23, 59, 45, 0, 0, -1)), time.localtime
-    time = monotonic = classmethod(lambda cls: cls.now)
-    @classmethod
-    def sleep(cls, seconds):
-        cls.now += seconds
-verdict.time = Clock
-verdict.watch()
-def stall(line="warning motet-membership: this process was not scheduled for 900 ms, of the 1000 ms that a token may take", then=str):
-    Clock.sleep(1)
+def stall():
+    Clock.ahead += 2
+    for path, now in (("stalls", Clock.monotonic()), (real, time.monotonic())):
+        with open(path or os.devnull, "a") as file:
+            print(now - 1, now, file=file)
+    Clock.ahead += 1
+def noticed(line="warning motet-membership: this process was not scheduled for 900 ms, of the 1000 ms that a token may take", then=str):
+    Clock.ahead += 1
     then()
-    log.append(time.strftime("%b %e %H:%M:%S.000 ", time.localtime(Clock.now)) + line)
-    Clock.sleep(1)
-def long_wait(seconds=30, meanwhile=lambda: None):
-    steps = [meanwhile]
-    verdict.wait_for("something", lambda: steps and steps.pop()() or not first, seconds)
+    now = Clock.time()
+    log.append(time.strftime("%b %e %H:%M:%S", time.localtime(now)) + f".{int(now % 1 * 1000):03} {line}")
+    Clock.ahead += 2
+def wait(meanwhile=str):
+    began = Clock.monotonic()
+    meanwhile()
+    if first:
+        raise verdict.Late("waited for something", Clock.monotonic() - began)
+def stop_the_meter():
+    os.environ[stalls.VARIABLE], verdict.time = real, time
+    meter = processes.children(processes.parent_of(os.getppid()))[0]
+    os.kill(meter, signal.SIGSTOP)
+    time.sleep(1)
+    os.kill(meter, signal.SIGCONT)
+    verdict.wait_for("the meter", lambda: stalls.measured(0, time.monotonic()), 30)
 def in_thread(action):
     thread = threading.Thread(target=action)
     thread.start()
@@ -59,13 +75,15 @@ try:
 """
 EPILOGUE = """
 finally:
-    verdict.before_teardown(sys.exc_info()[1])
+    record.close(sys.exc_info()[1])
 checks.end()
 """
-STALL = "stall(); "
+STALL = "stall(); noticed(); "
 OF_COROSYNC = "warning [MAIN  ] Corosync main process was not scheduled (@1924991986000) for 900.1234 ms (threshold is 800.0000 ms)."
-ENDED = "log.append('motet-cpg (pid 7) ended after 5 ms: killed by signal {} (...)'); "
-HUNG = "log.append('motet-cpg has been silent for 2000 ms. It is replaced'); "
+ENDED = "first and log.append('motet-cpg (pid 7) ended after 5 ms: killed by signal {} (...)'); "
+HUNG = "first and log.append('motet-cpg has been silent for 2000 ms. It is replaced'); " + ENDED.format(6)
+LOST = "checks.steady('the ring is the same', not first)"
+PROGRAM_HUNG = "\nif first: raise subprocess.TimeoutExpired('program', 30)"
 
 # Each of these would pass in a second run.
 WRONG = {
@@ -75,42 +93,46 @@ WRONG = {
     "an exception": "assert not first",
     "an exception in a thread": "in_thread(lambda: first and 1 / 0)",
     "an exit in a thread": "in_thread(lambda: first and sys.exit('a program is missing'))",
-    "a long wait in a thread": "in_thread(long_wait)",
-    "a wait in vain in a thread after a loss": "delivered(0, 2); in_thread(wait)",
     "a crash": "first and os.kill(os.getpid(), 9)",
-    "the status of lateness without its line": "first and sys.exit(verdict.LATE)",
-    "a failed check before a wait": "checks.that('nothing is lost', not first); wait()",
-    "an exception after a late check": "checks.in_time('quick', not first); assert not first",
+    "the status of lateness without its line": "stall(); first and sys.exit(verdict.LATE)",
+    "a wait that ran out": "verdict.wait_for('something', lambda: not first, 0)",
+    "a wait that ran out in a thread": "in_thread(wait)",
+    "a wait that is used as a check": "checks.that('it comes', verdict.wait_for('it', lambda: not first, 0))",
+    "a wait after a stall": "stall(); wait()",
+    "a wait before a stall": "try: wait()\nfinally: stall()",
+    "a wait with a stall that only a node has logged": "wait(noticed)",
+    "a wait outside of any fixture": "record.close = str; wait()",
+    "a program that took too long": "first and subprocess.run(['sleep', '10'], timeout=0.01)",
+    "a program that hung after a stall": "stall(); Clock.ahead += 30" + PROGRAM_HUNG,
+    "a check of time": "checks.in_time('quick', not first)",
+    "a check of time after an earlier stall": "stall(); checks.watch(); checks.in_time('quick', not first)",
+    "a process of a node that crashed and was replaced": ENDED.format(11),
+    "a process of a node that hung and was replaced": HUNG,
+    "a failed check before a stall": "checks.that('nothing is lost', not first); wait(stall)",
     "a failed check while the machine stood still": STALL + "checks.that('nothing is lost', not first)",
-    "a lost member on a machine that ran": "checks.steady('the ring is the same', not first)",
-    "a lost member after an earlier stall": STALL + "checks.watch(); checks.steady('the ring is the same', not first)",
-    "a lost member after a stall under an earlier fixture": STALL + "Record([]); checks.steady('the ring is the same', not first)",
-    "a lost member and a pause that the test made": "stall(then=verdict.resuming); checks.steady('the ring is the same', not first)",
-    "a long wait that ran out": "long_wait()",
-    "a long wait after a stall": STALL + "long_wait()",
-    "a long wait before a stall": "try: long_wait()\nfinally: stall()",
-    "a long wait outside of any fixture": "verdict.before_teardown = lambda error: None; long_wait()",
-    "a program that hung": "Clock.sleep(30)\nif first: raise subprocess.TimeoutExpired('program', 30)",
-    "a program that hung after a stall": STALL + "Clock.sleep(30)\nif first: raise subprocess.TimeoutExpired('program', 30)",
-    "a wait in vain after a process crashed": ENDED.format(11) + "wait()",
-    "a wait in vain after a process aborted": ENDED.format(6) + "wait()",
-    "a wait in vain after a broken order": "delivered(1, 0); wait()",
-    "a wait in vain after a loss": "delivered(0, 2); wait()",
-    "a lost member and a crash while the machine stood still": STALL + ENDED.format(11) + "checks.steady('the same ring', not first)",
+    "an exception after a late check": "stall(); checks.in_time('quick', not first); assert not first",
+    "a lost member on a machine that ran": LOST,
+    "a lost member and a stall that only a node has logged": "noticed(); " + LOST,
+    "a lost member and a stall that no node has noticed": "stall(); " + LOST,
+    "a lost member after an earlier stall": STALL + "checks.watch(); " + LOST,
+    "a lost member after a stall under an earlier fixture": STALL + "Record([]); " + LOST,
+    "a lost member and a pause that the test made": "stall(); noticed(then=verdict.resuming); " + LOST,
+    "a lost member and a crash while the machine stood still": STALL + ENDED.format(11) + LOST,
+    "a stall and a process that crashed": ENDED.format(11) + "wait(stall)",
+    "a stall and a process that aborted": ENDED.format(6) + "wait(stall)",
+    "a stall and a broken order": "delivered(1, 0); wait(stall)",
+    "a stall and a loss": "delivered(0, 2); wait(stall)",
+    "a stall in a thread and a loss": "delivered(0, 2); in_thread(lambda: wait(stall))",
 }
 LATE = {
-    "a wait that ran out": "delivered(0, 1); wait()",
-    "a wait that ran out in a thread": "in_thread(wait)",
-    "a long wait in a thread with a stall in it": "in_thread(lambda: long_wait(30, stall))",
-    "a wait of just under 30 s": "long_wait(29)",
-    "a long wait with a stall in it": "long_wait(30, stall)",
-    "a long wait with a stall of Corosync in it": f"long_wait(30, lambda: stall('{OF_COROSYNC}'))",
-    "a program that hung during a stall": STALL + "Clock.sleep(20)\nif first: raise subprocess.TimeoutExpired('program', 30)",
-    "a wait that is used as a check": "checks.that('it comes', verdict.wait_for('it', lambda: not first, 0))",
-    "a program that took too long": "first and subprocess.run(['sleep', '10'], timeout=0.01)",
-    "a check of time": "checks.in_time('quick', not first)",
-    "a lost member while the machine stood still": STALL + "checks.steady('the ring is the same', not first)",
-    "a wait in vain after a kill and a hang": ENDED.format(9) + HUNG + ENDED.format(6) + "wait()",
+    "a wait with a stall in it": "delivered(0, 1); wait(stall)",
+    "a check of time after a stall that the runner has really measured": "stop_the_meter(); checks.in_time('quick', not first)",
+    "a wait in a thread with a stall in it": "in_thread(lambda: wait(stall))",
+    "a program that hung during a stall": "stall(); Clock.ahead += 20" + PROGRAM_HUNG,
+    "a check of time after a stall": "stall(); checks.in_time('quick', not first)",
+    "a lost member while the machine stood still": STALL + LOST,
+    "a lost member while Corosync stood still": f"stall(); noticed('{OF_COROSYNC}'); " + LOST,
+    "a process that was replaced during a stall": "stall(); " + ENDED.format(9) + HUNG,
 }
 
 
@@ -125,7 +147,7 @@ class Run:
     orphans: list[int]  # the pids of those that it made
 
 
-def run(body: str, skips: str = "") -> Run:
+def run(body: str, skips: str = "", options: tuple[str, ...] = ("--repeat",)) -> Run:
     with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
         place = pathlib.Path(directory)
         (place / "tests").mkdir()
@@ -143,7 +165,7 @@ def run(body: str, skips: str = "") -> Run:
             command = [sys.executable, str(TESTS / program), *words]
             return subprocess.run(command, cwd=place, env=env, capture_output=True, text=True, timeout=60, check=False)
 
-        runner, summary = call("run.py", "--jobs", "2", *scripts), call("summary.py", "--skips", "skips")
+        runner, summary = call("run.py", "--jobs", "2", *options, *scripts), call("summary.py", "--skips", "skips")
         alone = (place / "seeds").stat().st_mtime_ns >= (place / "ended").stat().st_mtime_ns
         orphans = (place / "orphans").read_text().split() if (place / "orphans").exists() else []
         return Run(runner, summary, (place / "seeds").read_text().split(), alone, list(map(int, orphans)))
@@ -177,15 +199,24 @@ def missed_messages(checks: Checks) -> None:
 
 def main() -> None:
     checks = Checks()
-    for name, body in WRONG.items():
-        done = run(body)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        wrong, late = (dict(zip(cases, pool.map(run, cases.values()))) for cases in (WRONG, LATE))
+    for name, done in wrong.items():
         checks.that(f"{name} fails the run and is not repeated", told(done, 1, 0) and len(done.seeds) == 1, done)
-    for name, body in LATE.items():
-        done = run(body)
+    for name, done in late.items():
         repeated = done.seeds == done.seeds[:1] * 2 and done.alone
         checks.that(f"{name} is repeated alone with its seed, and counted", told(done, 0, 1) and repeated, done)
-    done = run("verdict.wait_for('what never comes', lambda: False, 0)")
+    done = run("stall(); checks.in_time('quick', False)")
     checks.that("late twice fails the run", told(done, 1, 1) and len(done.seeds) == 2, done)
+    done = run("wait(stall)", options=())
+    checks.that("nothing is repeated without --repeat", told(done, 1, 0) and len(done.seeds) == 1, done)
+    done = run("real = ''; wait(stall)")
+    checks.that("nor on a test's word alone", told(done, 1, 0) or "\nstalls of the machine: " in done.runner.stdout, done)
+    frozen = "os.symlink('/bin/sleep', 'motet-cpg'); cpg = subprocess.Popen(['./motet-cpg', '9']); freeze(cpg.pid); cpg.kill(); "
+    done = run(frozen + HUNG)
+    checks.that("a hang that the test has caused is no failure", told(done, 0, 0), done)
+    done = run(frozen + HUNG + HUNG)
+    checks.that("a second one is", told(done, 1, 0), done)
 
     done = run("orphan(120)")
     named = f"leaves no process behind: sleep 120 (pid {done.orphans[0]})" in done.runner.stdout
@@ -193,7 +224,7 @@ def main() -> None:
     checks.that("and is ended", not alive(done.orphans[0]), done)
     done = run("orphan(0.3)")
     checks.that("one that is about to end does not", told(done, 0, 0), done)
-    done = run("first and orphan(120); wait()")
+    done = run("first and orphan(120); wait(stall)")
     checks.that("one of a late test is ended, and the test repeated", told(done, 0, 1) and not alive(done.orphans[0]), done)
 
     skip = "print('skip - promtool: not installed')"

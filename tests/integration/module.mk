@@ -128,6 +128,7 @@ EXTRA_DIST += \
 	tests/integration/harness/sbd.py \
 	tests/integration/harness/schema.py \
 	tests/integration/harness/site.py \
+	tests/integration/harness/stalls.py \
 	tests/integration/harness/traffic.py \
 	tests/integration/harness/verdict.py \
 	tests/integration/harness/witness.py

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Runs first: it has many steps.
 """A cluster through its life, with one command of motetctl for each task."""
 
 from __future__ import annotations

@@ -121,9 +121,10 @@ int main(int argc, char **argv)
 
 	uint32_t number = 0;
 	int drained = 0;
-	double due = now_s(), end = due + seconds;
+	double due = now_s(), end = due + seconds, flushed = 0;
 	while (!stopping || quiet) {
 		double now = now_s();
+		if (now - flushed > 0.05) fflush(log_file), flushed = now;   /* tests follow the log */
 		if (stopping && linger > 0) linger = 0, end = now;
 		if (now >= end + linger + (back < number ? 30 : 0)) break;
 		if (quiet && end > now) end = now;

@@ -6,10 +6,9 @@ migration.py [CRYPTO]: aes256/sha256 by default, or none. Only the first node go
 """
 import os
 import sys
-import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, load, need_corosync, need_namespaces
+from harness import Checks, Cluster, load, need_corosync, need_namespaces, wait_flowing
 from harness.traffic import LEFT, PROCDOWN, check_complete, check_order, view_events
 
 
@@ -26,13 +25,13 @@ def migrate(checks, crypto):
             lost = {n: cluster.log(n).count(NOT_PRIMARY) for n in stay}
             checks.watch()
             running = load(cluster, f"turn{turn}", 120, on=(1, 2, 3))
-            time.sleep(0.5)
+            wait_flowing(running)
             cluster.sh("stop", node)
             checks.that(f"{name}: the others go on", cluster.wait_members(2, stay), cluster.log_tails())
             cluster.node(node).become(kind)
             cluster.sh("start", node)
             checks.that(f"{name}: one ring again", cluster.wait_members(3, (1, 2, 3), 30), cluster.log_tails())
-            time.sleep(0.5)
+            wait_flowing([m for m in running if m.number in stay])
             done = [m.finish(stop=True) for m in running]
             stayed = [m for m in done if m.number in stay]
             check_order(checks, name, done)

@@ -10,7 +10,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, load, need_corosync, need_namespaces
+from harness import Checks, Cluster, load, need_corosync, need_namespaces, wait_flowing
 from harness.traffic import JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, check_complete, check_order, view_events
 
 SHORT = (("mcc", "aes256/sha256", 0, ("kill-m", "split-c")),)
@@ -53,9 +53,9 @@ def run(checks, kinds, carrier, seconds, steps):
             name = f"{ring}, {what} node {victim} ({kind})"
             checks.watch()
             running = load(cluster, f"g{turn}", 120, on=range(1, len(kinds) + 1))
-            time.sleep(1)
+            wait_flowing(running)
             step(checks, cluster, name, what, victim)
-            time.sleep(1)
+            wait_flowing([m for m in running if m.number != victim or what != "kill"])
             done = [m.finish(stop=True) for m in running]
             struck = done[victim - 1]
             stayed = [m for m in done if m is not struck]

@@ -3,8 +3,8 @@
 
 mixed_ring.py KINDS [SECONDS [TRANSPORT [CRYPTO]]]: e.g. mcc, Motet as representative; ccm, as ordinary member; knet, aes256/sha256.
 """
+import os
 import sys
-import time
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, need_corosync, need_namespaces, wait_for
@@ -17,6 +17,9 @@ def load(cluster, checks, name, seconds, rate, during=None):
     running = {n: cluster.node(n).client("ordercheck", "--log", paths[n], "--seconds", seconds, "--rate", rate,
                                  "--group", name, "--big-every", 97, "--linger", 4) for n in paths}
     if during:      # it ends the sending, however long it took
+        def senders(path):
+            return {r[1] for r in read_log(path) if r[0] == DELIVERED} if os.path.exists(path) else set()
+        wait_for("messages between all members", lambda: all(senders(path) == set(paths) for path in paths.values()), 30)
         during(running)
         for p in running.values():
             stop_sending(p)
@@ -76,7 +79,6 @@ def main():
         for name, victim, how in (("motet-leaves", motet, "stop"), ("corosync-leaves", corosync, "stop"),
                                   ("motet-killed", motet, "kill9"), ("corosync-killed", corosync, "kill9")):
             def strike(running, v=victim, command=how):
-                time.sleep(1)
                 cluster.sh(command, v)
                 wait_for(f"ring without node {v}", lambda: all(cluster.node(i).members() == n - 1 for i in range(1, n + 1) if i != v), 20)
                 cluster.sh("start", v)

@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, has_corosync, load, need_knet, need_namespaces, skip
+from harness import Checks, Cluster, Member, has_corosync, load, need_knet, need_namespaces, skip, wait_flowing
 from harness.cases import side_by_side
 from harness.traffic import check_complete, check_order, stop_sending
 from harness.witness import Witness, longest_overlap, overlaps, story, upsets, wait_not_quorate, wait_together
@@ -47,7 +47,7 @@ class Upgrade:
     def under_load(self, group: str) -> list[Member]:
         wait_together(self.witnesses, 60)
         members: list[Member] = load(self.cluster, group, 300, RATE, linger=0.5)
-        time.sleep(1)
+        wait_flowing(members)
         return members
 
     def cut(self, node: int) -> float:
@@ -81,7 +81,7 @@ class Upgrade:
         self.cluster.sh("start", node)
         self.witnesses[node - 1] = Witness(self.cluster, node)
         wait_together(self.witnesses, 60)
-        time.sleep(0.5)
+        wait_flowing([m for m in members if m.number != node])
         finish(members)
         found = upsets(self.but(node), begin)
         self.checks.steady(f"{name}: the others keep quorum and each other", not found, (found, self.cluster.log_tails(20)))

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, binary, verdict, wait_for
+from harness import Checks, Cluster, binary, freeze, verdict, wait_for
 from harness.loopback import config_text
 
 
@@ -161,6 +161,15 @@ def reloading(checks, ring):
     tool(nodes[0], "corosync-cfgtool", "-R")
 
 
+def wait_reached(nodes, address):
+    """Until the others have their link to node 3 at this address, and the token has come round since."""
+    def link(node):
+        return node.links().get((3, 0), {})
+    for node in nodes[:2] + nodes[3:]:
+        wait_for(f"a link to {address}", lambda: link(node).get("address") == address and link(node).get("connected"), 30, lambda: link(node))
+    nodes[2].wait_standing()
+
+
 def nodes_and_addresses(checks, ring):
     nodes = ring.nodes
     ring.rewrite([1, 2, 3, 4])
@@ -173,11 +182,11 @@ def nodes_and_addresses(checks, ring):
     ring.rewrite([1, 2, 3, 4], addresses={1: "127.0.0.1", 2: "127.0.0.2", 3: "127.0.0.33", 4: "127.0.0.4"})
     p = tool(nodes[0], "corosync-cfgtool", "-R")
     moved = wait_for("node 3 at its new address", lambda: tool(nodes[0], "corosync-cfgtool", "-a", "3").stdout == "127.0.0.33\n", 10)
-    time.sleep(2)
+    wait_reached(nodes, "127.0.0.33")
     checks.that("the address of a node changes while the ring runs", p.returncode == 0 and moved and all(n.wait_members(4, 20) for n in nodes), (p, nodes[2].log()[-800:]))
     ring.rewrite([1, 2, 3, 4])
     p = tool(nodes[1], "corosync-cfgtool", "-R")
-    time.sleep(1)
+    wait_reached(nodes, "127.0.0.3")
     checks.that("and back", p.returncode == 0 and all(n.wait_members(4, 20) for n in nodes), p)
     checks.that("a stopped node can be taken out", nodes[3].stop() == 0 and nodes[0].wait_members(3, 20))
     ring.rewrite([1, 2, 3])
@@ -192,7 +201,7 @@ def stopped(checks, ring):
     for victim in ("motet", "motet-membership", "motet-cpg", "motet-confdb"):
         asked = []
         checks.watch()
-        os.kill(pids[victim], signal.SIGSTOP)
+        freeze(pids[victim])
         time.sleep(1.0)
         try:
             began = time.monotonic()

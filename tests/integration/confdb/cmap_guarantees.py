@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, binary, verdict, wait_for
+from harness import Checks, Cluster, binary, freeze, verdict, wait_for
 
 KILLS = int(os.environ.get("KILLS", "5"))
 
@@ -71,7 +71,7 @@ def access(checks, node):
 
 def statistics(checks, node):
     pids = node.pids()
-    os.kill(pids["motet-membership"], signal.SIGSTOP)
+    freeze(pids["motet-membership"])
     try:
         value = get(node, "stats.srp.mcast_tx", "-m", "stats")
         members = get(node, "runtime.members.1.status")
@@ -89,7 +89,7 @@ def statistics(checks, node):
 def bounded(checks, node):
     for name, words in (("motet-confdb", "motet-confdb"), ("motet", "motet itself does not answer")):
         pid = node.pids()[name]
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             started = time.monotonic()
             p = node.client("corosync-cmapctl", "-g", "totem.version")

@@ -8,10 +8,10 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, verdict, wait_for
+from harness import Checks, Cluster, freeze, verdict, wait_for
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
-LOG_S = verdict.LONG_WAIT  # a line goes through the supervisor and its writer, so a client may have its answer first
+LOG_S = 30  # a line goes through the supervisor and its writer, so a client may have its answer first
 
 
 def tool(node, *args):
@@ -114,13 +114,13 @@ def reload(checks, node):
 def late(checks, node):
     """Not a live key, but the way such keys are made: a process that stood still says so in stats.schedmiss."""
     pid, stopped = node.pids()["motet-membership"], time.time() - 0.1
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     time.sleep(1.5)
     os.kill(pid, signal.SIGCONT)
     node.wait_members(1, 20)
     checks.that("a pause of membership is in stats.schedmiss", wait_for("it", lambda: float(get(node, "stats.schedmiss.0.delay", "-m", "stats") or 0) >= 800, 5) and
                 abs(int(get(node, "stats.schedmiss.0.timestamp", "-m", "stats")) / 1000 - time.time()) < 60, tool(node, "-m", "stats", "stats.schedmiss").stdout)
-    checks.that("and in the log", wait_for("a line that the harness takes for a stall", lambda: verdict.stalls(stopped, time.time()), LOG_S), node.log()[-500:])
+    checks.that("and in the log", wait_for("a line that the harness takes for a stall", lambda: verdict.logged_stalls(time.time() - stopped), LOG_S), node.log()[-500:])
 
 
 def main():

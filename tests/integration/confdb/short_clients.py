@@ -5,10 +5,10 @@ import subprocess
 import sys
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, wait_for
+from harness import UNHURRIED, Checks, Cluster, wait_for
 
 checks = Checks()
-with Cluster(1) as cluster, open(cluster.file("told"), "w") as told:
+with Cluster(1, **UNHURRIED) as cluster, open(cluster.file("told"), "w") as told:
     node = cluster.node(1)
     node.client("corosync-cmapctl", "-m", "stats", "-T", "stats.ipcs.", stdin=subprocess.PIPE, stdout=told)
 
@@ -16,10 +16,10 @@ with Cluster(1) as cluster, open(cluster.file("told"), "w") as told:
         with open(told.name) as file:
             return [line.split(">")[0] for line in file if "procname" in line and (pid is None or f".{pid}." in line)]
 
-    wait_for("the tracker to hear of any client", lambda: node.members() and heard(), 20)
+    wait_for("the tracker to hear of any client", lambda: node.members() and heard(), 30)
     short = node.client("corosync-cmapctl", "-g", "totem.token")
-    short.wait(timeout=20)
-    wait_for("its end to be told", lambda: "delete" in heard(short.pid), 20)
+    short.wait(timeout=30)
+    wait_for("its end to be told", lambda: "delete" in heard(short.pid), 30)
     checks.that("it comes once and goes once", heard(short.pid) == ["create", "delete"], heard(short.pid))
     shown = node.run("corosync-cmapctl", "-m", "stats", "stats.ipcs.").stdout
     checks.that("and is not among the clients afterwards", "procname" in shown and f".{short.pid}." not in shown, shown)

@@ -6,10 +6,10 @@ module's client program only for the tests that use it.
 
 from . import verdict
 from .build import BUILD, CLIENTS, LIBRARIES, TOP, binary, has_corosync, has_knet, need_corosync, need_knet, need_namespaces, skip
-from .cluster import Cluster
+from .cluster import UNHURRIED, Cluster, freeze
 from .node import Node
 from .processes import alive, fd_count, rss_kib, tree
-from .traffic import Member, check_traffic, load
+from .traffic import Member, check_traffic, load, wait_flowing
 from .verdict import Checks, Late, wait_for
 
 __all__ = [
@@ -17,6 +17,7 @@ __all__ = [
     "CLIENTS",
     "LIBRARIES",
     "TOP",
+    "UNHURRIED",
     "Checks",
     "Cluster",
     "Late",
@@ -26,6 +27,7 @@ __all__ = [
     "binary",
     "check_traffic",
     "fd_count",
+    "freeze",
     "has_corosync",
     "has_knet",
     "load",
@@ -36,5 +38,6 @@ __all__ = [
     "skip",
     "tree",
     "verdict",
+    "wait_flowing",
     "wait_for",
 ]

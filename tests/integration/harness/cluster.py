@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import collections
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
@@ -15,15 +18,28 @@ from . import verdict
 from .build import need_corosync, need_knet, need_namespaces
 from .loopback import Loopback
 from .namespaces import Namespaces
-from .node import Node
+from .node import LONG_NAMES, Node
+from .processes import name_of, signal_all
 from .traffic import DELIVERED, holes, order_faults, read_log
+
+HUNG = re.compile(r"(motet-\w+) has (?:not moved|been silent) for .*")
+# Options of a Cluster on loopback for the tests of make check: no busy machine makes a time-out of a node run out.
+UNHURRIED: dict[str, Any] = {"token": 10000, "options": ("--hang-ms", "600000")}
+
+_frozen: list[str] = []  # the name of each process that the test has frozen
+
+
+def freeze(*pids: int) -> None:
+    """SIGSTOP to processes of a node. If the supervisor replaces one of them as hung, that is no failure."""
+    _frozen.extend(LONG_NAMES.get(name, name) for name in map(name_of, pids))
+    signal_all(pids, signal.SIGSTOP)
 
 
 def crashes(log: str) -> list[str]:
     """The lines of a node's log in which one of Motet's processes ends by itself. Tests send KILL; the supervisor aborts what hangs."""
     found, hung = [], set()
     for line in log.splitlines():
-        if said := re.search(r"(motet-\w+) has (not moved|been silent) for ", line):
+        if said := HUNG.search(line):
             hung.add(said[1])
         elif ended := re.search(r"(motet-(?:membership|cpg|confdb|quorum|sam|metrics)) \(pid \d+\) ended after \d+ ms: (.*)", line):
             ordered = ("exit code 0", "killed by signal 9 ") + (("killed by signal 6 ",) if ended[1] in hung else ())
@@ -34,13 +50,24 @@ def crashes(log: str) -> list[str]:
 
 
 class Record:
-    """What the nodes of a cluster and its ordercheck clients have written down. A late test is judged by it."""
+    """What the nodes of a cluster and its ordercheck clients have written down.
+
+    A node replaces a process that crashes or hangs, and its clients may not notice. So every test is judged by that too, but for
+    what it has frozen, and unless it sets `crashes_expected`."""
 
     def __init__(self, logs: list[Callable[[], str]]) -> None:
         self.logs, self.crashes_expected = logs, False
+        self.began, self.frozen_before = time.monotonic(), len(_frozen)
         self.deliveries: list[str] = []
         verdict.at_setup(logs)
-        verdict.invariants += [("no process crashes", self.crashes), ("all deliver in one order and miss nothing", self.delivery_faults)]
+        verdict.invariants.append(("all deliver in one order and miss nothing", self.delivery_faults))
+
+    def close(self, error: BaseException | None) -> None:
+        if crashed := self.crashes():
+            verdict.wrong("no process crashes", crashed[:5])
+        if hung := self.hangs():
+            verdict.too_slow("no process hangs", hung[:5], self.began)
+        verdict.before_teardown(error)
 
     def client(self, program: str, args: Sequence[object]) -> None:
         if os.path.basename(program) == "ordercheck":
@@ -48,6 +75,11 @@ class Record:
 
     def crashes(self) -> list[str]:
         return [] if self.crashes_expected else [line for log in self.logs for line in crashes(log())]
+
+    def hangs(self) -> list[str]:
+        lines = [line for log in self.logs for line in HUNG.finditer(log())]
+        too_many = collections.Counter(line[1] for line in lines) - collections.Counter(_frozen[self.frozen_before :])
+        return [line[0] for line in lines if line[1] in too_many]
 
     def delivery_faults(self) -> list[str]:
         logs = {os.path.basename(path): read_log(path) for path in self.deliveries if os.path.isfile(path)}
@@ -93,7 +125,7 @@ class Cluster:
 
     def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
         try:
-            verdict.before_teardown(error)
+            self.record.close(error)
         finally:
             for client in self.clients:
                 client.kill()
@@ -103,10 +135,19 @@ class Cluster:
     def node(self, number: int) -> Node:
         return self.nodes[number - 1]
 
-    def wait_members(self, count: int, on: Iterable[int] | None = None, seconds: float = 20) -> bool:
+    def wait_members(self, count: int, on: Iterable[int] | None = None, seconds: float = 30) -> bool:
         """Until these nodes, by default all, see a ring of that size."""
         numbers = list(on or range(1, self.n + 1))
         return verdict.wait_for(f"a ring of {count} on {numbers}", lambda: all(self.node(n).members() == count for n in numbers), seconds)
+
+    def wait_leases(self, seconds: float = 0) -> None:
+        """Until each Motet node holds a lease from each, which will last for so much longer. Needs a quorum provider."""
+        motets = [node for node, kind in zip(self.nodes, self.kinds) if kind == "m"]
+
+        def held() -> bool:
+            return all(leases.get(other.number, 0) > seconds for node in motets for leases in [node.leases()] for other in motets)
+
+        verdict.wait_for(f"leases of more than {seconds} s", held, 30, lambda: [node.leases() for node in motets])
 
     def run(self, number: int, *command: object, timeout: float = 30) -> subprocess.CompletedProcess[str]:
         """Runs a command of the machine on a node; Node.run is for the built programs."""

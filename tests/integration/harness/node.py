@@ -96,7 +96,7 @@ class Node(abc.ABC):
             print(*((text or b"").decode(errors="replace") for text in (late.stdout, late.stderr)), sep="\n", flush=True)
             raise
 
-    def ctl(self, *args: object, timeout: float = 10) -> subprocess.CompletedProcess[str]:
+    def ctl(self, *args: object, timeout: float = 30) -> subprocess.CompletedProcess[str]:
         return self.run("motetctl", "--runtime-dir", self.run_dir, *args, timeout=timeout)
 
     def report(self, command: str) -> dict[str, Any]:
@@ -117,10 +117,16 @@ class Node(abc.ABC):
             waited_ms = (time.monotonic() - begun) * 1000
             return bool((self.status().get("membership") or {}).get("age_ms", waited_ms) < waited_ms)
 
-        wait_for(f"node {self.number} to publish its status", is_new, 20)
+        wait_for(f"node {self.number} to publish its status", is_new, 30)
 
     def counters(self) -> dict[str, int]:
         return (self.status().get("membership") or {}).get("counters") or {}
+
+    def wait_standing(self) -> None:
+        """Until the token has come by a few times from now on."""
+        self.wait_published()
+        before = self.counters()["tokens_received"]
+        wait_for(f"the token at node {self.number}", lambda: self.counters().get("tokens_received", 0) > before + 2, 30)
 
     def ring(self) -> object:
         """The ring's id; of a node that does not answer, something that equals nothing."""
@@ -129,6 +135,11 @@ class Node(abc.ABC):
     def links(self) -> dict[tuple[int, int], dict[str, Any]]:
         """{(peer, link): what `motetctl links` says of it}"""
         return {(entry["node"], entry["link"]): entry for entry in self.report("links").get("links", [])}
+
+    def leases(self) -> dict[int, float]:
+        """{node: seconds for which the quorum worker's lease from it will still last}"""
+        report = self.report("quorum")
+        return {lease["node"]: (lease["ends_in_ms"] - report["age_ms"]) / 1000 for lease in report.get("leases", [])}
 
     def events(self, **wanted: object) -> list[dict[str, Any]]:
         """Those of `motetctl events` whose fields have these values."""
@@ -141,7 +152,7 @@ class Node(abc.ABC):
         text = self.run("tests/bench/cpgload", "ready", "-E", 1, "-W", 10, timeout=30).stdout
         return int(text.split('"view":')[1].split("}")[0]) if '"view":' in text else 0
 
-    def wait_members(self, count: int, seconds: float = 20) -> bool:
+    def wait_members(self, count: int, seconds: float = 30) -> bool:
         return wait_for(f"a ring of {count} at node {self.number}", lambda: self.members() == count, seconds)
 
     def log(self) -> str:
@@ -152,6 +163,6 @@ class Node(abc.ABC):
         except OSError:
             return ""
 
-    def wait_log(self, text: str, seconds: float = 5, since: int = 0) -> bool:
+    def wait_log(self, text: str, seconds: float = 30, since: int = 0) -> bool:
         """`since`: a length that the log had before."""
         return wait_for(f"'{text}' in the log of node {self.number}", lambda: text in self.log()[since:], seconds)

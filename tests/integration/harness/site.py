@@ -14,8 +14,8 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from . import verdict
 from .build import BUILD, LIBRARIES, binary, need_namespaces
+from .cluster import Record
 from .verdict import wait_for
 
 INSIDE = "MOTET_SITE"
@@ -90,11 +90,11 @@ class Site:
         subprocess.run(["sh", "-ec", script], check=True)
 
     def __enter__(self) -> Site:
-        verdict.at_setup([functools.partial(self.log, n) for n in range(1, self.count + 1)])
+        self.record = Record([functools.partial(self.log, n) for n in range(1, self.count + 1)])
         return self
 
     def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
-        verdict.before_teardown(error)
+        self.record.close(error)
         self.wipe()
         shutil.rmtree(self.dir, ignore_errors=True)
 

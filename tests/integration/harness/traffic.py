@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from .processes import children, signal_all, tree
+from .verdict import wait_for
 
 if TYPE_CHECKING:
     from .cluster import Cluster
@@ -87,8 +88,21 @@ def load(
     return [member.wait_joined() for member in started]
 
 
-def read_log(path: str) -> Records:
+def wait_flowing(members: Sequence[Member]) -> None:
+    """Until each has been delivered a message of each from now on. Those that have ended with their node do not count."""
+    living = [member for member in members if member.process.poll() is None]
+    begins = {member: os.path.getsize(member.path) // 16 for member in living}
+
+    def unheard() -> list[tuple[str, str]]:
+        heard = {m: {r[1:3] for r in read_log(m.path, begins[m]) if r[0] == DELIVERED} for m in living}
+        return [(m.name, other.name) for m in living for other in living if (other.number, other.pid) not in heard[m]]
+
+    wait_for("messages between all members", lambda: not unheard(), 30, unheard)
+
+
+def read_log(path: str, first: int = 0) -> Records:
     with open(path, "rb") as f:
+        f.seek(first * 16)
         data = f.read()
     return [struct.unpack_from("4I", data, at) for at in range(0, len(data) - len(data) % 16, 16)]
 

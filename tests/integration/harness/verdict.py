@@ -3,7 +3,7 @@
 Wrong is a line `not ok - `, and every failure that is not marked otherwise. Late is a line `late - ` and the exit status LATE; tests/run.py
 repeats such a test once. This file is the only one that writes either mark of lateness.
 
-A busy machine explains a short wait that runs out. It explains a long one, or a lost member, only if a node logged a stall meanwhile.
+A wait that runs out, a limit on time and a lost member are late only if the runner has measured a stall meanwhile (stalls.py).
 """
 
 from __future__ import annotations
@@ -20,8 +20,9 @@ import traceback
 from collections.abc import Callable
 from types import TracebackType
 
+from . import stalls
+
 LATE = 75  # EX_TEMPFAIL
-LONG_WAIT = 30  # seconds
 # Motet's line and Corosync's: when it was written, and how many milliseconds the stall had lasted.
 STALL = re.compile(r"^(\w{3} [ \d]\d \d\d:\d\d:\d\d\.\d{3}) .*was not scheduled .*?for ([\d.]+) ms.*", re.M)
 
@@ -31,7 +32,7 @@ class Late(Exception):
 
     def __init__(self, text: str, seconds: float) -> None:
         super().__init__(text)
-        self.timeout, self.ended = seconds, time.time()
+        self.timeout, self.ended = seconds, time.monotonic()
 
 
 WAITS = (Late, subprocess.TimeoutExpired, TimeoutError)
@@ -42,7 +43,7 @@ invariants: list[tuple[str, Callable[[], list[str]]]] = []  # what holds however
 
 _marks: set[str] = set()
 _fixtures: list[tuple[int, int]] = []  # how much of both lists belongs to the fixtures around each open one
-_watched_since = 0.0
+_watched_since = time.monotonic()
 _resumed: list[float] = []
 _judged: list[BaseException] = []
 
@@ -63,14 +64,14 @@ def _logged_at(stamp: str) -> float:
     return (at if at.timestamp() < now + 86400 else at.replace(year=at.year - 1)).timestamp()
 
 
-def stalls(since: float, until: float) -> list[str]:
-    """The nodes' lines about stalls that reach into this span of time.time(), but for those that the test brought about itself."""
-    found = []
+def logged_stalls(seconds: float) -> list[str]:
+    """The nodes' lines about stalls in the last so many seconds, but for those that the test brought about itself."""
+    found, since = [], time.time() - seconds
     for log in logs:
         for line in STALL.finditer(log()):
             ended = _logged_at(line[1])
             began = ended - float(line[2]) / 1000
-            if since <= ended and began <= until and not any(began <= at <= ended + 0.001 for at in _resumed):
+            if since <= ended and not any(began <= at <= ended + 0.001 for at in _resumed):
                 found.append(line[0])
     return found
 
@@ -80,21 +81,22 @@ def resuming() -> None:
     _resumed.append(time.time())
 
 
-def _judge_wait(error: BaseException) -> None:
-    """Once for each wait, as early as possible, since the logs end with their fixtures."""
-    if error in _judged:
-        return
-    _judged.append(error)
-    # A socket does not say for how long it has waited; no test gives one as long as LONG_WAIT.
-    seconds, ended = getattr(error, "timeout", 0), getattr(error, "ended", time.time())
-    if seconds >= LONG_WAIT and not stalls(ended - seconds, ended):
-        wrong("a long wait ran out, and no node logged a stall during it", error)
+def too_slow(name: str, evidence: object, since: float, until: float | None = None) -> None:
+    """A failed check that a stall in this span of time.monotonic() would explain."""
+    if found := stalls.measured(since, until or time.monotonic()):
+        _mark("late", f"{name}: the machine stalled for {max(found)} s: {evidence}")
+    else:
+        wrong(name, evidence)
 
 
 def _wait_ran_out(error: BaseException) -> None:
-    _judge_wait(error)
-    if "not ok" not in _marks:
-        _mark("late", str(error))
+    """Once for each wait, and as early as possible: only our own waits say when they have ended."""
+    if error in _judged:
+        return
+    _judged.append(error)
+    ended = getattr(error, "ended", time.monotonic())
+    # A socket does not say for how long it has waited.
+    too_slow("no wait runs out", error, ended - error.timeout if hasattr(error, "timeout") else _watched_since, ended)
 
 
 def _uncaught(kind: type[BaseException], error: BaseException, where: TracebackType | None) -> None:
@@ -147,16 +149,16 @@ def at_setup(node_logs: list[Callable[[], str]]) -> None:
 
 
 def watch() -> None:
-    """What the next calls of Checks.steady() ask about begins now, so earlier stalls do not excuse it. A new fixture does this itself."""
+    """What Checks.in_time() and steady() ask about next begins now, so earlier stalls do not excuse it. A new fixture does this itself."""
     global _watched_since
-    _watched_since = time.time()
+    _watched_since = time.monotonic()
 
 
 def before_teardown(error: BaseException | None) -> None:
-    """Fixtures call this while their files still exist. A late test may not have reached its own checks, and a crash or a broken order may
-    be why it waited in vain: these must not be repeated away."""
+    """Fixtures call this while their files still exist. A test that has waited in vain has not reached its own checks, and a broken order
+    may be the cause: that must not be repeated away."""
     if isinstance(error, WAITS):
-        _judge_wait(error)
+        _wait_ran_out(error)
     if isinstance(error, WAITS) or "late" in _marks:
         for name, look in invariants:
             if faults := look():
@@ -174,29 +176,32 @@ class Checks:
     def __init__(self) -> None:
         self.bad = 0  # wrong or late
 
-    def _note(self, word: str, name: str, condition: object, evidence: object) -> bool:
+    def _holds(self, name: str, condition: object) -> bool:
         if condition:
             print(f"ok - {name}", flush=True)
         else:
             self.bad += 1
-            _mark(word, f"{name}: {evidence}")
         return bool(condition)
 
     def that(self, name: str, condition: object, evidence: object = "") -> bool:
         """Holds on any machine: wrong if it does not."""
-        return self._note("not ok", name, condition, evidence)
+        if not self._holds(name, condition):
+            wrong(name, evidence)
+        return bool(condition)
 
     def in_time(self, name: str, condition: object, evidence: object = "") -> bool:
-        """Only says that something was quick enough: late if it does not hold."""
-        return self._note("late", name, condition, evidence)
+        """Only says that something was quick enough: late if the machine has stalled since watch(), else wrong."""
+        if not self._holds(name, condition):
+            too_slow(name, evidence, _watched_since)
+        return bool(condition)
 
     watch = staticmethod(watch)
 
     def steady(self, name: str, condition: object, evidence: object = "") -> bool:
         """Holds unless a ring loses a member, which it rightly does when the machine does not run that node for as long as a token may
-        take. Late if a node's log says that this happened since watch(), else wrong. Not for order, loss, two quorate parts or crashes."""
-        if not condition and (found := stalls(_watched_since, time.time())):
-            return self._note("late", name, condition, (found[-1], evidence))
+        take. So it is like in_time(), and wrong also unless a node has noticed the stall. Not for order, loss or two quorate parts."""
+        if not condition and (found := logged_stalls(time.monotonic() - _watched_since)):
+            return self.in_time(name, condition, (found[-1], evidence))
         return self.that(name, condition, evidence)
 
     def end(self) -> None:

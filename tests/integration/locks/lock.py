@@ -134,7 +134,7 @@ def at_a_terminal():
     shown = b""
     while b"got-yes" not in shown and select.select([terminal], [], [], 30)[0]:
         shown += os.read(terminal, 999)
-    time.sleep(0.2)
+    wait_for("its sleep", lambda: "sleep" in map(name_of, tree(pid)), 30)
     os.write(terminal, b"\x03")
     status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
     checks.that("it reads the terminal, and decides what Ctrl-C does", b"got-yes" in shown and status == 5, (shown, status))

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, tree, wait_for
+from harness import Checks, Cluster, freeze, tree, wait_for
 from harness.processes import signal_all
 
 SLOW = ("motet-sam", "motet-quorum", "motet-cpg", "motet-membership")
@@ -41,7 +41,7 @@ def stop_in_order(slow):
     wait_for("the holder", noted, 30)
     pid, ring = first.pids()[slow], second.status()["cpg"]["ring"]
     wait_for("the holder's groups in the status", lambda: len(second.status()["cpg"]["groups"]) > 1, 30)
-    signal_all([pid], signal.SIGSTOP)
+    freeze(pid)
     if slow == "motet-quorum":  # the holder is to be waiting for its answer
         wait_for("a quarter of the lease", lambda: len(noted()) > 100, 30)
     stopper = threading.Thread(target=first.stop)

@@ -12,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, verdict, wait_for
+from harness import Checks, Cluster, freeze, verdict, wait_for
 from harness.witness import Witness, story, upsets, wait_not_quorate, wait_together
 
 DLM, PACEMAKER, SBD = "dlm:controld", "stonith-ng", "sbd:cluster"
@@ -50,10 +50,10 @@ def kill_with_cpg(node, _witnesses):
 
 def hang(node, witnesses):
     pid = node.pids()[MEMBERSHIP]
-    os.kill(pid, signal.SIGSTOP)
+    freeze(pid)
     wait_together(witnesses[:-1])
     wait_not_quorate(witnesses[-1])
-    time.sleep(1)  # its own lease ends a little after those of the others
+    wait_for("the end of its own lease, after those of the others", lambda: node.report("quorum").get("leases") == [], 30, node.leases)
     verdict.resuming()
     os.kill(pid, signal.SIGCONT)
 

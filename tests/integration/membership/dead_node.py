@@ -29,7 +29,8 @@ def run(checks: Checks, transport: str, kinds: str) -> None:
         survivors = witnesses[:-1]
         whole = wait_together(witnesses)
         checks.watch()
-        time.sleep(2)  # for heartbeats in a ring that stands
+        cluster.wait_leases()
+        cluster.node(1).wait_standing()
         cluster.sh("kill9", cluster.n)
         killed = time.monotonic()
         took = wait_together(survivors) - killed

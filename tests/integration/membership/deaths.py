@@ -5,7 +5,7 @@ than they may: nobody who lives is excluded, and nobody who died is kept much lo
 deaths.py [--kills N] [--transport T] [--token MS] [--verbose]
 
 What a machine without time for the nodes brings about is counted apart: a pause that became longer than it should be, or a node that "was
-not scheduled for" most of what a token may take.
+not scheduled for" most of what a token may take while the runner has measured a stall.
 """
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ import time
 from dataclasses import dataclass, field
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, alive, need_namespaces, tree, verdict, wait_for
+from harness import Checks, Cluster, Member, alive, need_namespaces, stalls, tree, verdict, wait_flowing, wait_for
 from harness.processes import name_of, parent_of
 from harness.traffic import check_order, holes
 
@@ -74,6 +74,7 @@ class Round:
     sleeper: int = 0
     stopped: float = 0.0
     resumed: float = 0.0
+    began: float = field(default_factory=time.monotonic, repr=False)
 
 
 class Area:
@@ -96,12 +97,11 @@ class Area:
         return all(log.members == tuple(self.logs) for log in self.logs.values())
 
     def load(self, node: int) -> None:
-        self.clients.append(Member(self.cluster.node(node), f"node {node}", 600, 200, "deaths", big_every=97, linger=1.5, wait=False))
+        self.clients.append(Member(self.cluster.node(node), f"node {node}", 600, 200, "deaths", big_every=97, linger=1.5))
 
     def compare(self, checks: Checks, name: str) -> None:
         """Ends the clients. Those of nodes that were killed have ended already."""
-        running = [m.wait_joined() for m in self.clients]
-        done = [m.finish(stop=True) for m in running]
+        done = [m.finish(stop=True) for m in self.clients]
         self.clients = []
         check_order(checks, name, done)
         missing = [(m.number, o.number, gaps[:2]) for m in done for o in done if (gaps := holes(m.records, o.number, o.pid))]
@@ -155,6 +155,8 @@ def judge(area: Area, now: Round, found: Findings, name: str) -> None:
     usual = area.token * 2.2 + LEASE_MARGIN_MS
     tolerated, limit = area.token, usual + area.token / 2
     late = [(n, ms) for n, log in area.logs.items() for _, ms in log.late if n != now.sleeper or ms >= tolerated]
+    if late and not stalls.measured(now.began, time.monotonic()):  # the node says the same when it hangs by itself
+        late = [(n, ms) for n, ms in late if n == now.sleeper]
     if now.sleeper and (now.resumed - now.stopped) * 1000 >= tolerated:
         late.append((now.sleeper, round((now.resumed - now.stopped) * 1000)))
     wrong = [(n, who) for n, log in area.logs.items() for _, who in log.left if who != now.victim]
@@ -214,7 +216,7 @@ def run(checks: Checks, args: argparse.Namespace, seed: int) -> None:
             if not area.clients:
                 for node in area.logs:
                     area.load(node)
-                time.sleep(0.3)
+                wait_flowing(area.clients)
             one_round(area, chance, number, found)
             if number % LOAD_ROUNDS == 0 or number == args.kills:
                 area.compare(checks, f"until round {number}")

@@ -9,7 +9,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, verdict, wait_for
+from harness import Checks, Cluster, freeze, verdict, wait_for
 from harness.witness import Witness, upsets, wait_together
 
 TOKEN_MS = 5000
@@ -42,10 +42,10 @@ def main() -> None:
         checks.that("the service manager is asked to wait for as long", wait_for("a longer WATCHDOG_USEC", is_extended, 20))
         witnesses = [Witness(cluster, n) for n in (1, 2)]
         wait_together(witnesses)
-        time.sleep(1)  # until leases of the new length are held
+        cluster.wait_leases(PAUSE + 1)
 
         membership, began = two.pids()["motet-membership"], time.monotonic()
-        os.kill(membership, signal.SIGSTOP)
+        freeze(membership)
         time.sleep(PAUSE)
         stayed = not two.events(process="membership", kind="hung")
         if stayed:

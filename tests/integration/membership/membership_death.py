@@ -12,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, check_traffic, quorum, verdict, wait_for
+from harness import Checks, Cluster, Member, check_traffic, freeze, quorum, verdict, wait_flowing, wait_for
 from harness.traffic import DELIVERED, GAP, JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN, VIEW, drain
 
 NAME = "motet-membership"
@@ -29,7 +29,10 @@ def strike(area, args):
         pid = pids.get(NAME)
         if pid is None:
             break
-        os.kill(pid, getattr(signal, "SIG" + args.signal))
+        if args.signal == "STOP":
+            freeze(pid)
+        else:
+            os.kill(pid, signal.SIGKILL)
         if args.workers and chance.random() < 0.5:
             os.kill(pids["motet-cpg"], signal.SIGKILL)
         wait_for("a new membership", lambda n=node, p=pid: n.pids().get(NAME) not in (None, p), 20)
@@ -73,7 +76,7 @@ def run(checks, args):
         done = strike(area, args)
         took = time.monotonic() - started
         checks.that("all nodes are in one ring again and quorate", quorum.settled(watches, numbers, True, 60), [w.last() for w in watches])
-        time.sleep(1)
+        wait_flowing(members)
         drain(members)
         ended = [m.name for m in members if m.process.poll() is not None]
         for m in members:

@@ -6,7 +6,7 @@ import signal
 import sys
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, alive, wait_for
+from harness import Checks, Cluster, alive, freeze, wait_for
 
 
 def text(node):
@@ -29,7 +29,7 @@ def main():
         checks.that("a death names signal and pid, and holds the last words", len(died) == 1 and died[0]["signal"] == 9 and died[0]["last"] and "started" in died[0]["last"][0], died)
         wait_for("service", lambda: one.members() == 2, 20)
         second = one.pids()["motet-cpg"]
-        os.kill(second, signal.SIGSTOP)
+        freeze(second)
         wait_for("the finding", lambda: one.events(process="cpg", kind="hung"), 15)
         hung = one.events(process="cpg", kind="hung", pid=second)
         checks.that("a hang is found and says for how long", len(hung) == 1 and re.search(r" for \d+ ms", hung[0]["text"]), hung)

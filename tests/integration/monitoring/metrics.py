@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, binary, skip, verdict, wait_for
+from harness import Checks, Cluster, binary, freeze, skip, verdict, wait_for
 from harness.confinement import check_process, children
 
 SAMPLE = re.compile(r'^([a-zA-Z_][a-zA-Z0-9_]*)(?:\{((?:[a-z_]+="(?:[^"\\\n]|\\.)*",?)*)\})? (-?[0-9][0-9.e+-]*)$')
@@ -105,7 +105,7 @@ def raw(where, data):
 def hanging(checks, where, node):
     for victim in ("motet-cpg", "motet-confdb", "motet-membership"):
         pid = node.pids()[victim]
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             name = victim[6:]
             # The supervisor replaces what hangs; until then its last values are there and it is marked as down.

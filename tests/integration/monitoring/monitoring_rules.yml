@@ -1,6 +1,6 @@
 # promtool test rules: when the alerts of etc/monitoring fire, and when not.
 rule_files:
-  - ../../etc/monitoring/alerts.yml
+  - ../../../etc/monitoring/alerts.yml
 evaluation_interval: 5s
 tests:
   - interval: 5s

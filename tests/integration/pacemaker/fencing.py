@@ -27,7 +27,7 @@ import xml.etree.ElementTree as xml
 from typing import Callable
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Late, binary, has_knet, need_namespaces, skip
+from harness import Checks, Cluster, Late, binary, freeze, has_knet, need_namespaces, skip
 from harness.pacemaker import need_pacemaker
 from harness.sbd import WATCHDOG_SECONDS, SbdNode, now
 
@@ -220,8 +220,7 @@ class Trial:
         if any(self.first(part.name, "state is now lost", since=0) < math.inf for part in self.parts):
             raise RuntimeError("a node was lost before the fault")
         if report.find(f"summary/current_dc[@name='{dc.name}']") is None:
-            # A join can end in an election, and that goes to the controller that has used the most processor time.
-            raise Late(f"{dc.name} has not stayed DC", 0)
+            raise RuntimeError(f"{dc.name} has not stayed DC")
 
     def firewall(self, parts: list[SbdNode], match: str, action: str) -> bool:
         rule = f"iif eth0 {match} counter {action}"
@@ -253,7 +252,7 @@ class Trial:
             self.cluster.sh("isolate", 3)
             return self.wait(lambda: "NO-CARRIER" in victim.must("ip", "link", "show", "eth0"), 3)
         if fault in ("hang", "long-hang"):
-            os.kill(hit[0], signal.SIGSTOP)
+            freeze(hit[0])
             return self.wait(lambda: state(hit[0]) == "T", 3)
         for pid in hit[1:]:  # or the children could still answer the death of the supervisor, which is the first
             os.kill(pid, signal.SIGSTOP)

@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, binary, has_knet, need_namespaces, skip, tree, verdict, wait_for
+from harness import Checks, Cluster, Member, binary, freeze, has_knet, need_namespaces, skip, tree, verdict, wait_for
 from harness.cases import side_by_side
 from harness.qdevice import start_arbiter, start_device, voting
 from harness.quorum import field, tool
@@ -32,7 +32,6 @@ from harness.witness import Witness, overlaps, story, together, upsets, wait_not
 
 TRANSPORTS = ("udps", "knet")
 MEMBERSHIP, QUORUM = "motet-membership", "motet-quorum"
-SETTLE = 3.0  # seconds; faults are to meet a ring that has stood for a while, not one that is still finding its links
 SLOW_DEVICE = (
     "device {; model: net; votes: 1; timeout: 40000; sync_timeout: 40000; net {; host: 10.77.0.200; tls: off; "
     "algorithm: ffsplit; tie_breaker: lowest; connect_timeout: 1000; }; }"
@@ -59,7 +58,7 @@ class Trial:
             if strict:
                 verdict.invariants.append((f"{self.name}: Order", lambda: list(map(str, overlaps(self.all)))))
             wait_together(self.all)
-            time.sleep(SETTLE)
+            self.settle()
             self.checks.watch()
             self.struck = time.monotonic()
             try:
@@ -72,6 +71,13 @@ class Trial:
                     print(f"# {self.name}: the fault came at {self.struck:.3f}", *story(self.all), sep="\n#   ")
             if self.checks.bad:
                 print(self.cluster.log_tails(30))
+
+    def settle(self) -> None:
+        """Faults are to meet a ring that stands, not one that is still finding its links."""
+        for node in self.cluster.nodes:
+            wait_for("all links", lambda: all(link["connected"] for link in node.links().values()), 30, node.links)
+        self.cluster.wait_leases()
+        self.cluster.node(1).wait_standing()
 
     def that(self, what: str, condition: object, evidence: object) -> None:
         self.checks.that(f"{self.name}: {what}", condition, evidence)
@@ -227,7 +233,7 @@ def hang(t: Trial) -> None:
     """Membership stands still while the workers run. Nothing wakes the quorum worker but its own clock."""
     with t.ring(3, ask=False) as (*others, victim):
         membership = t.pid(3, MEMBERSHIP)
-        os.kill(membership, signal.SIGSTOP)
+        freeze(membership)
         wait_together(others)
         time.sleep(0.5)
         victim.begin_to_ask()
@@ -245,14 +251,14 @@ def stopped_worker(t: Trial) -> None:
     """The quorum worker stands still for longer than a lease: first while the ring goes on, then while its node is cut off."""
     with t.ring(3) as (*others, victim):
         worker = t.pid(3, QUORUM)
-        os.kill(worker, signal.SIGSTOP)
+        freeze(worker)
         time.sleep(t.timeout + 0.3)
         os.kill(worker, signal.SIGCONT)
         woke = time.monotonic()
         wait_for("an answer on node 3", lambda: victim.read()[-1].asked > woke, 30)
         t.patience(t.all)
         worker = t.pid(3, QUORUM)
-        os.kill(worker, signal.SIGSTOP)
+        freeze(worker)
         t.cluster.node(3).cable(plugged=False)
         wait_together(others)
         time.sleep(0.3)

@@ -4,7 +4,7 @@ smaller number of its file."""
 import sys
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, wait_for
+from harness import UNHURRIED, Checks, Cluster, wait_for
 
 TRACKED = "quorum:\n  provider: corosync_votequorum\n  expected_votes: 2\n  expected_votes_tracking: 1\n"
 
@@ -17,13 +17,13 @@ def shown(node):
 
 def main():
     checks = Checks()
-    with Cluster(3, extra=TRACKED) as area:
+    with Cluster(3, extra=TRACKED, **UNHURRIED) as area:
         one = area.nodes[0]
-        checks.that("three nodes expect three votes, whatever the file says", wait_for("three votes", lambda: shown(one) == ("3", "Yes"), 20), (shown(one), one.log()[-800:]))
+        checks.that("three nodes expect three votes, whatever the file says", wait_for("three votes", lambda: shown(one) == ("3", "Yes"), 30), (shown(one), one.log()[-800:]))
         for node in area.nodes:
             node.stop()
         one.start()
-        checks.that("a node that starts alone remembers them", one.wait_members(1, 30) and wait_for("three votes", lambda: shown(one) == ("3", "No"), 20), (shown(one), one.log()[-800:]))
+        checks.that("a node that starts alone remembers them", one.wait_members(1, 30) and wait_for("three votes", lambda: shown(one) == ("3", "No"), 30), (shown(one), one.log()[-800:]))
     checks.end()
 
 

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, Node, binary, wait_for
+from harness import BUILD, Checks, Cluster, Node, binary, freeze, wait_for
 from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
@@ -94,7 +94,7 @@ def replaced(checks: Checks, name: str, before: str) -> None:
         checks.that(f"{name}: the node is well, and no process has ended but for the upgrade", children and not crashed, children)
 
         # A worker that takes the leases for longer than they are would wait for a day.
-        os.kill(two.pids()["motet-membership"], signal.SIGSTOP)
+        freeze(two.pids()["motet-membership"])
         one.pause()
         wait_not_quorate(witnesses[1], 8)
         events = two.report("events")["events"]

@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Late, has_knet, schema, wait_for
+from harness import Checks, Cluster, Late, freeze, has_knet, schema, wait_for
 
 KEYS = schema.keys()
 NOT_HERE = {
@@ -168,12 +168,16 @@ def while_a_ring_forms(checks):
     with Cluster(3) as cluster:
         one, worker = cluster.node(1), cluster.node(2).pids()["motet-confdb"]
         since = len(one.log())
-        os.kill(worker, signal.SIGSTOP)
+        freeze(worker)
         cluster.node(3).stop()
         one.wait_log("members: 1 2;", 30, since)
         tool = one.client("corosync-cfgtool", "-R")
-        tool.stdout.readline()  # it is about to ask
-        time.sleep(0.5)
+
+        def has_asked():
+            shown = schema.cmap(one, "-m", "stats", "stats.ipcs.")
+            return any(f".{tool.pid}." in name and name.endswith(".requests") and int(value) > 0 for name, (_, value) in shown.items())
+
+        wait_for("its request", has_asked, 30)
         supervisor = one.pids()["motet"]
         os.kill(supervisor, signal.SIGSTOP)  # as on an overloaded machine
         time.sleep(2.5)

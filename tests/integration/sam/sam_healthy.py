@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Node, binary, tree, wait_for
+from harness import Checks, Cluster, Node, binary, freeze, tree, wait_for
 from harness.processes import signal_all
 from harness.sam import PATIENCE, App
 
@@ -22,7 +22,7 @@ STOPPED_S = 2.5  # longer than two intervals, and than a standby takes for a han
 @contextmanager
 def stopped(pids: Sequence[int]) -> Iterator[None]:
     """For STOPPED_S after the block."""
-    signal_all(pids, signal.SIGSTOP)
+    freeze(*pids)
     try:
         yield
         time.sleep(STOPPED_S)

@@ -3,6 +3,7 @@
 connections and its answers: no new ring, no worker replaced. Health names a slow reader."""
 
 import os
+import select
 import subprocess
 import sys
 
@@ -25,8 +26,7 @@ FLOODS: list[tuple[dict[str, range], tuple[int, ...]]] = [
     ({"connections": range(256, 257)}, (READER,)),
     ({"tracks": range(256, 257), "old_tracks": range(256, 257)}, (READER, MEMBER)),
     ({"statistics": range(8, 9), "iterations": range(3200, 3201), "votes": range(10, 11)}, (READER, MEMBER)),
-    # A tracker that does not read may be disconnected for the others' keys before it has added all its tracks.
-    ({"keys": range(250, 257), "tracks": range(1, 257)}, (MEMBER, OTHER)),
+    ({"tracks": range(256, 257), "keys": range(250, 257)}, (MEMBER, OTHER)),
     ({"short": SERVED, "failures": SERVED}, (MEMBER, OTHER)),
     ({"long": SERVED}, (MEMBER, OTHER)),
     ({"copies": SERVED}, (MEMBER,)),
@@ -65,7 +65,11 @@ def main() -> None:
         before, ring = node.pids(), node.ring()
         for ways, users in FLOODS:
             root = pacemaker(node)
-            clients = [(way, greedy(node, user, way, 2)) for way in ways for user in users]
+            clients = []
+            for way in ways:
+                if way == "keys":  # trackers that do not read are disconnected for these, so they get their share first
+                    wait_for("the trackers' shares", lambda: all(select.select([each.stdout], [], [], 0)[0] for _, each in clients), 30)
+                clients += [(way, greedy(node, user, way, 2)) for user in users]
             for way, client in clients:
                 gets(checks, f"{way}: the user gets his share", client, ways[way])
             beside(checks, ", ".join(ways), root)

@@ -16,7 +16,7 @@ import threading
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, Member, Node, binary, check_traffic, wait_for
+from harness import BUILD, Checks, Cluster, Member, Node, binary, check_traffic, freeze, wait_for
 
 CHANGES = 300
 
@@ -51,7 +51,7 @@ def under_fire(checks: Checks) -> None:
             kills += 1
             time.sleep(random.uniform(0.05, 0.15))
         changing.join()
-        os.kill(admin(one)["pid"], signal.SIGSTOP)
+        freeze(admin(one)["pid"])
         one.run("corosync-cmapctl", "-s", keys[0] + "y", "u8", 1)
         began = time.monotonic()
         named = admin(one)
@@ -66,7 +66,7 @@ def under_fire(checks: Checks) -> None:
         checks.steady("no ring was formed", one.ring() == ring, (ring, one.ring()))
         checks.that("no other process was replaced", {**one.pids(), "motet-admin": 0} == before, (before, one.pids()))
 
-        os.kill(admin(one)["pid"], signal.SIGSTOP)
+        freeze(admin(one)["pid"])
         one.stop()
         for place, text in (("standard error", one.log()), ("audit.log", read(f"{one.state_dir}/audit.log"))):
             found = re.findall(r'asks for \S+ \\?"(quorum\.device\.net\.x\d+) ', text)

@@ -7,7 +7,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, alive, check_traffic, wait_for
+from harness import Checks, Cluster, Member, alive, check_traffic, freeze, wait_flowing, wait_for
 from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, VIEW, drain
 
 NAME = "motet-membership"
@@ -27,8 +27,11 @@ def strike(checks, area, how, name):
     watcher = Member(two, "the member of node 2", 60, 200, name, big_every=53, linger=60)
     silent = one.client("silent", "--group", "quiet", "--seconds", 120)
     silent.stdout.readline()
-    time.sleep(1)
-    os.kill(before[NAME], how)
+    wait_flowing([hit, watcher])
+    if how == signal.SIGSTOP:
+        freeze(before[NAME])
+    else:
+        os.kill(before[NAME], how)
     struck = time.monotonic()
     replaced = wait_for("a new membership", lambda: one.pids().get(NAME) not in (None, before[NAME]), 20)
     back = replaced and wait_for("service on node 1", lambda: one.members() == 2, 30)

@@ -12,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, check_traffic, verdict
+from harness import Checks, Cluster, Member, check_traffic, freeze, verdict, wait_flowing
 from harness.traffic import DELIVERED, GAP, LEFT, drain
 
 
@@ -55,7 +55,10 @@ def strike(area, victim, how, kills, pause, seed):
             continue
         when = time.monotonic()
         try:
-            os.kill(pid, how)
+            if how == signal.SIGSTOP:
+                freeze(pid)
+            else:
+                os.kill(pid, how)
         except ProcessLookupError:
             continue
         done.append((when, node.number))
@@ -71,11 +74,11 @@ def run(checks, name, args, how):
         seconds = args.kills * args.pause * 1.6 + 300
         members = [Member(node, f"{name}: member {c} of node {node.number}", seconds, args.rate, big_every=41, linger=seconds)
                    for node in area.nodes for c in range(args.clients)]
-        time.sleep(1)
+        wait_flowing(members)
         started = time.monotonic()
         done = strike(area, "motet-cpg", how, args.kills, args.pause, args.seed)
         took = time.monotonic() - started
-        time.sleep(2)
+        wait_flowing(members)
         drain(members)
         for m in members:
             m.process.send_signal(signal.SIGTERM)

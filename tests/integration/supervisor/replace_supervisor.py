@@ -119,7 +119,8 @@ def started_at_once(checks, area):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as other:
         other.bind((area.network.addresses[0], area.network.port))
         one.start()
-        time.sleep(0.3)
+        wait_for("its membership", lambda: "motet-membership" in one.pids(), 30)
+        time.sleep(0.3)  # for which that finds the port taken
     checks.that("a node that is started again at once waits for its port", one.wait_members(2, 20), one.log()[-800:])
 
 

@@ -12,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, alive, binary, tree, verdict, wait_for
+from harness import Checks, Cluster, alive, binary, freeze, tree, verdict, wait_for
 from harness.loopback import config_text, free_port
 
 GOOD = config_text(["127.0.0.1"], 26405)
@@ -112,7 +112,7 @@ def administration(checks, node):
 def hanging(checks, node):
     for victim in ("motet-membership", "motet-cpg"):
         pid = node.pids()[victim]
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             time.sleep(1.5)
             for command in (("status",), ("members",), ("groups",), ("--json", "status"), ("events",)):

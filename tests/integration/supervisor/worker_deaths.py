@@ -10,7 +10,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, check_traffic, wait_for
+from harness import Checks, Cluster, Member, check_traffic, freeze, wait_flowing, wait_for
 from harness.sam import PATIENCE, App
 from harness.traffic import DELIVERED, LEFT, drain
 
@@ -41,7 +41,10 @@ def strike(node, worker, how):
     """One death; while the successor is on its way a new client is still accepted by the supervisor."""
     pid = node.pids()[worker]
     began = time.monotonic()
-    os.kill(pid, how)
+    if how == signal.SIGSTOP:
+        freeze(pid)
+    else:
+        os.kill(pid, how)
     who = peer(node, SOCKETS[worker])
     wait_for(f"a new {worker} after signal {how}", lambda: node.pids().get(worker) not in (None, pid) and ready(node, worker), 30)
     return who, time.monotonic() - began
@@ -60,7 +63,7 @@ def main():
         for p in loads:
             p.stdout.readline()
         flood = [Member(n, f"member of node {n.number}", 600, 1000, big_every=41, linger=600) for n in area.nodes]
-        time.sleep(1)
+        wait_flowing(flood)
         for worker in SOCKETS:
             peers, stops = [], []
             for i in range(KILLS):

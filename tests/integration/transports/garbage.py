@@ -11,7 +11,7 @@ import textwrap
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, TOP, Checks, Cluster, check_traffic, load, need_namespaces
+from harness import BUILD, TOP, Checks, Cluster, check_traffic, load, need_namespaces, wait_flowing
 
 VECTORS = os.path.join(os.environ.get("MOTET_TEST_VECTORS", os.path.join(TOP, "tests", "vectors")), "totem")
 PORT, SEED = 5405, 20
@@ -121,7 +121,7 @@ def attack(checks, cluster, name, thrower, packets, seconds, rejected_by, ring_s
     checks.watch()
     before = {n: status(cluster, n) for n in ring}
     running = load(cluster, name.replace(" ", "-")[:40], seconds + 4, 300, on=ring, linger=3)
-    time.sleep(1)
+    wait_flowing(running)
     sent, errors = throw(cluster, thrower, packets, seconds, ring)
     checks.in_time(f"{name}: {sent} packets were thrown", sent > len(packets), errors[-300:])
     for n in ring:

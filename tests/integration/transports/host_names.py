@@ -8,7 +8,6 @@ import os
 import socket
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 sys.path[0] += "/.."
@@ -58,7 +57,7 @@ def follows(checks: Checks, transport: str) -> None:
         hosts(host1=1, host2=2, host3=4)
         for node in (one, two):
             node.wait_log("127.0.0.3 -> 127.0.0.4", 40)
-        time.sleep(0.5)
+        one.wait_standing()
         checks.that("a name is followed without a new ring", one.ring() == ring, one.log())
         three.start()
         checks.that("and its node joins", area.wait_members(3), area.log_tails())

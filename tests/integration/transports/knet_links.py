@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, has_corosync, load, need_namespaces, wait_for
+from harness import BUILD, Checks, Cluster, has_corosync, load, need_namespaces, wait_flowing, wait_for
 from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, check_complete, check_order, view_events
 
 
@@ -36,16 +36,16 @@ def failover(checks):
         wait_for("both links up", lambda: all(up(cluster, n, p, l) for n in (1, 2, 3) for p in (1, 2, 3) if p != n for l in (0, 1)), 10)
         checks.that("failover: two links to each peer, IPv4 and IPv6, are up", sorted(cluster.node(1).links()) == [(2, 0), (2, 1), (3, 0), (3, 1)]
                     and all(entry["connected"] for entry in cluster.node(1).links().values()), cluster.node(1).links())
-        time.sleep(3)     # libknet is lenient with a link that is new
+        time.sleep(3)     # libknet is lenient with a link that is new; only time ends that, and it does not tell
         checks.watch()
         before = [cluster.node(n).ring() for n in (1, 2, 3)]
         running = load(cluster, "one", 60)
-        time.sleep(1)
+        wait_flowing(running)
         cluster.sh("isolate", 3, 0)
         seen = wait_for("link 0 to node 3 down on node 1", lambda: down(cluster, 1, 3, 0), 10)
         checks.that("failover: the cut link is shown as down with a cause", seen and "nothing heard of node 3" in cluster.node(1).links()[3, 0]["cause"], cluster.node(1).links())
         checks.steady("failover: the other link is up", up(cluster, 1, 3, 1), cluster.node(1).links())
-        time.sleep(1)
+        wait_flowing(running)
         cluster.sh("heal", 3, 0)
         checks.that("failover: the link comes back", wait_for("link 0 up", lambda: up(cluster, 1, 3, 0), 15), cluster.node(1).links())
         done = [m.finish(stop=True) for m in running]
@@ -55,12 +55,12 @@ def failover(checks):
 
         checks.watch()
         running = load(cluster, "both", 60)
-        time.sleep(1)
+        wait_flowing(running)
         cluster.sh("isolate", 3)
         checks.that("failover: both links cut, the others form a ring without the node", cluster.wait_members(2, (1, 2)), cluster.log_tails())
         cluster.sh("heal", 3)
         checks.that("failover: one ring again", cluster.wait_members(3, (1, 2, 3), 30), cluster.log_tails())
-        time.sleep(1)
+        wait_flowing(running)
         done = [m.finish(stop=True) for m in running]
         check_order(checks, "failover, both links", done)
         for m in done[:2]:
@@ -123,7 +123,7 @@ def keys(checks):
         pattern = "link 0 to node {} .*do not authenticate"
         told = wait_for("a line about the key", lambda: re.search(pattern.format(3), cluster.log(1)) and re.search(pattern.format(1), cluster.log(3)), 15)
         checks.that("keys: both sides say that packets do not authenticate", told, cluster.log_tails(20))
-        time.sleep(2)
+        time.sleep(2)  # in which it must not be said again
         for n, peer in ((1, 3), (3, 1)):
             checks.that(f"keys: node {n} says so once", len(re.findall(pattern.format(peer), cluster.log(n))) == 1, cluster.log_tails(20))
         checks.that("keys: what was refused is counted", cluster.node(1).report("links").get("rejected", {}).get("unauthenticated", 0) > 0, cluster.node(1).report("links"))
@@ -200,7 +200,7 @@ def rubbish(checks):
             checks.watch()
             before = [cluster.node(n).ring() for n in (1, 2, 3)]
             running = load(cluster, "calm", 60, rate=200)
-            time.sleep(0.5)
+            wait_flowing(running)
             with open(cluster.file("flood.py"), "w") as f:
                 f.write(FLOOD)
             flood = cluster.run(3, sys.executable, cluster.file("flood.py"), "10.77.0.1", "5405", "3" if LONG else "1", "10.77.0.3", timeout=60)
@@ -305,7 +305,7 @@ def mixed_rotation(checks):
                 checks.that(f"mixed rotation: corosync-cfgtool -R on the corosync node, key {turn}", p.returncode == 0, p.stdout + p.stderr)
             done = wait_for(f"key {turn}", lambda: all(cluster.log(n).count("the old key is forgotten") == turn for n in (1, 3)), 15)
             checks.that(f"mixed rotation: key {turn} is in force on the Motet nodes", done, cluster.log_tails(20))
-            time.sleep(1)
+            wait_flowing(running)
         ended = [m.finish(stop=True) for m in running]
         check_order(checks, "mixed rotation", ended)
         check_complete(checks, "mixed rotation", ended)

@@ -5,10 +5,9 @@
 transports.py [udp udp6 udpu6]: which; all by default.
 """
 import sys
-import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, check_traffic, load, need_namespaces
+from harness import Checks, Cluster, check_traffic, load, need_namespaces, wait_flowing
 from harness.traffic import DELIVERED, JOIN, JOINED, LEFT, NODEDOWN, NODEUP, PROCDOWN
 
 KINDS = {"udp": ("udp", 4), "udp6": ("udp", 6), "udpu6": ("udpu", 6)}
@@ -18,7 +17,7 @@ def kill_and_rejoin(checks, cluster, name):
     victim = 3
     checks.watch()
     running = load(cluster, "kill", 90, 100, linger=3)
-    time.sleep(1)
+    wait_flowing(running)
     cluster.sh("kill9", victim)
     checks.that(f"{name}: the others form a ring without the killed node", cluster.wait_members(2, (1, 2)), cluster.log_tails())
     cluster.sh("start", victim)
@@ -34,11 +33,12 @@ def partition_and_heal(checks, cluster, name):
     lonely = 3
     checks.watch()
     running = load(cluster, "split", 90, 100, linger=3)
-    time.sleep(1)
+    wait_flowing(running)
     cluster.sh("isolate", lonely)
     apart = cluster.wait_members(2, (1, 2)) and cluster.wait_members(1, (lonely,))
     checks.that(f"{name}: both sides of a partition form a ring", apart, cluster.log_tails())
-    time.sleep(1)
+    for side in (running[:2], running[2:]):
+        wait_flowing(side)
     cluster.sh("heal", lonely)
     checks.that(f"{name}: the sides merge when it heals", cluster.wait_members(3, (1, 2, 3)), cluster.log_tails())
     done = [m.finish(stop=True) for m in running]

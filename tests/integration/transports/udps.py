@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Runs first: it has many steps.
 """Transport udps: a ring of three under load, failover between links, new keys, rubbish and replayed packets, restarts and deaths.
 
 udps.py [forming failover keys rubbish deaths moving ageing]: which. MOTET_LONG=1: 100 keys instead of 10, and ageing.
@@ -11,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, binary, has_knet, load, need_namespaces, wait_for
+from harness import Checks, Cluster, binary, has_knet, load, need_namespaces, wait_flowing, wait_for
 from harness.traffic import check_complete, check_order
 
 LONG = os.environ.get("MOTET_LONG")
@@ -63,7 +64,7 @@ def failover(checks: Checks) -> None:
         checks.watch()
         before = [cluster.node(n).ring() for n in ALL]
         running = load(cluster, "one", 60)
-        time.sleep(0.5)
+        wait_flowing(running)
         for _ in range(2):
             cluster.sh("isolate", 3, 0)
             checks.that("failover: the cut link is shown as down",
@@ -226,7 +227,7 @@ def ageing(checks: Checks) -> None:
         checks.that("ageing: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         checks.watch()
         running = load(cluster, "all", 90)
-        time.sleep(2)
+        wait_flowing(running)
         rings, refused = [cluster.node(n).ring() for n in ALL], [rejected(cluster, n) for n in ALL]
         time.sleep(50)
         done = [m.finish(stop=True) for m in running]
