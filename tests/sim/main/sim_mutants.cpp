@@ -1,7 +1,9 @@
 // Proves the oracle: runs that are falsified on purpose, one way per mutant, must be reported with a fitting property.
-// A mutant that no seed of its range exposes is a failure of the oracle.
+// A mutant must be exposed by one of the seeds that seeds.sh and more_seeds.sh try, or the search would miss such a fault.
+// sim_mutants [SEEDS]; with MOTET_SIM_SEEDS, as under the sanitizers, the mutants that few seeds reach are left out.
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <memory>
@@ -302,12 +304,13 @@ struct Mutant {
     const char* name;
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
     std::set<std::string> fitting;   // properties of which at least one must be reported
-    std::uint64_t first_seed;        // for a mutant that few seeds reach: shortly before one that does
+    bool rare;                       // few seeds reach it
 };
+constexpr bool kRare = true;
 
 template <class T>
-Mutant mutant(const char* name, std::set<std::string> fitting, std::uint64_t first_seed = 1) {
-    return {name, [](std::uint64_t seed) -> std::unique_ptr<Mutator> { return std::make_unique<T>(seed); }, std::move(fitting), first_seed};
+Mutant mutant(const char* name, std::set<std::string> fitting, bool rare = false) {
+    return {name, [](std::uint64_t seed) -> std::unique_ptr<Mutator> { return std::make_unique<T>(seed); }, std::move(fitting), rare};
 }
 
 }  // namespace
@@ -337,22 +340,23 @@ int main(int argc, char** argv) {
         mutant<ForgetDeparture>("departures of a ring change are forgotten", {"C5", "V10"}),
         mutant<SafeAsAgreed>("SAFE messages are delivered like AGREED ones", {"A1", "A2"}),
         mutant<LoseJoinLists>("one node misses the join lists of another", {"V5", "V10", "E2", "V7"}),
-        mutant<LoseSentMessages>("a successor of membership forgets what was sent", {"B4", "A6"}, 1040),
+        mutant<LoseSentMessages>("a successor of membership forgets what was sent", {"B4", "A6"}, kRare),
         mutant<SwitchAtOnce>("a node uses a new key before the others have it", {"K1"}),
         mutant<WrongNode>("a message reaches one worker as another node's", {"B1", "O6", "S1", "S2", "B4"}),
         mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
-        mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, 145),
-        mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kWitnessSeeds),
+        mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
+        mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kRare),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
-        mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, 75),
+        mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
-        mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, 790),
+        mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),
     };
     int missed = 0;
     for (const Mutant& m : all) {
-        std::uint64_t seed = m.first_seed;
+        if (m.rare && std::getenv("MOTET_SIM_SEEDS") != nullptr) continue;
+        std::uint64_t seed = 1;
         std::string property, evidence;
-        for (; seed < m.first_seed + seeds_max && property.empty(); ++seed) {
+        for (; seed <= seeds_max && property.empty(); ++seed) {
             const auto mutator = m.make(seed);
             const Verdict v = run_plan(draw_plan(seed), mutator.get());
             for (const Violation& x : v.violations)
