@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Runs first: it compiles for minutes.
 """Builds the fuzz targets and runs them: first every input in tests/fuzz/known, which once showed a fault, then each target for a while.
 
 Without --seconds it is a test: a fixed number of inputs from a fixed random number, the same each time, for the targets that are built

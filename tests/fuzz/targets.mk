@@ -7,7 +7,7 @@ CXX := $(if $(shell command -v ccache),ccache) clang++
 SANITIZE := address,undefined
 FLAGS := -std=c++20 -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
 	-DMOTET_VERSION='"fuzz"' -DMOTET_LIBEXECDIR='"/nonexistent"' -DMOTET_SYSCONFDIR='"/nonexistent"' -DMOTET_RUNDIR='"/nonexistent"' \
-	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MMD -MP
+	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MD -MP
 
 # What an engine of a worker stands on.
 ENGINE := libs/base libs/wire libs/feed libs/config libs/control libs/metrics libs/ring libs/loop libs/ipc libs/worker
@@ -66,9 +66,15 @@ endif
 all: $(TARGETS)
 .PHONY: all $(TARGETS)
 
-$(OUT)/obj/%.o: $(SRC)/%.cpp
+OBJ_FLAGS := $(FLAGS) -fsanitize=fuzzer-no-link,$(SANITIZE)
+# Reading the standard library's headers is a third of the work, so it is done once.
+STANDARD := algorithm array deque functional map memory optional set span string variant vector
+$(OUT)/standard.pch:
+	@mkdir -p $(OUT) && printf '#include <%s>\n' $(STANDARD) >$(OUT)/standard.h
+	$(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
+$(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
-	$(CXX) $(FLAGS) -fsanitize=fuzzer-no-link,$(SANITIZE) -c -o $@ $<
+	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
 # The checks of a configuration run at every change of a live key and would take nine tenths of the time. They have targets of their own, so
 # engines get them without sanitizers.
 $(OUT)/fast/%.o: $(SRC)/%.cpp
