@@ -9,8 +9,9 @@ AM_MAINTAINER_MODE([enable])
 AM_SILENT_RULES([yes])
 AC_USE_SYSTEM_EXTENSIONS
 AM_PROG_AR
-: ${CXXFLAGS="-O2 -g"}
-: ${CFLAGS="-O2 -g"}
+dnl -g1 is enough for a backtrace; the variables that -g adds make the build a third longer.
+: ${CXXFLAGS="-O2 -g1"}
+: ${CFLAGS="-O2 -g1"}
 AC_PROG_CC
 AC_PROG_CXX
 LT_INIT([disable-static])
