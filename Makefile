@@ -1,11 +1,11 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier help prepare
+.PHONY: all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 
-all check check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier: prepare
+all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier: prepare
 	@$(MAKE) --no-print-directory -f GNUmakefile -j$(jobs) $@
 
 prepare:
@@ -13,7 +13,8 @@ prepare:
 
 help:
 	@echo "make            build"
-	@echo "make check      build, and run every test; TEST=name runs one"
+	@echo "make check      build, and run the quick tests, as any user; TEST=name runs any one test"
+	@echo "make check-cluster  the other tests, as root: faults of the network, time-outs, Corosync and Pacemaker"
 	@echo "make check-long the long forms of the tests, some hours; TEST=name runs one"
 	@echo "make check-parity  the same histories on Corosync and on Motet, about 10 minutes; SEED=n replays one"
 	@echo "make check-rdma three nodes over RDMA, in a virtual machine that needs no hardware"

@@ -1,7 +1,19 @@
-# The tests of make check.
-integration_tests = \
-	tests/integration/administration/cluster_changes.py \
+# For make check: on loopback, as any user, with the option UNHURRIED and without a limit under 30 s.
+quick_scripts = \
 	tests/integration/administration/config_files.py \
+	tests/integration/confdb/short_clients.py \
+	tests/integration/libraries/abi_built.sh \
+	tests/integration/membership/ring.py \
+	tests/integration/quorum/quorum_tracking.py \
+	tests/integration/quorum/witness_vote.py \
+	tests/integration/reload/workers_after_reload.py \
+	tests/integration/sam/sam_restart.py \
+	tests/integration/supervisor/killed_workers.py
+TESTS += $(quick_scripts)
+
+# For make check-cluster.
+cluster_scripts = \
+	tests/integration/administration/cluster_changes.py \
 	tests/integration/administration/create.py \
 	tests/integration/administration/on_disk.py \
 	tests/integration/administration/unattended.py \
@@ -17,11 +29,9 @@ integration_tests = \
 	tests/integration/confdb/cmap_guarantees.py \
 	tests/integration/confdb/cmap_types.py \
 	tests/integration/confdb/live_keys.py \
-	tests/integration/confdb/short_clients.py \
 	tests/integration/cpg/api_conformance.py \
 	tests/integration/cpg/demo.sh \
 	tests/integration/cpg/slow_reader.py \
-	tests/integration/libraries/abi_built.sh \
 	tests/integration/libraries/foreign_service.py \
 	tests/integration/libraries/manual_examples.py \
 	tests/integration/locks/lock.py \
@@ -49,12 +59,10 @@ integration_tests = \
 	tests/integration/quorum/quorum_device.py \
 	tests/integration/quorum/quorum_mixed.py \
 	tests/integration/quorum/quorum_options.py \
-	tests/integration/quorum/quorum_tracking.py \
 	tests/integration/quorum/reachability.py \
 	tests/integration/quorum/suspend.py \
 	tests/integration/reload/reload_keys.py \
 	tests/integration/reload/reload_outcome.py \
-	tests/integration/reload/workers_after_reload.py \
 	tests/integration/rsm/rsm_beginnings.py \
 	tests/integration/rsm/rsm_linearizable.py \
 	tests/integration/sam/sam_alone.py \
@@ -85,8 +93,8 @@ integration_tests = \
 	tests/integration/transports/small_path.py \
 	tests/integration/transports/transports.py \
 	tests/integration/transports/udps.py
-TESTS += $(integration_tests) tests/integration/clients/escape_probe
-dist_check_SCRIPTS += $(integration_tests)
+cluster_tests += $(cluster_scripts) tests/integration/clients/escape_probe
+dist_check_SCRIPTS += $(quick_scripts) $(cluster_scripts)
 
 # Scripts that those or tests/long.txt run, and data.
 EXTRA_DIST += \

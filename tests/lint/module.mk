@@ -5,11 +5,11 @@ TESTS += tests/lint/layers.sh
 
 # The goals of make that no other test reaches.
 dist_check_SCRIPTS += tests/lint/goals.py
-TESTS += tests/lint/goals.py
+cluster_tests += tests/lint/goals.py
 
 dist_check_SCRIPTS += tests/lint/documents.py tests/lint/pools.py
 TESTS += tests/lint/documents.py tests/lint/pools.py
 
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py
-TESTS += tests/runner_test.py
+cluster_tests += tests/runner_test.py

@@ -6,14 +6,16 @@ EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.
 	tests/machines/witness.py tests/machines/architectures tests/machines/emulated tests/machines/tutorial.py tests/machines/automation.py
 .PHONY: check-machines
 check-machines: dist
+	@$(prepare_goal)
 	@$(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version "$$($(build_version))" $(MACHINES_STEPS); \
 	status=$$?; test $$status = 77 || exit $$status
 
 # Other processors, emulated. One of them: ARCHITECTURES=arm64.
 .PHONY: check-architectures
 check-architectures: dist
+	@$(prepare_goal)
 	@$(srcdir)/tests/machines/architectures '$(distdir).tar.xz' $(ARCHITECTURES); status=$$?; test $$status = 77 || exit $$status
 
 # Needs no machine.
 dist_check_SCRIPTS += tests/machines/versions.py
-TESTS += tests/machines/versions.py
+cluster_tests += tests/machines/versions.py

@@ -18,4 +18,5 @@ parity_options = $(if $(SEED),--seed $(SEED)) $(if $(STEPS),--steps $(STEPS)) $(
 	$(if $(FIRST),--first $(FIRST)) $(if $(JOBS),--jobs $(JOBS)) $(if $(RELEASE),--release '$(RELEASE)')
 .PHONY: check-parity
 check-parity: all tests/integration/clients/quorum_witness$(EXEEXT) tests/bench/cpgload$(EXEEXT)
+	@$(prepare_goal)
 	@MOTET_BUILD='$(abs_builddir)' $(PYTHON3) $(srcdir)/tests/parity/parity.py $(parity_options)

@@ -8,6 +8,7 @@ check-release:
 # The state, clients and rings of the release with the commit RELEASE, which is built in TREE unless it is there.
 check-earlier: tests-built
 	@test -n '$(RELEASE)' -a -n '$(TREE)' || { echo "usage: make check-earlier RELEASE=COMMIT TREE=DIRECTORY"; exit 2; }
+	@$(prepare_goal)
 	@$(srcdir)/tests/release/build-earlier '$(RELEASE)' '$(TREE)'
 	@MOTET_BUILD='$(abs_builddir)'; MOTET_OTHER_BUILD='$(abspath $(TREE))'; export MOTET_BUILD MOTET_OTHER_BUILD; status=0; \
 	$(PYTHON3) $(srcdir)/tests/release/earlier.py "$$MOTET_OTHER_BUILD" || status=1; \

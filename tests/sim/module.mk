@@ -1,4 +1,4 @@
-# The simulator, its proof, and what of it belongs to every `make check`.
+# The simulator, its proof, and what of it belongs to `make check` and `make check-cluster`.
 tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests/sim/check_pairs.cpp tests/sim/check_views.cpp \
 	tests/sim/checkers.h tests/sim/client.cpp tests/sim/client.h tests/sim/content.cpp tests/sim/content.h tests/sim/draw.cpp \
 	tests/sim/history.cpp tests/sim/history.h tests/sim/keys.cpp tests/sim/keys.h tests/sim/mutator.h tests/sim/network.cpp tests/sim/network.h \
@@ -20,6 +20,7 @@ tests_sim_sim_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_mutants_SOURCES = tests/sim/main/sim_mutants.cpp
 tests_sim_sim_mutants_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 
-TESTS += tests/sim/sim_mutants tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh
-dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh
+TESTS += tests/sim/scenarios.sh tests/sim/seeds.sh
+cluster_tests += tests/sim/sim_mutants tests/sim/large.sh tests/sim/more_seeds.sh
+dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh
 EXTRA_DIST += tests/sim/scenarios tests/sim/large tests/sim/README.md

@@ -1,0 +1,4 @@
+#!/bin/sh
+# Runs first: it takes a minute.
+# From the end of seeds.sh to the last seed in which sim_mutants looks for its faults; `make sim SEEDS=150000 FIRST=...` is the long form.
+exec "${MOTET_BUILD:-.}/tests/sim/sim" --seeds 201 800 --jobs 1
