@@ -96,12 +96,17 @@ if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconf
 fi
 # Earlier releases keep a copy of the host's mounts.
 [ "$1" -lt 2 ] || %{_libexecdir}/motet/motet-mounts "$(systemctl show --property=MainPID --value motet.service 2>/dev/null)" || held=1
+# A program with leases bears a mark (membership/main.cpp). 0.3 to 0.5 have none, and 0.3 prints the version that 0.1 and 0.2 do,
+# so these are told by words of one of their messages.
+leases_mark='MOTET_MARK_HAS_LEASES'
+leases_words_up_to_0_5='stays alone'
+leases_in() { grep -qsF -e "$leases_mark" -e "$leases_words_up_to_0_5" "$1"; }
 # An engine that runs is replaced under its process id: ring, services and clients stay. Membership of 0.1 and 0.2 has no leases,
-# which a message tells, and must not stay.
+# and must not stay.
 renew="kill --kill-who=main --signal=USR2"
 for child in $(grep -ls "^PPid:[[:space:]]*$(systemctl show --property=MainPID --value motet.service 2>/dev/null)\$" /proc/[0-9]*/status); do
     program=$(dirname "$child")/exe
-    case $(readlink "$program") in */motet-membership*) grep -qs 'stays alone' "$program" || renew="--no-block try-restart" ;; esac
+    case $(readlink "$program") in */motet-membership*) leases_in "$program" || renew="--no-block try-restart" ;; esac
 done
 [ -z "$held" ] || renew="kill --kill-who=main --signal=USR2"
 [ "$1" -lt 2 ] || systemctl $renew motet.service >/dev/null 2>&1 || :
