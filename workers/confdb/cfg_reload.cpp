@@ -17,7 +17,9 @@ void reply(ConnId conn, std::uint64_t request, Code code, Output& out) {
     out.reply(conn, request, {&piece, 1});
 }
 
+// A vote has no field for "busy": released nodes tell it by these very words.
 constexpr const char* kBusyThere = "another reload is under way there; reload again when that reload has ended";
+constexpr const char* kBusyThereUpTo04 = "another reload is under way there; repeat it when that has ended";
 constexpr std::string_view kNoReport = "motet has not reported whether the new configuration is in force";
 
 std::string number(std::uint64_t n) { return std::to_string(n); }
@@ -356,7 +358,9 @@ std::string Reload::objection() const {
 
 // Whether the objection can pass by itself: each file is good, or its node was only busy.
 bool Reload::files_disagree() const {
-    return std::all_of(question_->votes.begin(), question_->votes.end(), [](const auto& vote) { return vote.second.good || vote.second.text == kBusyThere; });
+    return std::all_of(question_->votes.begin(), question_->votes.end(), [](const auto& vote) {
+        return vote.second.good || vote.second.text == kBusyThere || vote.second.text == kBusyThereUpTo04;
+    });
 }
 
 bool Reload::has_newest_file() const {

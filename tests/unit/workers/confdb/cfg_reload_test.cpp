@@ -352,6 +352,20 @@ TEST(CfgReload, ANodeThatIsBusyWithAnotherSaysSoAtOnce) {
     EXPECT_EQ(vote->step, wire::cfg::ReloadStep::vote);
     EXPECT_EQ(vote->number, 77u);
     EXPECT_FALSE(vote->good);
+    EXPECT_EQ(vote->text, "another reload is under way there; reload again when that reload has ended") << "0.5 knows no other words";
+}
+
+TEST(CfgReload, IsRepeatedIfANodeOfAnyReleaseWasBusy) {
+    for (const char* busy : {"another reload is under way there; repeat it when that has ended",
+                             "another reload is under way there; reload again when that reload has ended"}) {
+        CfgRing ring(3);
+        const cfg::Prepared good = std::exchange(ring[3].found, {.good = false, .text = busy, .nodes = {}});
+        ring[1].request(1, Request::reload);
+        ring.run();
+        ring[3].found = good;
+        ring.pass(4000);
+        EXPECT_EQ(ring[1].code(1), Code::ok) << busy;
+    }
 }
 
 TEST(CfgReload, AKeyThatOnlySomeHaveStopsAll) {
