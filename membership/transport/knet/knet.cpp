@@ -308,11 +308,6 @@ Received Knet::receive(const std::function<void(ByteView)>& handler) {
 }
 
 void Knet::tell_other(const std::string& line, Instant now) {
-    // Untrue a moment later: Motet enlarges the buffers itself, and warns if it cannot.
-    if (line.find("socket buffer") != line.npos || line.find("Expect poor performance") != line.npos) {
-        MOTET_LOG(debug, "libknet: %s", line.c_str());
-        return;
-    }
     if (now - other_since_ >= kOtherLinesPer) {
         other_since_ = now;
         other_lines_ = 0;

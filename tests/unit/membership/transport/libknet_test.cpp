@@ -1,0 +1,120 @@
+// The installed libknet is made to write the lines of its log on which decisions rest, so a release that rewords one fails
+// here.
+#include <arpa/inet.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <chrono>
+
+#include "libs/base/unique_fd.h"
+#include "libs/wire/hold_cancel.h"
+#include "membership/transport/knet/handle.h"
+
+namespace motet::transport {
+namespace {
+
+constexpr const char *kFirst = "127.0.0.1", *kSecond = "127.0.0.2", *kSecondByRelay = "127.0.0.3",
+                     *kFirstByRelay = "127.0.0.4";
+
+sockaddr_in place(const char* address, std::uint16_t port) {
+    return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {inet_addr(address)}, .sin_zero = {}};
+}
+
+Key key_of(char filling) {
+    const UniqueFd file(memfd_create("key", MFD_CLOEXEC));
+    const std::string bytes(Key::kBytesMin, filling);
+    EXPECT_EQ(write(file.get(), bytes.data(), bytes.size()), std::ssize(bytes));
+    return std::move(*Key::read(file.get()));
+}
+
+// Two nodes, each of which takes a socket of a relay for the other. The relay passes every packet on twice.
+class Libknet : public testing::Test {
+protected:
+    void SetUp() override {
+        ASSERT_TRUE(open_socket(as_second_, kSecondByRelay));
+        ASSERT_TRUE(open_socket(as_first_, kFirstByRelay));
+    }
+
+    Status open(Handle& handle, NodeId self, const char* own, const char* peer, char key) const {
+        KnetConfig config;
+        config.self = self;
+        config.nodes = {{self, {own}}, {3 - self, {peer}}};
+        config.links[0].port = port_;
+        config.links[0].ping_interval = milliseconds(200);
+        if (key != 0) config.crypto = {.cipher = "aes256", .hash = "sha256"};
+        const Status opened = handle.open(config, key != 0 ? key_of(key) : Key());
+        handle.notes().watch({peer});
+        return opened ? handle.set_nodes(config, nullptr) : opened;
+    }
+
+    bool relay_until(const std::function<bool()>& done) {
+        const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+        while (!done()) {
+            if (std::chrono::steady_clock::now() > until) return false;
+            std::array<pollfd, 2> both{{{as_second_.get(), POLLIN, 0}, {as_first_.get(), POLLIN, 0}}};
+            poll(both.data(), both.size(), 20);
+            pass_on(as_second_, as_first_, kSecond);
+            pass_on(as_first_, as_second_, kFirst);
+        }
+        return true;
+    }
+
+    std::uint16_t port_ = 0;
+
+private:
+    // The kernel chooses the port of the first.
+    bool open_socket(UniqueFd& fd, const char* address) {
+        fd = UniqueFd(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+        sockaddr_in own = place(address, port_);
+        socklen_t size = sizeof own;
+        auto* const name = reinterpret_cast<sockaddr*>(&own);
+        const bool bound = bind(fd.get(), name, size) == 0 && getsockname(fd.get(), name, &size) == 0;
+        port_ = ntohs(own.sin_port);
+        return bound;
+    }
+
+    void pass_on(const UniqueFd& in, const UniqueFd& out, const char* address) {
+        const ssize_t size = recv(in.get(), packet_.data(), packet_.size(), MSG_DONTWAIT);
+        const sockaddr_in to = place(address, port_);
+        for (int copy = 0; copy < 2 && size > 0; ++copy)
+            sendto(out.get(), packet_.data(), static_cast<std::size_t>(size), 0, reinterpret_cast<const sockaddr*>(&to),
+                   sizeof to);
+    }
+
+    UniqueFd as_second_, as_first_;
+    Bytes packet_ = Bytes(65536);
+};
+
+TEST_F(Libknet, TellsOfADuplicate) {
+    Handle first, second;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
+    ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 0));
+    ASSERT_TRUE(relay_until([&] { return first.reaches(2) && second.reaches(1); }));
+    Bytes frame;
+    wire::encode_hold_cancel({.ring = {}}, frame);
+    EXPECT_TRUE(relay_until([&] {
+        send(first.data(), frame.data(), frame.size(), MSG_DONTWAIT);
+        return second.notes().look().rejected.duplicate != 0;
+    }));
+}
+
+TEST_F(Libknet, TellsWhoHasAnotherKey) {
+    Handle first, second;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 'a'));
+    ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 'b'));
+    EXPECT_TRUE(relay_until([&] { return second.notes().look().peers[kFirstByRelay].unauthenticated != 0; }));
+}
+
+// The kernel refuses to send to port 0.
+TEST_F(Libknet, TellsWhereToAndWhyASendFails) {
+    port_ = 0;
+    Handle first;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecond, 0));
+    EXPECT_TRUE(relay_until([&] { return first.notes().look().peers[kSecond].send_errno == EINVAL; }));
+}
+
+}  // namespace
+}  // namespace motet::transport
