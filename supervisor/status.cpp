@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "libs/base/json.h"
+#include "libs/base/status_words.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
 
@@ -114,7 +115,7 @@ std::string OwnStatus::as_json() const {
     std::vector<std::string> unenforced = node_.unenforced, waiting = node_.configuration.report.waiting;
     for (std::size_t i = 0; i < plan.size(); ++i)
         for (const std::string& one : children_[i].unenforced) unenforced.push_back(plan[i].name + (": " + one));
-    if (is_outdated(children_[kMembership].process.pid)) waiting.emplace_back("the program motet-membership");
+    if (is_outdated(children_[kMembership].process.pid)) waiting.emplace_back(kOutdatedMembership);
     if (!mounts_released_ && is_outdated(children_[kMembership].process.pid)) json.field("may_hold_mounts", true);
     json.list("unenforced", unenforced).list("restart_needed_for", waiting);
     json.field("reloads", reloads_.count()).field("last_reload", reloads_.last_outcome()).open("children", '[');

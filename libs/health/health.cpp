@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "libs/base/status_words.h"
+
 namespace motet::health {
 namespace {
 

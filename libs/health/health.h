@@ -10,9 +10,6 @@ namespace motet::health {
 // The exit statuses of a monitoring plug-in.
 enum class Health : std::uint8_t { good = 0, warning = 1, critical = 2, unknown = 3 };
 
-// Among the keys of restart_needed_for, and no trouble: it is so after every upgrade.
-inline constexpr const char* kOutdatedMembership = "the program motet-membership";
-
 struct Diagnosis {
     Health health = Health::good;
     std::vector<std::string> troubles;  // what somebody should look at, the worst first

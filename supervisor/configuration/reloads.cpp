@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libs/base/status_words.h"
 #include "libs/config/key_file.h"
 #include "supervisor/log/logging.h"
 #include "supervisor/machine/scheduling.h"
@@ -205,7 +206,7 @@ void Reloads::answer_again() {
 
 void Reloads::switch_over(std::uint64_t number) {
     if (!prepared_ && number == taking_ && number != 0) {  // the successor of a worker asks again
-        if (!under_way()) answer(control::header_of(control::Applied{number, last_outcome_ == "done"}), last_outcome_);
+        if (!under_way()) answer(control::header_of(control::Applied{number, last_outcome_ == kReloadDone}), last_outcome_);
         return;
     }
     if (!prepared_ || prepared_->number != number)
@@ -216,7 +217,7 @@ void Reloads::switch_over(std::uint64_t number) {
     look_after_key();
     prepared_.reset();
     ++count_;
-    last_outcome_ = "done";
+    last_outcome_ = kReloadDone;
     const config::Report& report = node_.configuration.report;
     last_changes_ = report.changes;
     if (rekeyed && node_.key) last_changes_.push_back("the key is now " + fingerprint(node_.key));

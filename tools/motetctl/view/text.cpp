@@ -5,6 +5,7 @@
 #include <ctime>
 #include <vector>
 
+#include "libs/base/status_words.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
 
@@ -112,7 +113,7 @@ Printed print_status(const Answer& answer, bool json) {
         if (std::none_of(unenforced.begin(), unenforced.end(), [&one](const std::string& other) { return other.starts_with(one + ": "); }))
             notices += "not enforced: " + one + "\n";
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
-        if (key == health::kOutdatedMembership) notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
+        if (key == kOutdatedMembership) notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
     if (number_of(supervisor, "refused_clients") > 0)
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";
     if (!notices.empty()) {
