@@ -16,6 +16,7 @@
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
 #include "libs/config/host.h"
+#include "libs/config/key_file.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
@@ -190,9 +191,12 @@ Status Agent::check(const Order& order, const Seen& seen) const {
     const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
     if (!files) return files.error();
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
-    // A key that is missing or unfit is about to be replaced.
-    if (const auto here = compile(files->text, files->path, order.node, Scrutiny::machine);
-        !here && (files->key.empty() || key.empty() || here.error().text.find(key) == std::string::npos))
+    // A key that is missing or unfit is about to be replaced, and a look at the machine would fail over it.
+    struct stat file {};
+    const bool mends_key = !files->key.empty() && !key.empty() &&
+                           (stat(key.c_str(), &file) != 0 || !config::key_file_fault(key, file, true).empty());
+    if (const auto here = compile(files->text, files->path, order.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
+        !here)
         return here.error();
     const Node self = Settings::of(files->snapshot).node(order.node).value_or(Node());
     const Node was =
