@@ -8,7 +8,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/config.h"
+#include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/migrate/steps.h"
@@ -85,12 +87,12 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
         steps.obstacles.push_back("Motet would read " + file + " and not Corosync's file; remove it");
     const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
     std::istringstream lines(read.errors);
-    for (std::string line; std::getline(lines, line);) {
-        // With this warning the node would wait for its place in the list.
-        const bool starts =
-            line.find(": warning: ") != std::string::npos && line.find("is not in the nodelist") == std::string::npos;
-        (starts ? steps.notes : steps.obstacles).push_back(line);
-    }
+    for (std::string line; std::getline(lines, line);) (read.status == 0 ? steps.notes : steps.obstacles).push_back(line);
+    // The check only warns of this, but the node would wait for its place in the list.
+    const Result<std::string> text = read_file(file);
+    if (const Result<config::Snapshot> config = text ? compile(*text, file, 0, Scrutiny::as_start) : text.error();
+        config && !config->get(config::kLocalPosition))
+        steps.obstacles.push_back("no node in " + file + " is this machine; correct the nodelist");
     if (read.status != 0 && read.status != 1)
         steps.obstacles.push_back(file +
                                   " could not be checked; install the libraries that dpkg -f motet_*.deb Depends names");
