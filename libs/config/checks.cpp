@@ -117,12 +117,7 @@ std::string node_key(std::size_t index, std::string_view name) {
 
 // The first fault only: the items are numbered, and the next run names the next.
 void Checks::services() {
-    const Result<std::vector<ForeignService>> all = foreign_services(in_);
-    if (!all) {
-        const std::string& text = all.error().text;
-        const std::size_t colon = text.find(": ");
-        fail(text.substr(0, colon), "%s", text.substr(colon + 2).c_str()).ignore({"services"});
-    }
+    if (ServiceFault fault; !foreign_services(in_, &fault)) fail(fault.key, "%s", fault.text.c_str()).ignore({"services"});
 }
 
 void Checks::metrics() {

@@ -25,7 +25,7 @@ bool good_user(std::string_view user) {
 
 }  // namespace
 
-Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot) {
+Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot, ServiceFault* fault) {
     std::vector<ForeignService> out;
     for (std::size_t i = 0;; ++i) {
         const std::string prefix = "services." + std::to_string(i) + ".";
@@ -36,21 +36,24 @@ Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot) {
         s.program = snapshot.get_or(prefix + "program", "");
         s.user = snapshot.get_or(prefix + "user", "motet-" + s.name);
         const std::uint64_t id = snapshot.number_or(prefix + "id", 0);
-        const std::string key = prefix.substr(0, prefix.size() - 1);
-        if (i == kForeignServicesMax) return error("%s: more than %zu services; remove some", key.c_str(), kForeignServicesMax);
+        const auto refuse = [&](const char* part, const Error& why) {
+            const std::string key = "services." + std::to_string(i) + part;
+            if (fault != nullptr) *fault = {key, why.text};
+            return Error{key + ": " + why.text};
+        };
+        if (i == kForeignServicesMax) return refuse("", error("more than %zu services; remove some", kForeignServicesMax));
         if (!good_name(s.name))
-            return error("%s.name: \"%.40s\" is no name of a service; 1 to %zu lower-case letters, digits and -, beginning with a letter", key.c_str(),
-                         s.name.c_str(), kForeignNameMax);
+            return refuse(".name", error("\"%.40s\" is no name of a service; 1 to %zu lower-case letters, digits and -, beginning with a letter", s.name.c_str(), kForeignNameMax));
         if (std::find(std::begin(kTaken), std::end(kTaken), s.name) != std::end(kTaken))
-            return error("%s.name: %s is one of Motet's own; choose another", key.c_str(), s.name.c_str());
-        if (!good_path(s.program)) return error("%s.program: \"%.80s\" is not the absolute path of a program", key.c_str(), s.program.c_str());
-        if (!good_user(s.user)) return error("%s.user: \"%.40s\" cannot be the user of a service; name one that is not root", key.c_str(), s.user.c_str());
+            return refuse(".name", error("%s is one of Motet's own; choose another", s.name.c_str()));
+        if (!good_path(s.program)) return refuse(".program", error("\"%.80s\" is not the absolute path of a program", s.program.c_str()));
+        if (!good_user(s.user)) return refuse(".user", error("\"%.40s\" cannot be the user of a service; name one that is not root", s.user.c_str()));
         if (id < kForeignIdMin || id > kForeignIdMax || id == kForeignIdTaken)
-            return error("%s.id: missing, %u or not from %u to %u, the range for services of third parties", key.c_str(), kForeignIdTaken, kForeignIdMin, kForeignIdMax);
+            return refuse(".id", error("missing, %u or not from %u to %u, the range for services of third parties", kForeignIdTaken, kForeignIdMin, kForeignIdMax));
         s.id = static_cast<std::uint32_t>(id);
         for (const ForeignService& other : out) {
-            if (other.name == s.name) return error("%s.name: %s appears twice; give each service its own", key.c_str(), s.name.c_str());
-            if (other.id == s.id) return error("%s.id: %u appears twice; give each service its own", key.c_str(), s.id);
+            if (other.name == s.name) return refuse(".name", error("%s appears twice; give each service its own", s.name.c_str()));
+            if (other.id == s.id) return refuse(".id", error("%u appears twice; give each service its own", s.id));
         }
         out.push_back(std::move(s));
     }

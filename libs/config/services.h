@@ -21,7 +21,12 @@ struct ForeignService {
     std::uint32_t id = 0;    // of its messages between nodes
 };
 
+struct ServiceFault {
+    std::string key, text;
+};
+
 // Item by item in the order of the file. An error says which item breaks which rule, its key first: "services.0.id: ...".
-Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot);
+// `fault` gets the two apart.
+Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot, ServiceFault* fault = nullptr);
 
 }  // namespace motet::config

@@ -236,7 +236,8 @@ void Survey::discover(const Request& request) {
 // A name can lead to any machine. One that lacks the node's addresses is taken only if it has a configuration, by which it
 // is then judged: it may be behind NAT.
 void Survey::reach(Agents& agents) {
-    Indexes open = those(all(), [](const Machine& one) { return one.seen.problem == Seen().problem; });
+    Indexes open = those(all(), [](const Machine& one) { return !one.host && !one.sought; });
+    for (const Index index : open) machines[index].sought = true;
     std::map<Index, Words> causes;
     for (std::size_t attempt = 0; !open.empty(); ++attempt) {
         std::vector<Agents::Call> calls;

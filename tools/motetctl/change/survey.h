@@ -21,6 +21,7 @@ struct Machine {
     Seen seen = {};
     std::optional<Index> same_as = {};  // it has turned out to be that one
     bool ours = false, locked = false;
+    bool sought = false;  // its hosts have been tried
 
     std::string called() const;
     bool usable() const { return seen.reached() && ours; }

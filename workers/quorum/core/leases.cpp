@@ -60,11 +60,12 @@ void Core::check_leases() {
         const auto missing = [this](NodeId member) {
             return std::ranges::count(leases_.entries, member, &wire::LeaseTable::Entry::node) == 0;
         };
-        std::string why = "no lease from node";
+        std::string nodes;
         for (const NodeId member : decided_.members)
-            if (missing(member)) why += " " + std::to_string(member);
+            if (missing(member)) nodes += " " + std::to_string(member);
+        std::string why = "no lease from node" + nodes;
         if (settings_.witness && missing(kDeviceVoter))
-            why = (why.ends_with("node") ? "no lease" : why + " and none") + " from the witness, which " +
+            why = (nodes.empty() ? "no lease" : why + " and none") + " from the witness, which " +
                   (witness_answers() ? "has chosen the other half" : "does not answer");
         if (missing(settings_.self)) why = "the membership process does not answer";
         lapse(leases_.ringless ? "this node has left its ring" : why);
