@@ -1,7 +1,7 @@
 # What of motetctl has unit tests.
 noinst_LTLIBRARIES += tools/libmotetctl.la
 tools_libmotetctl_la_SOURCES = tools/motetctl/view/text.cpp tools/motetctl/view/text.h \
-	tools/motetctl/view/metrics.cpp tools/motetctl/fields.h tools/motetctl/invocation.cpp tools/motetctl/invocation.h \
+	tools/motetctl/view/metrics.cpp tools/motetctl/fields.h tools/motetctl/fixed_words.h tools/motetctl/invocation.cpp tools/motetctl/invocation.h \
 	tools/motetctl/view/why.cpp tools/motetctl/view/why.h tools/motetctl/view/old_events.cpp tools/motetctl/view/old_events.h \
 	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/view/timing.cpp tools/motetctl/view/timing.h \
 	tools/motetctl/view/values.cpp tools/motetctl/view/values.h tools/motetctl/view/top.cpp tools/motetctl/view/top.h

@@ -15,7 +15,8 @@ namespace motet::change {
 using ctl::NodeIds;
 using Files = std::map<std::string, std::string>;  // contents by name
 
-// With a path behind it, the name of the fetched file that holds "USER GROUP MODE" of that one.
+// With a path behind it, the name of the fetched file that holds "USER GROUP MODE" of that one. The agents of other
+// releases use the same.
 inline constexpr const char* kAccessOf = "access to ";
 
 struct File {

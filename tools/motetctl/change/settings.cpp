@@ -12,7 +12,9 @@
 namespace motet::change {
 namespace {
 
-constexpr std::string_view kNodePrefix = "nodelist.node.", kRemoved = "Removed by motetctl: node ";
+constexpr std::string_view kNodePrefix = "nodelist.node.";
+// It stands in files that earlier releases have written, and their agents send and expect it.
+constexpr std::string_view kRemoved = "Removed by motetctl: node ";
 
 std::uint64_t number_in(std::string_view text, std::uint64_t otherwise = 0) {
     std::from_chars(text.begin(), text.end(), otherwise);

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <sstream>
 
+#include "tools/motetctl/fixed_words.h"
+
 namespace motet::migrate {
 namespace {
 
 void judge_ring(const Machine& machine, Steps& out) {
-    if (machine.version.find("version '3.1") == std::string::npos)
+    if (machine.version.find(ctl::fixed::kCorosync31) == std::string::npos)
         out.obstacles.emplace_back(
             "corosync -v does not show version 3.1, and other versions have other defaults; install 3.1 first");
     const Votes votes = machine.votes.value_or(Votes());
@@ -50,20 +52,21 @@ std::string units_of(const Machine& machine, Steps& out) {
 }  // namespace
 
 std::optional<Votes> votes_in(const std::string& status) {
+    namespace tool = ctl::fixed::quorumtool;
     Votes votes;
     std::istringstream lines(status);
     bool device_votes_for_all = true;
     for (std::string line; std::getline(lines, line);) {
         std::istringstream value(line.substr(line.find(':') + 1));
-        if (line.starts_with("Nodes:")) value >> votes.nodes;
-        if (line.starts_with("Total votes:")) value >> votes.total;
-        if (line.starts_with("Quorum:")) value >> votes.needed;
-        if (line.starts_with("Expected votes:")) value >> votes.expected;
+        if (line.starts_with(tool::kNodes)) value >> votes.nodes;
+        if (line.starts_with(tool::kTotal)) value >> votes.total;
+        if (line.starts_with(tool::kNeeded)) value >> votes.needed;
+        if (line.starts_with(tool::kExpected)) value >> votes.expected;
         std::uint64_t id = 0, count = 0;
         std::string device;
-        if (!(std::istringstream(line) >> id >> count >> device) || line.ends_with("(local)")) continue;
+        if (!(std::istringstream(line) >> id >> count >> device) || line.ends_with(tool::kLocal)) continue;
         (id == 0 ? votes.of_device : votes.others) += count;
-        device_votes_for_all = device_votes_for_all && (id == 0 || device.starts_with("A,V"));
+        device_votes_for_all = device_votes_for_all && (id == 0 || device.starts_with(tool::kDeviceVotes));
     }
     if (device_votes_for_all) votes.others += votes.of_device;
     return votes.needed != 0 ? std::optional(votes) : std::nullopt;

@@ -4,6 +4,7 @@
 
 #include "libs/config/changes.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/fixed_words.h"
 
 namespace motet::ctl {
 namespace {
@@ -182,7 +183,7 @@ std::optional<Reply> reply_in(const std::string& line) try {
     Reply reply;
     Fields{json, true}.reply(reply);
     if (!reply.error.empty())
-        reply.failure = reply.error == "no such request" ? Reply::Failure::older : Reply::Failure::refused;
+        reply.failure = reply.error == fixed::kUnknownOrder ? Reply::Failure::older : Reply::Failure::refused;
     return reply;
 } catch (const Json::exception&) {
     return std::nullopt;

@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "libs/base/text.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/messages.h"
 
@@ -33,7 +34,8 @@ std::chrono::seconds limit_of(Verb verb) {
 }
 
 bool could_prompt(const std::string& error) {
-    return error.find("Permission denied") != std::string::npos || error.find("Host key verification") != std::string::npos;
+    return std::ranges::any_of(fixed::kSshDenials,
+                               [&](std::string_view words) { return error.find(words) != std::string::npos; });
 }
 
 // Who has started this command by sudo; else null.

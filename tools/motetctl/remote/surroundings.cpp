@@ -1,11 +1,13 @@
 #include "tools/motetctl/remote/surroundings.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include "libs/config/changes.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker.h"
@@ -19,29 +21,20 @@ using Texts = std::map<std::string, std::string>;
 // A line or a word that is not known here is left out. "HB interval" comes twice; the second is derived.
 Texts device_settings(std::chrono::seconds limit) {
     std::istringstream lines(run_one({{"/usr/sbin/corosync-qdevice-tool", "-s", "-v"}}, limit).output);
-    const Texts keys{{"Algorithm", "net.algorithm"},
-                     {"Tie-breaker", "net.tie_breaker"},
-                     {"TLS", "net.tls"},
-                     {"HB interval", "timeout"},
-                     {"Sync HB interval", "sync_timeout"}};
-    const Texts words{{"Fifty-Fifty split", "ffsplit"},
-                      {"LMS", "lms"},
-                      {"Node with lowest node ID", "lowest"},
-                      {"Node with highest node ID", "highest"},
-                      {"Supported", "on"},
-                      {"Unsupported", "off"},
-                      {"Required", "required"}};
+    namespace tool = fixed::qdevice;
     Texts out;
     for (std::string line; std::getline(lines, line);) {
         const std::string label = line.substr(0, line.find(':')), value = line.substr(line.rfind('\t') + 1);
-        if (label == "QNetd host") {
+        if (label == tool::kHost) {
             out["net.host"] = value.substr(0, value.rfind(':'));
             out["net.port"] = value.substr(value.rfind(':') + 1);
         }
-        if (!keys.contains(label)) continue;
-        if (words.contains(value)) out.emplace(keys.at(label), words.at(value));
-        if (value.ends_with("ms")) out.emplace(keys.at(label), value.substr(0, value.size() - 2));
-        if (value.starts_with("Node with node ID ")) out.emplace(keys.at(label), value.substr(value.rfind(' ') + 1));
+        const auto* const key = std::ranges::find(tool::kKeys, label, &tool::Meaning::printed);
+        if (key == tool::kKeys.end()) continue;
+        for (const tool::Meaning& word : tool::kValues)
+            if (word.printed == value) out.emplace(key->configured, word.configured);
+        if (value.ends_with("ms")) out.emplace(key->configured, value.substr(0, value.size() - 2));
+        if (value.starts_with(tool::kPreferredNode)) out.emplace(key->configured, value.substr(value.rfind(' ') + 1));
     }
     return out;
 }

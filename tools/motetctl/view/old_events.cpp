@@ -8,6 +8,12 @@
 namespace motet::ctl {
 namespace {
 
+// As 0.1 and 0.2 wrote them, whatever today's events say.
+constexpr std::string_view kMembers = " members: ", kJoined = "; joined: ", kLeft = " left: ",
+                           kAnnounced = "; a leave was announced", kSteppedAside = " has stepped aside",
+                           kEnded = " has ended", kEndedNode = "membership of node ", kNode = "node ",
+                           kStartsAs = "starts as node ", kExitCode = "exit code ", kNotQuorate = "not ", kRing = "ring ";
+
 // What stands between the first `before` and the next `after`, or the end of the text.
 std::optional<std::string_view> between(std::string_view text, std::string_view before, std::string_view after) {
     const std::size_t at = text.find(before);
@@ -44,18 +50,18 @@ void take_departures(Json& event, std::string_view who) {
 }
 
 void take_view(Json& event, std::string_view text) {
-    const auto members = between(text, " members: ", ";");
-    if (text.starts_with("ring ") && members) {
-        event["ring"] = between(text, "ring ", ":").value_or("");
+    const auto members = between(text, kMembers, ";");
+    if (text.starts_with(kRing) && members) {
+        event["ring"] = between(text, kRing, ":").value_or("");
         event["members"] = numbers(*members);
-        event["joined"] = numbers(between(text, "; joined: ", ";").value_or(""));
-    } else if (const auto who = between(text, " left: ", ";")) {
+        event["joined"] = numbers(between(text, kJoined, ";").value_or(""));
+    } else if (const auto who = between(text, kLeft, ";")) {
         take_departures(event, *who);
-        event["announced"] = text.find("; a leave was announced") != std::string_view::npos;
-    } else if (text.ends_with(" has stepped aside")) {
-        take_number(event, "stepped_aside", text, "node ");
-    } else if (text.find(" has ended") != std::string_view::npos) {
-        take_number(event, "ended", text, "membership of node ");
+        event["announced"] = text.find(kAnnounced) != std::string_view::npos;
+    } else if (text.ends_with(kSteppedAside)) {
+        take_number(event, "stepped_aside", text, kNode);
+    } else if (text.find(kEnded) != std::string_view::npos) {
+        take_number(event, "ended", text, kEndedNode);
     }
 }
 
@@ -66,10 +72,10 @@ void add_fields(Json& event) {
         if (event.contains(field)) return;
     const std::string kind = text_of(event, "kind"), text = text_of(event, "text");
     if (kind == "view") take_view(event, text);
-    if (kind == "start") take_number(event, "node", text, "starts as node ");
-    if (kind == "exit") take_number(event, "exit_code", text, "exit code ");
+    if (kind == "start") take_number(event, "node", text, kStartsAs);
+    if (kind == "exit") take_number(event, "exit_code", text, kExitCode);
     if (kind == "quorum") {
-        event["quorate"] = !text.starts_with("not ");
+        event["quorate"] = !text.starts_with(kNotQuorate);
         event["reason"] = between(text, ": ", "\n").value_or("");
     }
 }

@@ -1,0 +1,41 @@
+// What motetctl can learn only from the words of an earlier release or of another program.
+#pragma once
+#include <array>
+#include <string_view>
+
+namespace motet::ctl::fixed {
+
+// The agent of 0.3 has no other sign for an order that it does not know.
+inline constexpr std::string_view kUnknownOrder = "no such request";
+
+// ssh ends with one status whatever has failed. After these, it may get in if it can ask a question.
+inline constexpr std::array<std::string_view, 2> kSshDenials{"Permission denied", "Host key verification"};
+
+// The tools of Corosync and of its quorum device have no output for programs.
+inline constexpr std::string_view kCorosync31 = "version '3.1";
+
+namespace quorumtool {
+inline constexpr std::string_view kNodes = "Nodes:", kTotal = "Total votes:", kNeeded = "Quorum:",
+                                  kExpected = "Expected votes:", kLocal = "(local)", kDeviceVotes = "A,V";
+}
+
+namespace qdevice {
+struct Meaning {
+    std::string_view printed, configured;
+};
+inline constexpr std::array<Meaning, 5> kKeys{{{"Algorithm", "net.algorithm"},
+                                               {"Tie-breaker", "net.tie_breaker"},
+                                               {"TLS", "net.tls"},
+                                               {"HB interval", "timeout"},
+                                               {"Sync HB interval", "sync_timeout"}}};
+inline constexpr std::array<Meaning, 7> kValues{{{"Fifty-Fifty split", "ffsplit"},
+                                                 {"LMS", "lms"},
+                                                 {"Node with lowest node ID", "lowest"},
+                                                 {"Node with highest node ID", "highest"},
+                                                 {"Supported", "on"},
+                                                 {"Unsupported", "off"},
+                                                 {"Required", "required"}}};
+inline constexpr std::string_view kHost = "QNetd host", kPreferredNode = "Node with node ID ";
+}  // namespace qdevice
+
+}  // namespace motet::ctl::fixed
