@@ -19,6 +19,9 @@ std::string time_as(std::int64_t time_ns, const char* format) {
 
 std::string bare(const Record& line) { return log::name(line.is.level) + (" " + line.process) + ": " + tamed(line.text); }
 
+// A membership of an earlier release, which stays in an upgrade, has no other sign for the lines that are Corosync's.
+bool has_subsystem(std::string_view text) { return text.starts_with('[') && text.find("] ") == sizeof "[TOTEM " - 1; }
+
 }  // namespace
 
 Places places_of(const Numbers& line, const config::Verbosity& verbosity) {
@@ -51,7 +54,7 @@ std::string for_file(const Record& line, std::string_view style) {
 }
 
 std::string for_system_log(const Record& line, int facility, pid_t pid, bool copy) {
-    const bool watched = line.text.starts_with('[') && line.text.find("] ") == 7;
+    const bool watched = has_subsystem(line.text);
     return "<" + std::to_string(facility | static_cast<int>(line.is.level)) + ">" +
            time_as(line.is.time_ns, "%b %e %H:%M:%S") + (watched || copy ? " corosync[" : " motet[") + std::to_string(pid) +
            "]: " + (watched ? "  " + tamed(line.text) : bare(line));

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "libs/base/unique_fd.h"
+#include "libs/spool/lines.h"
 
 namespace motet::spool {
 namespace {
@@ -54,6 +55,13 @@ TEST_F(SpoolTest, WhatIsDiscardedTakesNoMemory) {
         EXPECT_GE(read->position, kept);
         EXPECT_EQ(read->record.text, text_of(read->record.is.number));
     }
+}
+
+TEST(SystemLog, ALineThatBeginsWithASubsystemIsCorosyncs) {
+    const auto sent = [](const char* text) { return for_system_log({.is = {}, .process = "motet", .text = text}, 0, 7); };
+    EXPECT_TRUE(sent("[TOTEM ] A processor failed").ends_with(" corosync[7]:   [TOTEM ] A processor failed"));
+    EXPECT_TRUE(sent("[QUORUM] Members[1]: 1").ends_with(" corosync[7]:   [QUORUM] Members[1]: 1"));
+    EXPECT_TRUE(sent("[::1] is bound").ends_with(" motet[7]: notice motet: [::1] is bound"));
 }
 
 }  // namespace
