@@ -10,7 +10,9 @@ AM_SILENT_RULES([yes])
 AC_USE_SYSTEM_EXTENSIONS
 AM_PROG_AR
 dnl -g1 is enough for a backtrace; the variables that -g adds make the build a third longer.
-: ${CXXFLAGS="-O2 -g1"}
+dnl motetctl and motet-admin handle no message of the ring, and their templates are the slowest to optimise.
+AS_IF([test -z "${CXXFLAGS+set}"], [CXXFLAGS="-O2 -g1" COLD_CXXFLAGS=-O1])
+AC_SUBST([COLD_CXXFLAGS])
 : ${CFLAGS="-O2 -g1"}
 AC_PROG_CC
 AC_PROG_CXX
