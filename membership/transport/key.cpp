@@ -6,6 +6,18 @@
 #include <unistd.h>
 
 namespace motet::transport {
+namespace {
+
+// memcpy leaves what it has copied in vector registers that little else uses. A thread that starts later inherits them, and a
+// signal or the dynamic linker saves them on its stack. Which registers these are depends on the length.
+void overwrite_registers() {
+    static constexpr std::array<std::uint8_t, Key::kBytesMax> kZeros{};
+    std::array<std::uint8_t, Key::kBytesMax> sink;
+    void* (*volatile copy)(void*, const void*, std::size_t) = memcpy;   // the library's own, which no compiler replaces
+    for (std::size_t length = Key::kBytesMax; length >= 16; length /= 2) copy(sink.data(), kZeros.data(), length);
+}
+
+}  // namespace
 
 Result<Key> Key::read(int fd) {
     Key key;
@@ -35,6 +47,7 @@ Key& Key::operator=(Key&& other) noexcept {
 void Key::wipe() {
     explicit_bzero(bytes_.data(), bytes_.size());
     size_ = 0;
+    overwrite_registers();
 }
 
 }  // namespace motet::transport

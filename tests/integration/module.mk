@@ -74,6 +74,7 @@ cluster_scripts = \
 	tests/integration/security/hostile_worker.py \
 	tests/integration/security/inline_key.py \
 	tests/integration/security/isolation.py \
+	tests/integration/security/old_keys.py \
 	tests/integration/security/roles.py \
 	tests/integration/supervisor/admin.py \
 	tests/integration/supervisor/children.py \

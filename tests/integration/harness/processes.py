@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 
 def children(pid: int) -> list[int]:
@@ -63,3 +63,16 @@ def rss_kib(pid: int) -> int:
 
 def fd_count(pid: int) -> int:
     return len(os.listdir(f"/proc/{pid}/fd"))
+
+
+def places_of(pid: int, pieces: Sequence[bytes]) -> list[tuple[str, int]]:
+    """Where the process has any of these in memory of its own: the name of the mapping, and the index of the piece. Needs root."""
+    found = set()
+    with open(f"/proc/{pid}/maps") as maps, open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
+        for span, rights, *rest in map(str.split, maps):
+            begin, end = (int(address, 16) for address in span.split("-"))
+            for at in range(begin, end, 1 << 24) if rights == "rw-p" else ():
+                with contextlib.suppress(OSError, OverflowError):  # what the kernel keeps for itself
+                    part = os.pread(memory.fileno(), min((1 << 24) + max(map(len, pieces)), end - at), at)
+                    found |= {(rest[3] if len(rest) > 3 else span, index) for index, piece in enumerate(pieces) if piece in part}
+    return sorted(found)

@@ -3,32 +3,14 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
-import re
 import secrets
 import signal
 import sys
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, Node, skip, wait_for
-
-
-def knows(pid: int, secret: bytes) -> bool:
-    """Whether the secret stands anywhere in what a process has in its own memory."""
-    with open(f"/proc/{pid}/maps") as maps, open(f"/proc/{pid}/mem", "rb") as memory:
-        for line in maps:
-            area = re.match(r"([0-9a-f]+)-([0-9a-f]+) rw-p", line)
-            if not area:
-                continue
-            begin, end = int(area[1], 16), int(area[2], 16)
-            with contextlib.suppress(OSError, OverflowError, ValueError):  # what the kernel keeps for itself
-                memory.seek(begin)
-                while begin < end and (part := memory.read(min(1 << 24, end - begin))):
-                    if secret in part:
-                        return True
-                    begin += len(part)
-    return False
+from harness.processes import places_of
 
 
 def reload_changes_nothing(checks: Checks, node: Node, name: str) -> None:
@@ -56,9 +38,9 @@ def main() -> None:
         one = area.nodes[0]
         checks.that("two nodes with the same key form a ring", one.wait_members(2, 30), one.log()[-1500:])
         pids = one.pids()
-        checks.that("confdb knows the configuration", knows(pids["motet-confdb"], b"loopback"), pids)
+        checks.that("confdb knows the configuration", places_of(pids["motet-confdb"], [b"loopback"]), pids)
         for name in ("motet-cpg", "motet-confdb", "motet-sam", "motet-quorum"):
-            checks.that(f"{name} does not know the key", not knows(pids[name], secret.encode()), pids)
+            checks.that(f"{name} does not know the key", not places_of(pids[name], [secret.encode()]), pids)
         shown = one.run("corosync-cmapctl", "totem.")
         checks.that("cmap does not show it", "totem.cluster_name" in shown.stdout and secret not in shown.stdout, shown.stdout[-300:])
         exposed = "every user can read the cluster's key"
