@@ -7,6 +7,7 @@ import fcntl
 import io
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -90,6 +91,10 @@ def nothing_is_left_out():
 
 
 signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's background job ignores it
+nothing_is_left_out()
+if not shutil.which("git"):
+    print("skip - the runs of make check-release: git is not installed")
+    checks.end()
 with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
     os.environ["RELEASE_DIR"] = f"{directory}/work"
     top = Path(directory, "repository")
@@ -98,5 +103,4 @@ with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
     commit("source", "one")
     results()
     os.chdir("/")
-nothing_is_left_out()
 checks.end()

@@ -9,7 +9,7 @@ build-aux/precompiled.h.gch: tests/unit/precompiled.h config.status
 	$(AM_V_GEN)$(MKDIR_P) build-aux && cp $< build-aux/precompiled.h && $(CXXCOMPILE) $(GTEST_CFLAGS) -x c++-header build-aux/precompiled.h -o $@
 # Optimising the tests' own code takes longer than running it. The libraries that they test keep the configured flags.
 $(unit_test_objects) build-aux/precompiled.h.gch: private override CXXFLAGS += -Og
-EXTRA_DIST += tests/unit/precompiled.h
+EXTRA_DIST += tests/unit/free_port.h tests/unit/precompiled.h
 CLEANFILES += build-aux/precompiled.h build-aux/precompiled.h.gch
 
 include tests/unit/wire.mk

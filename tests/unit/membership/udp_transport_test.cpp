@@ -8,11 +8,12 @@
 #include <cstring>
 
 #include "membership/transport/udp/udp.h"
+#include "tests/unit/free_port.h"
 
 namespace motet::transport {
 namespace {
 
-constexpr std::uint16_t kPort = 27405;
+const std::uint16_t kPort = free_port();
 
 UdpConfig config(NodeId self, std::uint16_t port, bool v6 = false) {
     UdpConfig c;
@@ -99,7 +100,7 @@ TEST(UdpTransport, AddressInUseAndForeignAddressAreNamedWithARemedy) {
     auto a = open(config(1, kPort));
     auto second = open_udp(config(1, kPort));
     ASSERT_FALSE(second);
-    EXPECT_NE(second.error().text.find("127.0.0.1 port 27405"), std::string::npos) << second.error().text;
+    EXPECT_NE(second.error().text.find("127.0.0.1 port " + std::to_string(kPort)), std::string::npos) << second.error().text;
     UdpConfig elsewhere = config(1, kPort);
     elsewhere.nodes[0].address = "192.0.2.1";
     auto third = open_udp(elsewhere);

@@ -14,6 +14,7 @@
 #include "libs/wire/header.h"
 #include "membership/transport/configs.h"
 #include "membership/transport/knet/knet.h"
+#include "tests/unit/free_port.h"
 
 namespace motet::transport {
 namespace {
@@ -35,7 +36,7 @@ struct Ring {
 
     explicit Ring(bool encrypted, std::uint32_t mtu = 0) {
         config.mtu = mtu;
-        const auto port = static_cast<std::uint16_t>(20000 + getpid() % 20000);
+        const auto port = free_port();
         for (NodeId id = 1; id <= kNodes; ++id) {
             KnetNode node{.id = id, .addresses = {}};
             node.addresses[0] = "127.0.0." + std::to_string(id);
@@ -188,7 +189,7 @@ TEST(KnetRotation, AKeyThatWasReplacedIsGoneFromMemory) {
         KnetConfig config;
         config.self = 1;
         config.nodes = {{.id = 1, .addresses = {"127.0.0.1"}}, {.id = 2, .addresses = {"127.0.0.2"}}};
-        config.links[0].port = static_cast<std::uint16_t>(20000 + getpid() % 20000);
+        config.links[0].port = free_port();
         config.crypto = {model, "aes256", "sha256"};
         const int first = quiet_key_file(1), second = quiet_key_file(2);
         std::vector<std::string> missing;
