@@ -87,11 +87,13 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
         steps.obstacles.push_back("Motet would read " + file + " and not Corosync's file; remove it");
     const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
     std::istringstream lines(read.errors);
-    for (std::string line; std::getline(lines, line);) (read.status == 0 ? steps.notes : steps.obstacles).push_back(line);
+    for (std::string line; std::getline(lines, line);) steps.notes.push_back(line);
+    if (read.status == 1) steps.obstacles.push_back("Motet would not start with " + file + "; mend the errors in the notes");
     // The check only warns of this, but the node would wait for its place in the list.
     const Result<std::string> text = read_file(file);
-    if (const Result<config::Snapshot> config = text ? compile(*text, file, 0, Scrutiny::as_start) : text.error();
-        config && !config->get(config::kLocalPosition))
+    const Result<config::Snapshot> config = text ? compile(*text, file, 0, Scrutiny::as_start) : text.error();
+    if (!config && read.status == 0) steps.obstacles.push_back(file + " could not be checked: " + config.error().text);
+    if (config && !config->get(config::kLocalPosition))
         steps.obstacles.push_back("no node in " + file + " is this machine; correct the nodelist");
     if (read.status != 0 && read.status != 1)
         steps.obstacles.push_back(file +
