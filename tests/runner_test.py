@@ -32,7 +32,7 @@ class Clock:
     offset = time.mktime((2030, 12, 31, 23, 59, 58, 0, 0, -1)) - time.monotonic()
     monotonic = classmethod(lambda cls: time.monotonic() + cls.ahead)
     time = classmethod(lambda cls: cls.monotonic() + cls.offset)
-verdict.time = sys.modules["harness.cluster"].time = Clock
+verdict.time = Clock
 real, os.environ[stalls.VARIABLE] = os.environ.get(stalls.VARIABLE, ""), "stalls"
 open("stalls", "w").close()
 checks, log = verdict.Checks(), []
@@ -41,11 +41,11 @@ def delivered(*numbers):
     with open("deliveries", "wb") as file:
         file.write(b"".join(struct.pack("4I", 1, 1, 100, n) for n in numbers))
     record.client("ordercheck", ("--log", "deliveries"))
-def stall():
-    Clock.ahead += 2
+def stall(seconds=2):
+    Clock.ahead += seconds + 0.5
     for path, now in (("stalls", Clock.monotonic()), (real, time.monotonic())):
         with open(path or os.devnull, "a") as file:
-            print(now - 1, now, file=file)
+            print(now - seconds, now, file=file)
     Clock.ahead += 1
 def noticed(line="warning motet-membership: this process was not scheduled for 900 ms, of the 1000 ms that a token may take", then=str):
     Clock.ahead += 1
@@ -108,6 +108,8 @@ WRONG = {
     "a check of time after an earlier stall": "stall(); checks.watch(); checks.in_time('quick', not first)",
     "a process of a node that crashed and was replaced": ENDED.format(11),
     "a process of a node that hung and was replaced": HUNG,
+    "a process that hung while the machine stalled": "stall(); " + HUNG,
+    "a long wait with a short stall in it": "wait(lambda: (stall(), setattr(Clock, 'ahead', Clock.ahead + 30)))",
     "a failed check before a stall": "checks.that('nothing is lost', not first); wait(stall)",
     "a failed check while the machine stood still": STALL + "checks.that('nothing is lost', not first)",
     "an exception after a late check": "stall(); checks.in_time('quick', not first); assert not first",
@@ -128,11 +130,11 @@ LATE = {
     "a wait with a stall in it": "delivered(0, 1); wait(stall)",
     "a check of time after a stall that the runner has really measured": "stop_the_meter(); checks.in_time('quick', not first)",
     "a wait in a thread with a stall in it": "in_thread(lambda: wait(stall))",
-    "a program that hung during a stall": "stall(); Clock.ahead += 20" + PROGRAM_HUNG,
+    "a program that hung during a stall": "stall(15); Clock.ahead += 10" + PROGRAM_HUNG,
     "a check of time after a stall": "stall(); checks.in_time('quick', not first)",
     "a lost member while the machine stood still": STALL + LOST,
     "a lost member while Corosync stood still": f"stall(); noticed('{OF_COROSYNC}'); " + LOST,
-    "a process that was replaced during a stall": "stall(); " + ENDED.format(9) + HUNG,
+    "a stall and a process that the test has killed": ENDED.format(9) + "wait(stall)",
 }
 
 

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 from draw import draw
-from harness import BUILD, Checks, need_corosync, need_knet, need_namespaces, skip
+from harness import BUILD, Checks, need_corosync, need_knet, need_namespaces, skip, stalls
 from history import History
 from play import play
 from seen import Run
@@ -153,4 +153,5 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    with stalls.measuring():
+        main()

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-from harness import Cluster, jitter, tree
+from harness import Cluster, jitter, stalls, tree
 from harness.cluster import crashes
 from harness.losses import lose, single_packets
 from harness.namespaces import address
@@ -78,7 +78,7 @@ class _Player:
             scenes.append(self.scene)
         logs = {node.number: node.log() for node in self.cluster.nodes}
         words = [word for witness in self.all_witnesses for word in witness.read()]
-        return Run(scenes, words, [line for log in logs.values() for line in crashes(log)], logs)
+        return Run(scenes, words, [line for log in logs.values() for line in crashes(log)] + self.cluster.record.hangs(), logs)
 
     def act(self, step, before, after):
         for node in self.cluster.nodes:
@@ -244,6 +244,8 @@ class _Player:
                 lines = log[self.log_lengths[node.number] :].splitlines()
                 self.scene.stalls += [f"node {node.number}: {line}" for line in lines if "was not scheduled" in line]
             self.log_lengths[node.number] = len(log)
+        if self.scene.stalls and not stalls.measured(self.scene.begin, time.monotonic()):  # a node that hangs says the same
+            self.scene.stalls.clear()
 
 
 def _as_foreseen(world, words):

@@ -109,10 +109,12 @@ def start(command, status, seconds):
         found = status()
     engine.terminate()
     try:
-        engine.wait(10)
+        engine.wait(10 if status is corosync_status else 30)
     except subprocess.TimeoutExpired:
         engine.kill()
         engine.wait()
+        if status is not corosync_status:
+            raise
     return found, (HOME / "log").read_text(errors="replace")
 
 

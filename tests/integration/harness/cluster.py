@@ -19,19 +19,19 @@ from .build import need_corosync, need_knet, need_namespaces
 from .loopback import Loopback
 from .namespaces import Namespaces
 from .node import LONG_NAMES, Node
-from .processes import name_of, signal_all
+from .processes import is_stopped, name_of, signal_all, tree
 from .traffic import DELIVERED, holes, order_faults, read_log
 
 HUNG = re.compile(r"(motet-\w+) has (?:not moved|been silent) for .*")
 # Options of a Cluster on loopback for the tests of make check: no busy machine makes a time-out of a node run out.
-UNHURRIED: dict[str, Any] = {"token": 10000, "options": ("--hang-ms", "600000")}
+UNHURRIED: dict[str, Any] = {"token": 10000, "options": ("--hang-ms", "600000"), "ctl_options": ("--timeout", "25")}
 
-_frozen: list[str] = []  # the name of each process that the test has frozen
+_frozen: list[tuple[int, str]] = []  # each process that the test has frozen, and its name
 
 
 def freeze(*pids: int) -> None:
     """SIGSTOP to processes of a node. If the supervisor replaces one of them as hung, that is no failure."""
-    _frozen.extend(LONG_NAMES.get(name, name) for name in map(name_of, pids))
+    _frozen.extend((pid, LONG_NAMES.get(name_of(pid), name_of(pid))) for pid in pids)
     signal_all(pids, signal.SIGSTOP)
 
 
@@ -57,7 +57,7 @@ class Record:
 
     def __init__(self, logs: list[Callable[[], str]]) -> None:
         self.logs, self.crashes_expected = logs, False
-        self.began, self.frozen_before = time.monotonic(), len(_frozen)
+        self.frozen_before = len(_frozen)
         self.deliveries: list[str] = []
         verdict.at_setup(logs)
         verdict.invariants.append(("all deliver in one order and miss nothing", self.delivery_faults))
@@ -65,8 +65,8 @@ class Record:
     def close(self, error: BaseException | None) -> None:
         if crashed := self.crashes():
             verdict.wrong("no process crashes", crashed[:5])
-        if hung := self.hangs():
-            verdict.too_slow("no process hangs", hung[:5], self.began)
+        if hung := self.hangs():  # no stall excuses that: the supervisor does not count the time in which it was not run itself
+            verdict.wrong("no process hangs", hung[:5])
         verdict.before_teardown(error)
 
     def client(self, program: str, args: Sequence[object]) -> None:
@@ -78,7 +78,7 @@ class Record:
 
     def hangs(self) -> list[str]:
         lines = [line for log in self.logs for line in HUNG.finditer(log())]
-        too_many = collections.Counter(line[1] for line in lines) - collections.Counter(_frozen[self.frozen_before :])
+        too_many = collections.Counter(line[1] for line in lines) - collections.Counter(name for _, name in _frozen[self.frozen_before :])
         return [line[0] for line in lines if line[1] in too_many]
 
     def delivery_faults(self) -> list[str]:
@@ -125,7 +125,11 @@ class Cluster:
 
     def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
         try:
-            self.record.close(error)
+            try:
+                if error is None:
+                    self.wait_responding()
+            finally:
+                self.record.close(error or sys.exc_info()[1])
         finally:
             for client in self.clients:
                 client.kill()
@@ -139,6 +143,17 @@ class Cluster:
         """Until these nodes, by default all, see a ring of that size."""
         numbers = list(on or range(1, self.n + 1))
         return verdict.wait_for(f"a ring of {count} on {numbers}", lambda: all(self.node(n).members() == count for n in numbers), seconds)
+
+    def wait_responding(self) -> None:
+        """Until every process of the running Motet nodes has shown from now on that it does not hang. One without work, or one that has
+        only just stopped, would not have been replaced yet. Nodes that the test holds still are left out."""
+        since, held = time.monotonic(), {pid for pid, _ in _frozen if is_stopped(pid)}
+
+        def silent() -> dict[int, list[str]]:
+            nodes = [node for node, kind in zip(self.nodes, self.kinds) if kind == "m" and node.running() and not node.is_paused()]
+            return {node.number: names for node in nodes if held.isdisjoint(tree(node.daemon())) and (names := node.silent_since(since))}
+
+        verdict.wait_for("a sign of life of every process", lambda: not silent(), 30, silent)
 
     def wait_leases(self, seconds: float = 0) -> None:
         """Until each Motet node holds a lease from each, which will last for so much longer. Needs a quorum provider."""

@@ -83,6 +83,12 @@ class LoopbackNode(Node):
         assert self.process is not None
         return self.process.pid  # what stands before the command has become the supervisor
 
+    def running(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def control_socket(self) -> str:
+        return f"{self.run_dir}/control.sock"
+
     def entry(self) -> list[str]:
         return self.before
 
@@ -102,6 +108,7 @@ class Loopback:
         extra: str = "",
         before: Sequence[str] = (),
         options: Sequence[str] = (),
+        ctl_options: Sequence[str] = (),
     ) -> None:
         self.cluster, self.starts = cluster, start
         self.addresses = [f"127.0.0.{n}" for n in range(1, cluster.n + 1)]
@@ -111,6 +118,8 @@ class Loopback:
             file.write(os.urandom(256))
         config = cluster.write("motet.yaml", config_text(self.addresses, self.port, transport, token, extra))
         self.nodes = [LoopbackNode(cluster, n, config, before, options) for n in range(1, cluster.n + 1)]
+        for node in self.nodes:
+            node.ctl_options = list(ctl_options)
 
     def up(self) -> None:
         verdict.invariants.append(("no supervisor crashes", self._crashed))

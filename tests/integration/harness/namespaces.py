@@ -63,6 +63,9 @@ class NamespaceNode(Node):
         except OSError:
             return False
 
+    def control_socket(self) -> str:
+        return f"/proc/{self.daemon()}/root{self.run_dir}/control.sock"
+
     def entry(self) -> list[str]:
         self._entry = self._entry or self.network.sh("entry", self.number).splitlines()
         return self._entry

@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import abc
 import json
+import re
 import signal
+import socket
 import subprocess
 import time
 from typing import TYPE_CHECKING, Any
 
 from .build import binary
-from .processes import name_of, parent_of, signal_all, tree
+from .processes import is_stopped, name_of, parent_of, signal_all, tree
 from .verdict import resuming, wait_for
 
 if TYPE_CHECKING:
     from .cluster import Cluster
 
 LONG_NAMES = {"motet-membershi": "motet-membership"}  # the kernel keeps 15 letters
+SECTION = re.compile(rb"^section (\S+) \d+ (-?\d+)$", re.M)
 SHORT_LIVED = ("motet-config", "motet-disk", "motet-mounts")
 
 
@@ -29,6 +32,7 @@ class Node(abc.ABC):
 
     def __init__(self, cluster: Cluster, number: int) -> None:
         self.cluster, self.number = cluster, number
+        self.ctl_options: list[str] = []
         self._paused: list[int] = []
         self._clients: list[subprocess.Popen[str]] = []
 
@@ -47,6 +51,14 @@ class Node(abc.ABC):
     @abc.abstractmethod
     def daemon(self) -> int:
         """The pid of the supervisor, or of corosync."""
+
+    @abc.abstractmethod
+    def running(self) -> bool:
+        """False before its first start and after any end."""
+
+    @abc.abstractmethod
+    def control_socket(self) -> str:
+        """Its path, as the test sees it."""
 
     @abc.abstractmethod
     def entry(self) -> list[str]:
@@ -69,6 +81,25 @@ class Node(abc.ABC):
     def resume(self) -> None:
         resuming()
         signal_all(self._paused, signal.SIGCONT)
+
+    def is_paused(self) -> bool:
+        return any(map(is_stopped, self._paused))
+
+    def silent_since(self, since: float) -> list[str]:
+        """The processes that have not published their status since that time.monotonic(). motetctl shows the age of only some."""
+        asked = time.monotonic()
+        try:
+            with socket.socket(socket.AF_UNIX) as control:
+                control.settimeout(5)
+                control.connect(self.control_socket())
+                control.sendall(b"status\n")
+                sections = SECTION.findall(b"".join(iter(lambda: control.recv(1 << 16), b"")))
+        except (FileNotFoundError, ConnectionRefusedError):  # it is starting or ending
+            return []
+        except OSError:
+            sections = []
+        # A process that is not there, or has yet to publish, has the age -1.
+        return [name.decode() for name, age in sections if int(age) > (asked - since) * 1000] if sections else ["admin"]
 
     def pids(self) -> dict[str, int]:
         """{program: pid} of the supervisor and its lasting children. One that has just been forked still has its parent's name."""
@@ -97,7 +128,7 @@ class Node(abc.ABC):
             raise
 
     def ctl(self, *args: object, timeout: float = 30) -> subprocess.CompletedProcess[str]:
-        return self.run("motetctl", "--runtime-dir", self.run_dir, *args, timeout=timeout)
+        return self.run("motetctl", "--runtime-dir", self.run_dir, *self.ctl_options, *args, timeout=timeout)
 
     def report(self, command: str) -> dict[str, Any]:
         """What `motetctl --json COMMAND` prints, whatever its exit status; empty if it prints nothing."""

@@ -40,6 +40,10 @@ def alive(pid: int) -> bool:
     return _stat(pid)[:1] not in ([], ["Z"])
 
 
+def is_stopped(pid: int) -> bool:
+    return _stat(pid)[:1] == ["T"]
+
+
 def parent_of(pid: int) -> int:
     """0 if the process is gone."""
     return int(fields[1]) if (fields := _stat(pid)) else 0

@@ -69,6 +69,7 @@ class Site:
             enter = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "-"]
             os.execvp("unshare", [*enter, sys.executable, *sys.argv])
         self.dir, self.count = Path(tempfile.mkdtemp(prefix="motet-site-")), count
+        self.wiped_logs: dict[int, str] = {}
         self.dir.chmod(0o755)
         programs = self.dir / "bin"
         programs.mkdir()
@@ -90,13 +91,16 @@ class Site:
         subprocess.run(["sh", "-ec", script], check=True)
 
     def __enter__(self) -> Site:
-        self.record = Record([functools.partial(self.log, n) for n in range(1, self.count + 1)])
+        self.record = Record([functools.partial(self._all_logs, n) for n in range(1, self.count + 1)])
         return self
 
     def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
         self.record.close(error)
         self.wipe()
         shutil.rmtree(self.dir, ignore_errors=True)
+
+    def _all_logs(self, n: int) -> str:
+        return self.wiped_logs.get(n, "") + self.log(n)
 
     def log(self, n: int) -> str:
         file = self.dir / str(n) / "log"
@@ -151,6 +155,7 @@ class Site:
             if (home / "pid").exists():
                 os.killpg(int((home / "pid").read_text()), signal.SIGTERM)
             self.run(n, "systemctl", "stop")
+            self.wiped_logs[n] = self._all_logs(n)
             shutil.rmtree(home)
             for folder in ("etc", "state"):
                 (home / folder).mkdir(parents=True)

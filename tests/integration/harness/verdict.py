@@ -23,6 +23,7 @@ from types import TracebackType
 from . import stalls
 
 LATE = 75  # EX_TEMPFAIL
+STALLED_SHARE = 1 / 3  # of a wait that runs out; with less, what was awaited has had time enough
 # Motet's line and Corosync's: when it was written, and how many milliseconds the stall had lasted.
 STALL = re.compile(r"^(\w{3} [ \d]\d \d\d:\d\d:\d\d\.\d{3}) .*was not scheduled .*?for ([\d.]+) ms.*", re.M)
 
@@ -81,10 +82,10 @@ def resuming() -> None:
     _resumed.append(time.time())
 
 
-def too_slow(name: str, evidence: object, since: float, until: float | None = None) -> None:
-    """A failed check that a stall in this span of time.monotonic() would explain."""
-    if found := stalls.measured(since, until or time.monotonic()):
-        _mark("late", f"{name}: the machine stalled for {max(found)} s: {evidence}")
+def _too_slow(name: str, evidence: object, since: float, until: float, share: float = 0) -> None:
+    """A failed check that stalls would explain if they have taken more than this share of a span of time.monotonic()."""
+    if (lost := sum(stalls.measured(since, until))) > (until - since) * share:
+        _mark("late", f"{name}: the machine stalled for {lost:.1f} s: {evidence}")
     else:
         wrong(name, evidence)
 
@@ -96,7 +97,7 @@ def _wait_ran_out(error: BaseException) -> None:
     _judged.append(error)
     ended = getattr(error, "ended", time.monotonic())
     # A socket does not say for how long it has waited.
-    too_slow("no wait runs out", error, ended - error.timeout if hasattr(error, "timeout") else _watched_since, ended)
+    _too_slow("no wait runs out", error, ended - error.timeout if hasattr(error, "timeout") else _watched_since, ended, STALLED_SHARE)
 
 
 def _uncaught(kind: type[BaseException], error: BaseException, where: TracebackType | None) -> None:
@@ -192,7 +193,7 @@ class Checks:
     def in_time(self, name: str, condition: object, evidence: object = "") -> bool:
         """Only says that something was quick enough: late if the machine has stalled since watch(), else wrong."""
         if not self._holds(name, condition):
-            too_slow(name, evidence, _watched_since)
+            _too_slow(name, evidence, _watched_since, time.monotonic())
         return bool(condition)
 
     watch = staticmethod(watch)

@@ -27,6 +27,7 @@ with Cluster(2, extra="quorum: {provider: corosync_votequorum}\n", **UNHURRIED) 
     members = load(cluster, "workers", seconds=600, linger=600)
     for worker in WORKERS:
         wait_flowing(members)
+        cluster.wait_responding()  # the kill would hide a hang
         before = children(one)[worker]["pid"]
         os.kill(before, signal.SIGKILL)
         wait_for(f"a new {worker}", lambda: (now := children(one)[worker])["pid"] != before and now["state"] == "ready", 30)
