@@ -16,7 +16,11 @@ WORKER_LIBS = libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.l
 
 noinst_LTLIBRARIES += workers/confdb/libcfg_core.la
 workers_confdb_libcfg_core_la_SOURCES = workers/confdb/cfg.cpp workers/confdb/cfg.h workers/confdb/cfg_output.h \
-	workers/confdb/cfg_settings.cpp workers/confdb/cfg_settings.h workers/confdb/cfg_reload.cpp workers/confdb/cfg_reload.h workers/confdb/cfg_shutdown.cpp workers/confdb/cfg_shutdown.h
+	workers/confdb/cfg_settings.cpp workers/confdb/cfg_settings.h \
+	workers/confdb/reload/agreement.cpp workers/confdb/reload/agreement.h workers/confdb/reload/carrying_out.cpp workers/confdb/reload/deciding.cpp \
+	workers/confdb/reload/reload.cpp workers/confdb/reload/reload.h workers/confdb/reload/retry.cpp workers/confdb/reload/retry.h workers/confdb/reload/rollout.cpp \
+	workers/confdb/reload/rollout.h workers/confdb/reload/saved.cpp workers/confdb/reload/vote.cpp workers/confdb/reload/vote.h \
+	workers/confdb/cfg_shutdown.cpp workers/confdb/cfg_shutdown.h
 
 pkglibexec_PROGRAMS += motet-cpg
 motet_cpg_SOURCES = workers/cpg/main.cpp workers/cpg/engine.cpp workers/cpg/engine.h

@@ -12,7 +12,7 @@ FLAGS := -std=c++20 -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-
 # What an engine of a worker stands on.
 ENGINE := libs/base libs/wire libs/feed libs/config libs/control libs/metrics libs/ring libs/loop libs/ipc libs/worker
 QUORUM := libs/quorum workers/quorum workers/quorum/core
-CONFDB := workers/confdb workers/confdb/core
+CONFDB := workers/confdb workers/confdb/core workers/confdb/reload
 ROOMS_wire_fuzz := libs/base libs/wire tests/fuzz
 ROOMS_services_fuzz := libs/base libs/wire tests/fuzz
 ROOMS_ring_fuzz := libs/base libs/ring

@@ -11,7 +11,7 @@
 
 #include "membership/node/node.h"
 #include "tests/sim/mutator.h"
-#include "workers/confdb/cfg_reload.h"
+#include "workers/confdb/reload/reload.h"
 
 namespace motet::sim {
 

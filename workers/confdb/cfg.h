@@ -10,8 +10,8 @@
 #include "libs/config/address.h"
 #include "libs/config/totem_settings.h"
 #include "workers/confdb/cfg_output.h"
-#include "workers/confdb/cfg_reload.h"
 #include "workers/confdb/cfg_shutdown.h"
+#include "workers/confdb/reload/reload.h"
 
 namespace motet::cfg {
 

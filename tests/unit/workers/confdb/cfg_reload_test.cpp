@@ -1,5 +1,6 @@
 // A reload is one decision of the whole ring.
 #include "tests/unit/workers/confdb/cfg_ring.h"
+#include "workers/confdb/cfg_settings.h"
 
 namespace motet::test {
 namespace {

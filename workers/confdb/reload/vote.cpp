@@ -1,0 +1,36 @@
+#include "workers/confdb/reload/vote.h"
+
+namespace motet::cfg {
+namespace {
+
+// A vote has no field for "busy": released nodes tell it by these very words.
+constexpr std::string_view kBusy = "another reload is under way there; reload again when that reload has ended";
+constexpr std::string_view kBusyUpTo04 = "another reload is under way there; repeat it when that has ended";
+
+}  // namespace
+
+Vote vote_for(const Prepared& file) {
+    return vote_in({.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .text = file.text});
+}
+
+Vote vote_in(const wire::cfg::ReloadMessage& message) {
+    if (message.good) return Accepts{std::string(message.text), message.rekeyed, message.key_check};
+    if (message.text.empty()) return Withdraws{};
+    if (message.text == kBusy || message.text == kBusyUpTo04) return Busy{};
+    return Refuses{std::string(message.text)};
+}
+
+wire::cfg::ReloadMessage message_of(const Vote& vote) {
+    wire::cfg::ReloadMessage message{.step = wire::cfg::ReloadStep::vote, .text = {}};
+    if (const auto* accepts = std::get_if<Accepts>(&vote)) {
+        message.good = true;
+        message.rekeyed = accepts->new_key;
+        message.key_check = accepts->key_check;
+        message.text = accepts->settings;
+    }
+    if (const auto* refuses = std::get_if<Refuses>(&vote)) message.text = refuses->why;
+    if (std::holds_alternative<Busy>(vote)) message.text = kBusy;
+    return message;
+}
+
+}  // namespace motet::cfg

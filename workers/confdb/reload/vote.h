@@ -1,0 +1,40 @@
+// What a node finds in its file, and what it says of that in a vote on a reload.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "libs/wire/cfg_reload.h"
+
+namespace motet::cfg {
+
+// What the daemon found in the file.
+struct Prepared {
+    bool good = false;
+    bool rekeyed = false;         // key or encryption has changed
+    bool moved = false;           // a node of before has another address
+    std::uint32_t key_check = 0;  // the same on nodes with the same new key; 0: not known
+    std::uint8_t same_links = 0;  // as in a vote
+    std::string text;             // good: the settings that must be equal everywhere, else why not
+    std::vector<NodeId> nodes;    // of the new node list
+};
+
+struct Accepts {
+    std::string settings;  // cfg_settings.h
+    bool new_key = false;
+    std::uint32_t key_check = 0;
+};
+struct Refuses {
+    std::string why;
+};
+struct Busy {};       // with another reload
+struct Withdraws {};  // the asker has nothing to ask any more
+using Vote = std::variant<Accepts, Refuses, Busy, Withdraws>;
+
+Vote vote_for(const Prepared& file);
+Vote vote_in(const wire::cfg::ReloadMessage& message);
+// Without the question and the links. Its text points into the vote.
+wire::cfg::ReloadMessage message_of(const Vote& vote);
+
+}  // namespace motet::cfg
