@@ -26,7 +26,7 @@ bool finds_leases(const char* script, const std::string& program) {
     for (std::string line; std::getline(lines, line);)
         if (line.starts_with("leases_")) command += line + "\n";
     command += "leases_in /dev/stdin; found=$?; cat >/dev/null; exit $found";
-    std::FILE* const shell = popen(command.c_str(), "w");
+    std::FILE* const shell = popen(command.c_str(), "w");  // NOLINT(bugprone-command-processor): it is a shell script
     if (shell == nullptr) return false;
     const bool written = std::fwrite(program.data(), 1, program.size(), shell) == program.size();
     return pclose(shell) == 0 && written;
