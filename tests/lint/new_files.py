@@ -3,8 +3,8 @@
 
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
-clang-tidy passes over a source that it has passed in the last release, if neither it nor a header of ours that it includes nor
-.clang-tidy has changed since; --all analyses these too.
+clang-tidy reads each file that has changed since the last release: a header through one of the sources that include it. With --all,
+which a release needs, or when .clang-tidy has changed, it reads every source.
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
 CLANG_TIDY names another clang-tidy than that in PATH.
@@ -64,7 +64,12 @@ def changed_sources(sources: list[str]) -> list[str]:
     changed = set(answer.stdout.split())
     if answer.returncode != 0 or ".clang-tidy" in changed:
         return sources
-    return [name for name in sources if reads(name, set()) & changed]
+    chosen = []
+    for name in sorted(sources, key=lambda source: source not in changed):
+        if unread := reads(name, set()) & changed:
+            chosen.append(name)
+            changed = changed - unread
+    return chosen
 
 
 def is_python(name: str) -> bool:

@@ -22,6 +22,7 @@ PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
 PARTS = {
     "ci": "git clean -qxdf -e /packages && .ci/run",
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
+    "lint": "tools/prepare check-release && CI=1 tests/lint/new_files.py --all",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
     "models": "make model",
