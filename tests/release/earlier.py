@@ -90,7 +90,7 @@ def replicas():
         source, program = cluster.write("rsm.c", page.replace("\\-", "-").replace("\\e", "\\")), cluster.file("rsm")
         folders = [f"-I{tree}/libs/rsm/include", f"-I{tree}/libs/client/include", f"-L{tree}/libs/client/.libs"]
         with_old_libraries(cluster.node(1))
-        cluster.must(1, "cc", *folders, "-o", program, source, "-lmotet-rsm", "-lcpg")
+        cluster.must(1, "cc", *folders, "-o", program, source, "-lmotet-rsm", "-lcpg", "-lcorosync_common")
         runs = [cluster.must(1, program, cluster.file("runs")) for _ in range(2)]
         cluster.node(1).before = []
         runs += [cluster.must(1, program, cluster.file("runs")) for _ in range(2)]
