@@ -4,6 +4,7 @@
 #include <net/if.h>
 #include <ifaddrs.h>
 #include <netinet/udp.h>
+#include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -70,9 +71,8 @@ unsigned interface_of(const Address& address) {
     return index;
 }
 
-Status join_group(int receive, int send, const Address& group, const Address& own, int ttl) {
+Status join_group(int receive, int send, const Address& group, const Address& own, unsigned index, int ttl) {
     const int off = 0;
-    const unsigned index = interface_of(own);
     int failed = 0;
     if (group.family() == AF_INET6) {
         ipv6_mreq request{};
@@ -97,6 +97,12 @@ Status join_group(int receive, int send, const Address& group, const Address& ow
         return error("cannot join multicast group %s on the interface of %s: %s", group.text().c_str(), own.text().c_str(),
                      std::strerror(errno));
     return Done{};
+}
+
+// A socket has room for 20 groups, and keeps those of interfaces that are gone.
+void leave_group(int receive, const Address& group, unsigned index) {
+    group_req request{.gr_interface = index, .gr_group = group.storage};
+    (void)setsockopt(receive, group.family() == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP, MCAST_LEAVE_GROUP, &request, sizeof request);
 }
 
 class Udp final : public Transport {
@@ -159,6 +165,17 @@ public:
             if (peers_[i].id == to) return enqueue(frame, static_cast<int>(i));
     }
 
+    // The group is joined on one interface. A tunnel that is made anew is another one.
+    void on_time(Instant) override {
+        ifreq known{};
+        known.ifr_ifindex = static_cast<int>(interface_);
+        if (interface_ == 0 || ::ioctl(token_.get(), SIOCGIFNAME, &known) == 0) return;
+        const unsigned index = interface_of(own_);
+        if (index == 0) return;
+        leave_group(group_socket_.get(), group_, interface_);
+        if (join_group(group_socket_.get(), send_.get(), group_, own_, index, config_.ttl)) interface_ = index;
+    }
+
     void flush() override;
     std::span<const int> descriptors() const override { return descriptors_; }
     Received receive(const std::function<void(ByteView)>& handler) override;
@@ -200,7 +217,7 @@ private:
         if (config_.broadcast) {
             const int on = 1;
             setsockopt(send->get(), SOL_SOCKET, SO_BROADCAST, &on, sizeof on);
-        } else if (Status joined = join_group(receive->get(), send->get(), group, own, config_.ttl); !joined) {
+        } else if (Status joined = join_group(receive->get(), send->get(), group, own, interface_ = interface_of(own), config_.ttl); !joined) {
             return joined;
         }
         send_ = std::move(*send);
@@ -229,6 +246,7 @@ private:
     std::size_t behind_next_ = 0;       // index of the one after the next in the ring, modulo their number
     UniqueFd token_, send_, group_socket_;
     Address group_, own_;
+    unsigned interface_ = 0;            // on which the group is joined; 0: no particular one
     std::vector<int> descriptors_;
     std::vector<std::uint8_t> arena_, receive_;
     std::size_t used_ = 0;
