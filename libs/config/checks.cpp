@@ -10,6 +10,7 @@
 
 #include "libs/config/address.h"
 #include "libs/config/address_fault.h"
+#include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/listen.h"
 #include "libs/config/schema.h"
@@ -71,6 +72,8 @@ private:
         found_.push_back({warning, std::move(key), text});
     }
     bool has(std::string_view key) const { return in_.get(key).has_value(); }
+    // A running node keeps the key, which the file lacks or has in vain. The count of votes drops it when it no longer fits.
+    bool goes_at_restart(std::string_view key) const { return in_.get(std::string(kRestartPrefix).append(key)) == ""; }
     bool rdma() const { return settings_.transport == Transport::rdma; }
     bool knet() const { return settings_.transport == Transport::knet; }
     bool udps() const { return settings_.transport == Transport::udps; }
@@ -489,7 +492,7 @@ void Checks::quorum() {
     if (!in_.flag("quorum.wait_for_all", true))
         warn("quorum.wait_for_all", "is 0 with last_man_standing: after restarts two parts of the cluster can become quorate; remove it");
     for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
-        if (settings_.nodes[i].votes == 1) continue;
+        if (settings_.nodes[i].votes == 1 || goes_at_restart("quorum.last_man_standing")) continue;
         fail("quorum.last_man_standing", "needs one vote per node but node %zu of the list has %u; set its quorum_votes to 1 or remove last_man_standing",
              i + 1, settings_.nodes[i].votes).ignore();
         return;

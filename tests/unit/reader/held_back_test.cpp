@@ -88,5 +88,19 @@ TEST(HeldBack, TheKeyHasToStayInTheFileWhileItIsUsed) {
     EXPECT_NE(compiled(conf("transport: udpu"), *running).error().text.find("needed until the restart"), std::string::npos);
 }
 
+TEST(HeldBack, LastManStandingDoesNotKeepANodeWithTwoVotesOut) {
+    const std::string quorum = "quorum {\nprovider: corosync_votequorum\nlast_man_standing: 1\n}\n";
+    const Result<Snapshot> running = compiled(conf("transport: udps", quorum));
+    ASSERT_TRUE(running) << running.error().text;
+    std::string next = conf("transport: udps", quorum);
+    next.insert(next.size() - 2, "node {\nnodeid: 3\nring0_addr: n3\nquorum_votes: 2\n}\n");
+    BothFamilies names;
+    Problems problems;
+    problems.tolerant = true;
+    const Snapshot merged = compile({{"/etc/motet/file", next}, {}, "1", {}, *running}, names, problems);
+    EXPECT_TRUE(problems.ok()) << problems.lines().back();
+    EXPECT_EQ(config::waiting_for_restart(merged), std::vector<std::string>{"quorum.last_man_standing"});
+}
+
 }  // namespace
 }  // namespace motet::reader
