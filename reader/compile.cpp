@@ -12,6 +12,7 @@
 #include "libs/config/key_access.h"
 #include "libs/config/schema.h"
 #include "reader/defaults.h"
+#include "reader/families.h"
 #include "reader/host_names.h"
 #include "reader/text.h"
 #include "reader/tolerance.h"
@@ -511,12 +512,7 @@ void Compiler::addresses() {
     // The time may not be enough for all, and only this node's are needed.
     if (const auto known = config::totem_settings(snapshot_, input_.node_wanted, input_.host))
         std::stable_partition(hosts.begin(), hosts.end(), [&known](const HostName& host) { return host.node == known->local; });
-    const config::IpVersion version = config::derive(snapshot_).ip_version;
-    std::vector<Host> questions;
-    for (const HostName& host : hosts) questions.push_back({host.name, version});
-    const std::vector<std::string> found = names_.addresses(questions);
-    for (std::size_t i = 0; i < hosts.size(); ++i)
-        if (config::parse_address(found[i])) snapshot_.set(config::address_key(hosts[i].node, hosts[i].link), found[i]);
+    resolve(snapshot_, hosts, names_, input_.running ? &*input_.running : nullptr);
     if (!input_.running) return;
     for (const HostName& host : keep_addresses(*input_.running, snapshot_))
         problems_.warn(place(host.key()), host.key(), "\"" + host.name.substr(0, 80) + "\" does not resolve now; its last address " + host.address + " stays in use");

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "libs/config/address.h"
+#include "reader/families.h"
 
 namespace motet::reader {
 namespace {
@@ -64,8 +65,10 @@ std::set<std::pair<NodeId, std::size_t>> links_in(ByteView down) {
 void look_up_witness(config::Snapshot& running, ByteView down, Names& names) {
     const auto links = links_in(down);
     if (links.empty() || links.begin()->first != 0) return;
-    const auto version = links.begin()->second == 0 ? config::IpVersion::ipv4_6 : config::IpVersion::ipv6_4;
-    const std::string found = names.addresses(std::vector<Host>{{config::derive(running).witness.host, version}}).at(0);
+    const bool ipv6 = links.begin()->second != 0;
+    const std::string host = config::derive(running).witness.host;
+    const std::vector<std::string> both = names.addresses(std::vector<Host>{{host, only(ipv6)}, {host, only(!ipv6)}});
+    const std::string& found = both.at(both.at(0).empty() ? 1 : 0);
     if (config::parse_address(found)) running.set(std::string(config::kWitnessAddress), found);
 }
 
@@ -77,6 +80,36 @@ std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down) 
         return !links.contains({host.id, host.link}) || running.get(config::derived_id_key(host.node));
     });
     return hosts;
+}
+
+// They are of use only on a link on which this machine has one too.
+void note_other_family(config::Snapshot& running, const std::vector<HostName>& hosts, std::span<const std::string> found,
+                       const config::Host& machine) {
+    std::set<std::size_t> links;
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (hosts[i].node == running.number(config::kLocalPosition) && is_here(found[i], machine))
+            links.insert(hosts[i].link);
+    for (std::size_t i = 0; i < hosts.size(); ++i)
+        if (links.contains(hosts[i].link) && config::parse_address(found[i]))
+            running.set(config::other_address_key(hosts[i].node, hosts[i].link), found[i]);
+}
+
+// A node that has started without its peers' addresses had to guess the family. It has guessed wrong if they have addresses
+// in the other family only.
+void revise_families(config::Snapshot& running, ByteView down, std::size_t local) {
+    const auto requests = links_in(down);
+    const std::vector<config::NodeSettings> nodes = config::derive(running).nodes;
+    const config::NodeSettings& self = nodes.at(local);
+    for (std::size_t link = 0; link < self.addresses.size(); ++link) {
+        const auto is_here = [&](const config::NodeSettings& node) { return node.id != self.id && !node.unresolved(link); };
+        const auto is_there = [&](const config::NodeSettings& node) {
+            return node.id != self.id && !node.in_other_family(link).empty();
+        };
+        const std::size_t to_other = is_ipv6(self.addresses[link]) ? config::kToIpv4 : config::kToIpv6;
+        if (requests.contains({self.id, link | to_other}) ||
+            (std::ranges::none_of(nodes, is_here) && std::ranges::any_of(nodes, is_there)))
+            change_family(running, link);
+    }
 }
 
 }  // namespace
@@ -124,13 +157,16 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
     if (local >= nodes.size()) return running;
     const std::vector<std::string>& own = nodes[static_cast<std::size_t>(local)].addresses;
     const std::vector<HostName> hosts = asked_for(running, down);
+    const std::vector<HostName> others = with_choice_of_family(running, hosts);
+    const auto over_ipv6 = [&own](const HostName& host) { return host.link < own.size() && is_ipv6(own[host.link]); };
     std::vector<Host> questions;
     for (const HostName& host : hosts) {
-        const bool ipv6 = host.link < own.size() && own[host.link].find(':') != std::string::npos;
-        questions.push_back({host.name, ipv6 ? config::IpVersion::ipv6 : config::IpVersion::ipv4});
+        questions.push_back({host.name, only(over_ipv6(host))});
         if (host.node != local) running.erase(config::address_key(host.node, host.link));
     }
+    for (const HostName& host : others) questions.push_back({host.name, only(!over_ipv6(host))});
     const std::vector<std::string> found = names.addresses(questions);
+    note_other_family(running, others, std::span(found).subspan(hosts.size()), machine);
     // What names say now comes first: two of them may have exchanged their addresses.
     Giver giver(running);
     for (std::size_t i = 0; i < hosts.size(); ++i)
@@ -139,6 +175,7 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
     for (std::size_t i = 0; i < hosts.size(); ++i)
         if (hosts[i].node != local && !giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
     for (const HostName& host : without) giver.give(host, host.address);
+    revise_families(running, down, static_cast<std::size_t>(local));
     look_up_witness(running, down, names);
     return running;
 }
@@ -151,6 +188,11 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
         if (const auto was = last.find(host.name); was != last.end() && was->second != host.address)
             out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
                           "): " + shown(was->second) + " -> " + shown(host.address));
+    for (const HostName& host : out.empty() ? host_names(after) : std::vector<HostName>())
+        if (const std::string key = config::other_address_key(host.node, host.link);
+            after.get(key) && after.get(key) != before.get(key))
+            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
+                          "): " + std::string(after.get_or(key, "")) + " in the other family, which is not in use");
     if (const auto found = after.get(config::kWitnessAddress); found && found != before.get(config::kWitnessAddress))
         out.push_back("the witness: " + std::string(*found));
     return out;

@@ -23,8 +23,8 @@ std::vector<HostName> host_names(const config::Snapshot& snapshot);
 // Gives names without an address the one that they have in `running`, unless that is another node's now. Returns those.
 std::vector<HostName> keep_addresses(const config::Snapshot& running, config::Snapshot& fresh);
 
-// `down`: the body of control::Type::look_up. Links that are not in it keep their address, and this node takes only an
-// address that the `machine` has.
+// `down`: the body of control::Type::look_up. Links that are not in it keep their address unless the family changes,
+// and this node takes only an address that the `machine` has.
 config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Names& names,
                                     const config::Host& machine = {});
 

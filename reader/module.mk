@@ -3,7 +3,7 @@ noinst_LTLIBRARIES += reader/libreader.la
 reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
 	reader/canonical.cpp reader/canonical.h reader/censor.cpp reader/censor.h \
 	reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
-	reader/host_names.cpp reader/host_names.h reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
+	reader/families.cpp reader/families.h reader/host_names.cpp reader/host_names.h reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
 	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \
 	reader/edit.cpp reader/edit.h reader/splices.cpp reader/splices.h reader/yaml_outline.cpp reader/yaml_outline.h \
 	reader/names.cpp reader/names.h reader/print.cpp reader/print.h \

@@ -20,6 +20,7 @@
 #include <charconv>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace motet::reader {
@@ -32,16 +33,22 @@ bool is_loopback(const sockaddr& address) {
     return address.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6&>(address).sin6_addr);
 }
 
-std::optional<std::string> look_up(const std::string& host, int family) {
+// A link-local address with its interface, as nss-myhostname makes them up. No peer has it for this node.
+bool is_scoped(const sockaddr& address) { return address.sa_family == AF_INET6 && reinterpret_cast<const sockaddr_in6&>(address).sin6_scope_id != 0; }
+
+// One question for both families, as Corosync asks: the first source that knows the name answers, and no other is asked.
+std::optional<std::string> look_up(const std::string& host, IpVersion version) {
+    const int preferred = version == IpVersion::ipv6 || version == IpVersion::ipv6_4 ? AF_INET6 : AF_INET;
     addrinfo hints{};
-    hints.ai_family = family;
+    hints.ai_family = version == IpVersion::ipv4 || version == IpVersion::ipv6 ? preferred : AF_UNSPEC;
     hints.ai_socktype = SOCK_DGRAM;
     addrinfo* list = nullptr;
     if (getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return std::nullopt;
     // Debian's /etc/hosts gives the machine's own name a loopback address before the one that others reach.
+    const auto rank = [preferred](const addrinfo* one) { return std::tuple(is_scoped(*one->ai_addr), is_loopback(*one->ai_addr), one->ai_family != preferred); };
     const addrinfo* best = list;
-    while (best != nullptr && is_loopback(*best->ai_addr)) best = best->ai_next;
-    if (best == nullptr) best = list;
+    for (const addrinfo* one = list; one != nullptr; one = one->ai_next)
+        if (rank(one) < rank(best)) best = one;
     char text[NI_MAXHOST] = {};
     const int rc = getnameinfo(best->ai_addr, best->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
     freeaddrinfo(list);
@@ -63,26 +70,7 @@ std::optional<std::uint32_t> to_number(const std::optional<std::string>& text) {
     return value;
 }
 
-// One for each family, the preferred one first.
-std::vector<std::string> questions_for(const Host& host) {
-    if (host.name.empty() || host.name.size() > kNameMax) return {};
-    const auto of = [&host](IpVersion family) { return std::string{'H', static_cast<char>('0' + static_cast<int>(family))} + host.name; };
-    if (host.version == IpVersion::ipv4_6) return {of(IpVersion::ipv4), of(IpVersion::ipv6)};
-    if (host.version == IpVersion::ipv6_4) return {of(IpVersion::ipv6), of(IpVersion::ipv4)};
-    return {of(host.version)};
-}
-
-using Answers = std::map<std::string, std::string>;   // by question; empty: no address
-
-// `open` is set if an answer that is still to come could change the result.
-std::string best_of(const Host& host, const Answers& answers, bool& open) {
-    for (const std::string& question : questions_for(host)) {
-        const auto found = answers.find(question);
-        if (found == answers.end()) open = true;
-        else if (!found->second.empty()) return found->second;
-    }
-    return {};
-}
+std::string question_for(const Host& host) { return std::string{'H', static_cast<char>('0' + static_cast<int>(host.version))} + host.name; }
 
 }  // namespace
 
@@ -93,12 +81,7 @@ std::vector<std::string> Names::addresses(const std::vector<Host>& hosts) {
 }
 
 std::optional<std::string> SystemNames::address(std::string_view host, IpVersion version) {
-    const std::string name(host);
-    const bool ipv6_first = version == IpVersion::ipv6 || version == IpVersion::ipv6_4;
-    const bool only_one = version == IpVersion::ipv4 || version == IpVersion::ipv6;
-    auto result = look_up(name, ipv6_first ? AF_INET6 : AF_INET);
-    if (!result && !only_one) result = look_up(name, ipv6_first ? AF_INET : AF_INET6);
-    return result;
+    return look_up(std::string(host), version);
 }
 
 std::optional<std::uint32_t> SystemNames::user(std::string_view name) {
@@ -141,12 +124,10 @@ std::vector<std::string> RemoteNames::addresses(const std::vector<Host>& hosts) 
     std::vector<std::string> questions;
     std::set<std::string> known;
     for (const Host& host : hosts)
-        for (const std::string& question : questions_for(host))
-            if (known.insert(question).second) questions.push_back(question);
-    Answers answers;
-    std::vector<std::string> out(hosts.size());
+        if (!host.name.empty() && host.name.size() <= kNameMax && known.insert(question_for(host)).second) questions.push_back(question_for(host));
+    std::map<std::string, std::string> answers;   // by question; empty: no address
     std::size_t sent = 0, answered = 0;
-    for (bool open = true; open && answered < questions.size();) {
+    while (answered < questions.size()) {
         for (; sent < questions.size() && sent - answered < kLookupsAtOnce; ++sent)
             (void)!send(socket_, questions[sent].data(), questions[sent].size(), MSG_NOSIGNAL);
         const std::optional<std::string> text = answer();
@@ -154,12 +135,10 @@ std::vector<std::string> RemoteNames::addresses(const std::vector<Host>& hosts) 
         if (end == 0 || end == std::string::npos) break;
         ++answered;
         answers[text->substr(end + 1)] = text->substr(1, end - 1);
-        open = sent < questions.size();
-        for (std::size_t i = 0; i < hosts.size() && !open; ++i) best_of(hosts[i], answers, open);
     }
     if (answered != sent) left_ms_ = 0;
-    bool ignored = false;
-    for (std::size_t i = 0; i < hosts.size(); ++i) out[i] = best_of(hosts[i], answers, ignored);
+    std::vector<std::string> out;
+    for (const Host& host : hosts) out.push_back(answers[question_for(host)]);
     return out;
 }
 

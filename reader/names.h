@@ -44,7 +44,7 @@ class RemoteNames final : public Names {
 public:
     explicit RemoteNames(int socket) : socket_(socket) {}
     std::optional<std::string> address(std::string_view host, config::IpVersion version) override;
-    // Side by side, both families too: what waits for a dead name server must not cost the names of /etc/hosts.
+    // Side by side: what waits for a dead name server must not cost the names of /etc/hosts.
     std::vector<std::string> addresses(const std::vector<Host>& hosts) override;
     std::optional<std::uint32_t> user(std::string_view name) override;
     std::optional<std::uint32_t> group(std::string_view name) override;

@@ -138,6 +138,10 @@ void derive_nodes(const Snapshot& in, TotemSettings& out) {
             node.addresses.resize(link + 1);
             node.addresses[link] = in.get_or(address_key(i, link), written);
             if (!parse_address(written)) node.named |= static_cast<std::uint8_t>(1U << link);
+            if (const auto other = node.by_name(link) ? in.get(other_address_key(i, link)) : std::nullopt) {
+                node.others.resize(link + 1);
+                node.others[link] = *other;
+            }
         }
         node.id = set_or32(in, prefix + "nodeid", 0);
         if (node.id == 0 && out.transport != Transport::knet && !node.addresses.empty()) node.id = id_from(node.addresses[0], clear_high_bit);
@@ -249,6 +253,12 @@ std::string address_key(std::size_t node, std::size_t link) {
     return "motet.address." + std::to_string(node) + "." + std::to_string(link);
 }
 
+std::string other_address_key(std::size_t node, std::size_t link) {
+    return "motet.other_address." + std::to_string(node) + "." + std::to_string(link);
+}
+
+std::string family_key(std::size_t link) { return "motet.family." + std::to_string(link); }
+
 std::string derived_id_key(std::size_t node) { return "motet.nodeid." + std::to_string(node); }
 
 std::size_t nodes_here(const TotemSettings& settings, const Host& host) {
@@ -273,6 +283,8 @@ TotemSettings derive(const Snapshot& in) {
     out.transport = transport_of(in.get_or("totem.transport", "knet"));
     out.next_udps = out.transport == Transport::knet && in.get_or("totem.transport_next", "") == "udps";
     out.ip_version = ip_version_of(in.get_or("totem.ip_version", ""), out.transport);
+    for (std::size_t link = 0; link < kLinksMax; ++link)
+        if (const auto family = in.get(family_key(link))) out.families[link] = *family;
     out.cluster_name = in.get_or("totem.cluster_name", "");
     out.config_version = in.number_or("totem.config_version", 0);
     out.allow_unencrypted = in.flag("allow_unencrypted", false);

@@ -2,6 +2,7 @@
 // the local node picked. Values only; who opens sockets with them is another room.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,7 +29,9 @@ struct NodeSettings {
     std::vector<std::string> addresses;   // by link number; numeric, or a peer's host name that does not resolve; empty text: no such link
     std::uint32_t votes = 1;
     std::uint8_t named = 0;               // bit n: the file has a host name for link n
+    std::vector<std::string> others = {}; // by link number: what that name has in the other family, as far as it was looked up
 
+    std::string in_other_family(std::size_t link) const { return link < others.size() ? others[link] : ""; }
     bool by_name(std::size_t link) const { return (named >> link & 1U) != 0; }
     bool unresolved(std::size_t link) const;
 };
@@ -95,6 +98,7 @@ struct TotemSettings {
     Transport transport = Transport::knet;
     bool next_udps = false;               // with knet: udps is spoken too, on the links' ports + 10, while a ring moves to it
     IpVersion ip_version = IpVersion::ipv6_4;
+    std::map<std::size_t, std::string> families;   // by link, as in family_key()
     std::string cluster_name;
     std::uint64_t config_version = 0;
     bool allow_unencrypted = false;
@@ -154,6 +158,12 @@ TotemSettings derive(const Snapshot& snapshot);
 
 // What the reader adds to the keys of the file: "motet.address.<node>.<link>", the numeric form of ringN_addr.
 std::string address_key(std::size_t node, std::size_t link);
+// "motet.other_address.<node>.<link>": what the name has in the other family; looked up while a peer is missing on that link.
+std::string other_address_key(std::size_t node, std::size_t link);
+// "motet.family.<link>": "ipv4" or "ipv6", where the link has another family than its names alone would give it.
+std::string family_key(std::size_t link);
+// Beside a link's number in a request to look names up: the link is to change to this family.
+inline constexpr std::uint8_t kToIpv4 = 0x40, kToIpv6 = 0x80;
 // "motet.nodeid.<node>": there when the node's id is not in the file but follows from its address.
 std::string derived_id_key(std::size_t node);
 inline constexpr std::string_view kLocalPosition = "nodelist.local_node_pos";
