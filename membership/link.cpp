@@ -56,6 +56,14 @@ void Link::lease_table(const wire::LeaseTable& table) {
     push(feed::Delivery::leases, scratch_);
 }
 
+void Link::verdict(std::uint64_t number, std::string_view failure) {
+    scratch_.clear();
+    Writer out(scratch_);
+    out.u64(number);
+    out.bytes(as_bytes(failure));
+    push(feed::Delivery::verdict, scratch_);
+}
+
 std::optional<wire::QuorumState> Link::take_quorum_state() {
     const std::uint64_t word = submit_.page()->quorum.load(std::memory_order_acquire);
     if (std::exchange(quorum_word_, word) == word) return std::nullopt;
@@ -128,6 +136,7 @@ void Link::note(feed::Delivery type, ByteView front, std::uint64_t own) {
         }
         case feed::Delivery::process:
         case feed::Delivery::leases:
+        case feed::Delivery::verdict:
         case feed::Delivery::message: break;
     }
 }
@@ -256,7 +265,7 @@ bool Link::submit(node::Node& node, const Held& held, Instant now) {
 bool Link::take_operation(const feed::Submitted& submitted, std::uint64_t begin, std::uint64_t end) {
     if (!contains(services_, static_cast<std::uint32_t>(wire::Service::cfg))) {
         broken_ = "the worker asks for an operation that is reserved for the worker of cfg";
-    } else if (submitted.body.size() > feed::kOperationTextMax) {
+    } else if (submitted.body.size() > feed::text_max_of(submitted.header.reply)) {
         broken_ = "an operation has too long a text";
     } else if (static_cast<std::int64_t>(end - delivery_.page()->operated.load(std::memory_order_relaxed)) > 0) {   // else a predecessor has told it
         if (operations_.size() >= kOperationsMax) return false;

@@ -45,6 +45,8 @@ public:
     void numbered(std::uint64_t position) override;
     void own_next(std::uint64_t position) override { own_next_ = position; }
 
+    // To the worker of cfg, about a trial of links.
+    void verdict(std::uint64_t number, std::string_view failure);
     // Of the quorum worker: what it says now, if that is news.
     std::optional<wire::QuorumState> take_quorum_state();
     wire::VotesNeeded votes_needed() { return wire::VotesNeeded::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }

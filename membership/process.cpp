@@ -168,7 +168,8 @@ bool Process::round() {
     if (first != links_.end()) first_link_ = first->first;
     for (auto at = first; at != links_.end(); ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
     for (auto at = links_.begin(); at != first; ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
-    change_keys();
+    carry_out_operations();
+    if (trial_deadline() <= now_) run_trial();
     read_quorum_state();
     if (misled_ != nullptr) return true;
     if (!throttle) {
@@ -286,7 +287,7 @@ void Process::sleep() {
     }
     for (auto& [id, link] : links_)
         if (!link->arm(!token_will_come) && link->broken() == nullptr && !throttling_) return;
-    Instant until = std::min(node_->deadline(), status_due_);
+    Instant until = std::min({node_->deadline(), status_due_, trial_deadline()});
     if (throttling_) until = std::min(until, now_ + milliseconds(2));
     if (!owed_.empty()) until = std::min(until, owed_due_);
     for (auto& [number, link] : links_)
@@ -301,10 +302,11 @@ void Process::sleep() {
 }
 
 void Process::handle(std::span<const loop::Ready> ready) {
-    bool control = false;
+    bool control = false, probed = false;
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
         if (r.tag == kTagWitness) read_witness();
+        probed |= r.tag == kTagTrial;
         control |= r.tag == kTagControl;
         if (r.tag < kTagLink) continue;
         const auto it = links_.find(static_cast<std::uint32_t>(r.tag - kTagLink));
@@ -315,6 +317,7 @@ void Process::handle(std::span<const loop::Ready> ready) {
         // The worker has ended and gets no successor, so it has no clients that could still read "quorate".
         if (r.hung_up && contains(it->second->services(), sync::kQuorum)) node_->detach(it->second.get());
     }
+    if (probed && trial_) trial_->sockets->receive(trial_->core);
     // Last: it may bring a new link under the number of one that has hung up.
     if (control && !read_control()) orphaned_ = true;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "libs/control/messages.h"
@@ -25,12 +26,13 @@
 #include "membership/status.h"
 #include "membership/status_values.h"
 #include "membership/step_watchdog.h"
+#include "membership/trial/sockets.h"
 #include "membership/watched_lines.h"
 
 namespace motet {
 
 // Tags of the process's poller; a link has kTagLink + the number of its worker.
-inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagWitness = 3, kTagLink = 16;
+inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagWitness = 3, kTagTrial = 4, kTagLink = 16;
 Result<config::Snapshot> read_snapshot(int fd);
 
 class Process final : public node::Transport, public node::Lifecycle::Host {
@@ -102,7 +104,8 @@ private:
     void limit_frames();
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
-    void change_keys();
+    void carry_out_operations();
+    void change_key(bool use);
     void ask_for_buffers();
     void ask_for_addresses();
     void answer_config(std::uint64_t number, const Status& done);
@@ -120,6 +123,14 @@ private:
     void read_witness();
     void tell_of_witness();
     void dump();
+    // link_trial.cpp
+    void derive_trial_key();
+    std::set<NodeId> unreached_members() const;
+    void begin_trial(std::uint64_t ticket, ByteView request);
+    Instant trial_deadline() const;
+    void run_trial();
+    void end_trial(std::string_view why);
+    void tell_verdict(std::uint64_t ticket, std::string_view failure);
 
     Options options_;
     std::unique_ptr<loop::Poller> poller_;
@@ -149,6 +160,15 @@ private:
     std::optional<witness::Caller> witness_;
     bool witness_heard_ = false;
     std::optional<bool> witness_over_ipv6_;   // as it has last answered
+    std::optional<transport::sealed::Secret> trial_key_;
+    struct OpenTrial {
+        trial::Trial core;
+        std::unique_ptr<trial::Sockets> sockets;
+        std::uint64_t ticket;
+        Instant end;
+        bool told = false;                  // the worker has its verdict
+    };
+    std::optional<OpenTrial> trial_;
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
     // What the supervisor must hear although its socket was full. At most one of a kind and worker.

@@ -94,6 +94,10 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     if (!settings) return settings.error();
     if (settings->self().id != settings_.self().id) return error("the id of this node cannot change while the node runs");
     if (settings->transport != settings_.transport) return error("the transport cannot change while the node runs");
+    // The transport may need the addresses that these hold.
+    if (config::LinkTable::of(*settings) != config::LinkTable::of(settings_)) {
+        end_trial("the links have changed during their trial");
+    }
     for (const int fd : transport_->descriptors()) poller_->remove(fd);
     const Status reached = reconfigure_transport(*settings);
     for (const int fd : transport_->descriptors()) (void)!poller_->add(fd, kTagTransport);
@@ -113,23 +117,32 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     return Done{};
 }
 
-// The steps after a new configuration came with a new key, which made it accepted beside the old one. The others forget the old key
-// when they hear that this node sends with the new one, so that must be true before the message behind the operation leaves.
-void Process::change_keys() {
+// Those that are not for the supervisor. A new configuration with a new key has made that accepted beside the old one. The others forget
+// the old key when they hear that this node sends with the new one, so that must be true before the message behind the operation leaves.
+void Process::carry_out_operations() {
     for (auto& [number, link] : links_) {
         const std::deque<Link::Operation>& waiting = link->operations();
         for (std::size_t i = 0; i < waiting.size();) {      // the others may wait for the supervisor
-            const bool use = waiting[i].what == feed::kOperationSwitchKey;
-            if (!use && waiting[i].what != feed::kOperationForgetKey) {
+            const Link::Operation& o = waiting[i];
+            if (o.what == feed::kOperationSwitchKey || o.what == feed::kOperationForgetKey) {
+                change_key(o.what == feed::kOperationSwitchKey);
+            } else if (o.what == feed::kOperationTryLinks) {
+                begin_trial(o.number, as_bytes(o.text));
+            } else if (o.what == feed::kOperationDiscard && o.number == 0) {
+                link->verdict(0, {});
+            } else {
                 ++i;
                 continue;
             }
             link->operation_done(i);
-            const Status done = use ? transport_->use_installed_key() : transport_->forget_old_key();
-            if (!done) MOTET_LOG(error, "change of the key: %s", done.error().text.c_str());
-            else MOTET_LOG(notice, "%s", use ? "the new key is used for sending, the old one is accepted too" : "the old key is forgotten");
         }
     }
+}
+
+void Process::change_key(bool use) {
+    const Status done = use ? transport_->use_installed_key() : transport_->forget_old_key();
+    if (!done) MOTET_LOG(error, "change of the key: %s", done.error().text.c_str());
+    else MOTET_LOG(notice, "%s", use ? "the new key is used for sending, the old one is accepted too" : "the old key is forgotten");
 }
 
 void Process::answer_config(std::uint64_t number, const Status& done) {

@@ -22,7 +22,7 @@ constexpr int kStartTimeoutMs = 30'000;
 }  // namespace
 
 Result<config::Snapshot> read_snapshot(int fd) {
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd, &info) != 0 || info.st_size <= 0 || static_cast<std::size_t>(info.st_size) > config::kSnapshotMax)
         return error("the configuration snapshot has an impossible size");
     Bytes bytes(static_cast<std::size_t>(info.st_size));
@@ -136,6 +136,7 @@ void Process::take_key(control::Message& message) {
     key_ = message.fds.empty() ? -1 : message.fds[0];
     for (std::size_t i = 1; i < message.fds.size(); ++i) ::close(message.fds[i]);
     derive_witness_keys();
+    derive_trial_key();
 }
 
 }  // namespace motet

@@ -106,6 +106,9 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     out.key("sync").value(node.sync().describe(), kTextMax).key("quorate").literal("null").open("unenforced", '[');
     for (const std::string& what : unenforced) out.value(what, kTextMax);
     out.close().key("not_in_force").value(not_in_force, kNodeTextMax * 2);
+    out.field("tries_links", true).open("families", '[');
+    for (const auto& [link, family] : settings.families) out.open('{').field("link", link).key("ip_version").value(family, 8).close();
+    out.close();
     out.list("bad_links_to", node.heartbeats().detector(now).bad());
     out.field("stays_alone", node.heartbeats().closed()).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);

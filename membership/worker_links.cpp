@@ -65,7 +65,7 @@ void Process::lose_link(std::uint32_t number, std::uint64_t incarnation) {
     Link& link = *it->second;
     take_over(link);
     while (link.drain(*node_, now_, kSubmitBatch)) {  // its clients were told that these are accepted
-        change_keys();
+        carry_out_operations();
         forward_operations();
     }
     node_->detach(&link);

@@ -30,9 +30,11 @@ std::string beginning_of(const std::string& path, std::size_t most, int flags = 
     return text.substr(0, most);
 }
 
-bool differs(std::string_view path, std::string_view digest, std::size_t most = kFileMax + 1) {
-    return !path.empty() && !digest.empty() &&
-           config::key_fingerprint(as_bytes(beginning_of(std::string(path), most))) != digest;
+// Its digest, if that is another one.
+std::string other_digest(std::string_view path, std::string_view digest, std::size_t most = kFileMax + 1) {
+    if (path.empty() || digest.empty()) return {};
+    const std::string found = config::key_fingerprint(as_bytes(beginning_of(std::string(path), most)));
+    return found == digest ? "" : found;
 }
 
 // What motet-mounts could not detach, with the remedy.
@@ -69,8 +71,10 @@ config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     if (const auto ignored = reloads_.ignored_file()) found.set("ignored_config", ignored->text);
     if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.set("key_exposed", exposed);
     if (access(mark.c_str(), F_OK) == 0) found.set("audit_incomplete", mark);
-    if (differs(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""))) found.set("file_changed", "");
-    if (differs(node_.snapshot().get_or(config::kKeyfile, ""), key, config::kKeyBytesMax)) found.set("key_changed", "");
+    const std::string file = other_digest(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""));
+    if (!file.empty()) found.set("file_changed", file);
+    if (!other_digest(node_.snapshot().get_or(config::kKeyfile, ""), key, config::kKeyBytesMax).empty())
+        found.set("key_changed", "");
     return found;
 }
 
@@ -100,11 +104,11 @@ std::string OwnStatus::as_json() const {
     json.field("config", node_.config_file)
         .field("runtime_dir", node_.options.runtime_dir)
         .field("state_dir", node_.options.state_dir);
-    // Those without a text are comparisons with what was in force then.
     for (const auto& [name, text] : found_.entries()) {
-        if (!text.empty()) json.field(name, text);
-        if (text.empty() && reloads_seen_ == reloads_.count()) json.field(name, true);
+        if (!name.ends_with("_changed")) json.field(name, text);
+        if (name.ends_with("_changed") && reloads_seen_ == reloads_.count()) json.field(name, true);  // still so
     }
+    json.field("changed_file", found_.get_or("file_changed", ""));
     json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
     json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))
         .list("last_changes", reloads_.last_changes());

@@ -60,7 +60,9 @@ ReloadReport report_of_reload() {
         if (objection.is_string()) out.warnings += "Warning: " + printable(objection.get<std::string>()) + "\n";
     for (const Json& member : list_of(section(*status, "membership"), "members"))
         if (text_of(member, "state") != "joined")
-            out.warnings += "Warning: node " + text_of(member, "id") + " " + text_of(member, "name") + " is not in the ring and has not reloaded; it needs the same file (motetctl apply)\n";
+            out.warnings += "Warning: node " + text_of(member, "id") + " " + text_of(member, "name") + " is not in the ring; if it was away during the reload, it needs the same file (motetctl apply)\n";
+    if (const std::string why = text_of(section(*status, "confdb"), "untried"); !why.empty())
+        out.warnings += "Warning: links have changed, and were not tried, because " + why + "\n";
     if (!flag_of(quorum, "quorate", true)) out.warnings += "Warning: this node is not quorate now: " + text_of(quorum, "why") + "\n";
     return out;
 }

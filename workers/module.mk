@@ -19,7 +19,7 @@ workers_confdb_libcfg_core_la_SOURCES = workers/confdb/cfg.cpp workers/confdb/cf
 	workers/confdb/cfg_settings.cpp workers/confdb/cfg_settings.h \
 	workers/confdb/reload/agreement.cpp workers/confdb/reload/agreement.h workers/confdb/reload/carrying_out.cpp workers/confdb/reload/deciding.cpp \
 	workers/confdb/reload/reload.cpp workers/confdb/reload/reload.h workers/confdb/reload/retry.cpp workers/confdb/reload/retry.h workers/confdb/reload/rollout.cpp \
-	workers/confdb/reload/rollout.h workers/confdb/reload/saved.cpp workers/confdb/reload/vote.cpp workers/confdb/reload/vote.h \
+	workers/confdb/reload/rollout.h workers/confdb/reload/saved.cpp workers/confdb/reload/trying.cpp workers/confdb/reload/vote.cpp workers/confdb/reload/vote.h \
 	workers/confdb/cfg_shutdown.cpp workers/confdb/cfg_shutdown.h
 
 pkglibexec_PROGRAMS += motet-cpg

@@ -177,6 +177,8 @@ Merged merge(const Snapshot& running, const Snapshot& fresh) {
     if (const NodeId was = local_id(running), is = local_id(fresh); was != is && was != 0)
         out.findings.push_back({false, "nodelist", "this node would become node " + std::to_string(is) + " instead of " + std::to_string(was) +
                                                        ", which is not possible while it runs; give the node its id " + std::to_string(was) + " back"});
+    if (const NodeId self = local_id(running); derive(running).transport == Transport::udp && on_link(addresses(running)[self], 0) != on_link(addresses(out.snapshot)[self], 0) && self == local_id(fresh))
+        out.findings.push_back({false, "nodelist", "the address of a node cannot change over udp while that node runs; stop the node first"});
     if (const TotemSettings was = derive(running); was.transport == Transport::rdma) {
         if (addresses(running) != addresses(out.snapshot) && names_or_addresses(running) != names_or_addresses(out.snapshot))
             out.findings.push_back({false, "nodelist", "nodes and addresses cannot change over rdma while the node runs; restart motet on all nodes to use them"});

@@ -24,6 +24,7 @@ enum class Delivery : std::uint16_t {
     abort = 6,          // u32 service, u64 round
     complete = 7,       // u32 rep, u64 ring seq, u8 all_members_are_motet
     leases = 8,         // wire::LeaseTable; to the worker that serves quorum only
+    verdict = 9,        // u64 number; then why a trial of links has failed, if it has. Only in answer to an operation
 };
 
 // Operations of the submit ring (ring record field `type`). Every payload starts with SubmitHeader.
@@ -35,6 +36,11 @@ enum class Submit : std::uint16_t {
 };
 // The two operations that membership carries out itself, and before it takes the next record: a node that says it sends with a new key does.
 inline constexpr std::uint64_t kOperationSwitchKey = 7, kOperationForgetKey = 8;
+// Membership carries this out too, and answers with a verdict. Text: u64 id of the trial, then a config::LinkTable.
+inline constexpr std::uint64_t kOperationTryLinks = 9;
+// With the number 0 it asks whether membership knows trials: one that does answers with a verdict. An earlier release passes it
+// on to the supervisor, where it means nothing.
+inline constexpr std::uint64_t kOperationDiscard = 6;
 
 struct SubmitHeader {
     std::uint32_t conn = 0;        // low 32 bits of the connection on whose behalf, 0: none
@@ -48,6 +54,7 @@ struct SubmitHeader {
 };
 inline constexpr std::size_t kSubmitHeaderSize = 32;
 inline constexpr std::size_t kOperationTextMax = 1024;   // bytes
+constexpr std::size_t text_max_of(std::uint64_t operation) { return operation == kOperationTryLinks ? 800'000 : kOperationTextMax; }
 static_assert(sizeof(SubmitHeader) == kSubmitHeaderSize);
 
 struct Init {

@@ -60,14 +60,26 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
         if (!flag_of(link, "connected", true) && std::ranges::count(away, number_of(link, "node")) == 0)
             out.push_back("link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
                           " is down: " + text_of(link, "cause"));
+    for (const Json& family : list_of(membership, "families"))
+        out.push_back("link " + text_of(family, "link") + " has " + text_of(family, "ip_version") +
+                      " addresses, as the other nodes have, but a start can take the other family from the host names; set "
+                      "totem.ip_version to " +
+                      text_of(family, "ip_version") + ", or correct the names");
     for (const Json& node : list_of(membership, "bad_links_to"))
         out.push_back("packets to or from node " + node.dump() +
                       " get lost, and the next change of the ring may put a node out; see motetctl links");
 }
 
 // What a restart would change.
-void add_of_files(const Json& supervisor, std::vector<std::string>& out) {
-    if (flag_of(supervisor, "file_changed", false))
+void add_of_files(const Json& supervisor, const Json& confdb, std::vector<std::string>& out) {
+    const bool changed = flag_of(supervisor, "file_changed", false);
+    // With an unchanged file it is a host name that has another address.
+    if (const std::string why = text_of(confdb, "cut_off");
+        !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
+        out.push_back(
+            text_of(supervisor, "config") + " was refused, and a node that restarts with it may be cut off: " + why +
+            (changed ? "; mend that and reload, or put the old file back" : "; mend that or the host names, and reload"));
+    else if (changed)
         out.push_back(text_of(supervisor, "config") +
                       " is not what is in force, and the next restart would use it; run motetctl apply");
     if (flag_of(supervisor, "key_changed", false))
@@ -119,7 +131,7 @@ Diagnosis diagnose(const Answer& answer) {
     if (!membership.is_null()) add_of_ring(membership, all);
     for (const Json& objection : list_of(supervisor, "objections"))
         if (objection.is_string()) all.push_back(printable(objection.get<std::string>()));
-    if (unfinished.empty()) add_of_files(supervisor, all);
+    if (unfinished.empty()) add_of_files(supervisor, section(answer, "confdb"), all);
     out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +
                   text_of(quorum, "why", "no quorum service");

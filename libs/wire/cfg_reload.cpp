@@ -1,4 +1,4 @@
-// Layout behind the request header: asker u32, key check u32, number u64, good u8, rekeyed u8, same links u8, a zero byte,
+// Layout behind the request header: asker u32, key check u32, number u64, good u8, rekeyed u8, same links u8, trial u8,
 // length u32, text.
 #include "libs/wire/cfg_reload.h"
 
@@ -10,7 +10,7 @@ Decoded<ReloadMessage> decode_reload_message(ByteView message, bool swap) {
     if (!header) return {{}, header.why};
     const std::uint32_t function = header->function();
     if (header->service() != static_cast<std::uint32_t>(Service::cfg) || function < static_cast<std::uint32_t>(ReloadStep::prepare) ||
-        function > static_cast<std::uint32_t>(ReloadStep::cancel))
+        function > static_cast<std::uint32_t>(ReloadStep::decided))
         return {{}, Malformed::value};
     if (header->size < kReloadStepSize) return {{}, Malformed::truncated};
     Reader in(message.first(header->size).subspan(kRequestHeaderSize), swap);
@@ -21,7 +21,7 @@ Decoded<ReloadMessage> decode_reload_message(ByteView message, bool swap) {
     out->good = in.u8() != 0;
     out->rekeyed = in.u8() != 0;
     out->same_links = in.u8();
-    in.skip(1);
+    out->trial = in.u8();
     const std::uint32_t length = in.u32();
     if (length > kReloadTextMax || length != in.remaining()) return {{}, Malformed::length};
     out->text = as_text(in.bytes(length));
@@ -39,7 +39,7 @@ void encode_reload_message(const ReloadMessage& message, Bytes& out) {
     w.u8(message.good ? 1 : 0);
     w.u8(message.rekeyed ? 1 : 0);
     w.u8(message.same_links);
-    w.zeros(1);
+    w.u8(message.trial);
     w.u32(static_cast<std::uint32_t>(text.size()));
     w.bytes(as_bytes(text));
 }

@@ -13,6 +13,7 @@ constexpr bool is_ours(std::uint16_t type) { return type >= kTypesBegin && type 
 
 inline constexpr std::uint32_t kLinksMax = 8;
 inline constexpr std::uint32_t kReasonMax = 255;       // bytes of a kill's reason, its NUL not counted
+inline constexpr std::uint32_t kVerdictMax = 2000;     // bytes of the text in a reply to try_links
 inline constexpr std::uint32_t kAddressTextMax = 46;   // INET6_ADDRSTRLEN
 
 enum class Request : std::uint16_t {
@@ -29,6 +30,9 @@ enum class Request : std::uint16_t {
     kill = 0x20a,        // KillRequest; reply
     reload = 0x20b,      // empty; reply when this node has switched or refused
     reopen_logs = 0x20c, // empty; reply
+    // motetctl's own.
+    reload_untried = 0x20d, // as `reload`, without the trial of links
+    try_links = 0x20e,   // u8 length and digest of the file on the disk that has them, if one does; a config::LinkTable; reply: Reply + why not
 };
 
 enum class Event : std::uint16_t {

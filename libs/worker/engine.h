@@ -50,7 +50,7 @@ public:
     // asks for it: a longer reply or event costs this client its connection, although it has done nothing.
     virtual void event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) = 0;
     // What only the daemon can do, in order with what is submitted and never lost; of the worker that serves cfg only
-    // (cfg::Operation), others are cut off. `text`: at most feed::kOperationTextMax bytes, the rest is dropped.
+    // (cfg::Operation), others are cut off. `text`: at most feed::text_max_of() bytes, the rest is dropped.
     virtual void operate(std::uint32_t what, std::uint64_t number, std::string_view text) = 0;
     // Engine::on_disconnect() follows at the end of the round.
     virtual void close(ConnId conn, Close why) = 0;
@@ -101,6 +101,8 @@ public:
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
     virtual wire::VotesNeeded votes_needed() const { return {}; }
+    // Of the worker that serves cfg: what has become of feed::kOperationTryLinks.
+    virtual void on_verdict(std::uint64_t /*number*/, std::string_view /*failure*/) {}
     // Of the worker that serves sam.
     virtual motet::Verdict verdict() const { return motet::Verdict::feed; }
     // Of the worker that serves cpg.

@@ -101,6 +101,8 @@ constexpr Rule kConfdb[] = {
     {type_of(Cfg::kill), "corosync_cfg_kill_node", kAdmin, Also::nothing, Action::kill, victim},
     {type_of(Cfg::reload), "corosync_cfg_reload_config", kAdmin, Also::nothing, Action::reload},
     {type_of(Cfg::reopen_logs), "corosync_cfg_reopen_log_files", kAdmin},
+    {type_of(Cfg::reload_untried), "reload without a trial of links", kAdmin, Also::nothing, Action::reload},
+    {type_of(Cfg::try_links), "trial of links", kAdmin},
 
     {type_of(Objects::open), "confdb_initialize", kRead},
     {type_of(Objects::create), "confdb_object_create", kMember, Also::key, Action::write},

@@ -151,7 +151,7 @@ void Uplink::operation(std::uint32_t what, std::uint64_t number, std::string_vie
     feed::SubmitHeader header;
     header.reply = what;
     header.round = number;
-    const ByteView body = as_bytes(text.substr(0, feed::kOperationTextMax));
+    const ByteView body = as_bytes(text.substr(0, feed::text_max_of(what)));
     if (waiting_.empty() && push(feed::Submit::operation, header, {&body, 1})) return;
     if (broken() == nullptr) wait(waiting_, feed::Submit::operation, header, {&body, 1});
 }

@@ -198,6 +198,13 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
             engine_->on_leases(*table);
             break;
         }
+        case feed::Delivery::verdict: {
+            Reader in(payload);
+            const std::uint64_t number = in.u64();
+            if (!in.ok()) broken();
+            engine_->on_verdict(number, as_text(in.rest()));
+            break;
+        }
         default: broken();
     }
     clients_.set_flow(ring::kFlowSync, !engine_->synchronised());

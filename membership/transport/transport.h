@@ -109,6 +109,10 @@ public:
     virtual std::size_t frame_max() const { return 0; }
     // Longest frame that travels in one packet; 0: every frame does, or it is not known.
     virtual std::size_t packet_max() const { return 0; }
+    // Bytes of its largest packets now, with the headers of IP; 0: it measures none.
+    virtual std::size_t ip_packet_size() const { return 0; }
+    // Has the link pinged soon, and returns how many of its pings have been answered so far.
+    virtual std::uint64_t ping(NodeId, unsigned /*link*/) { return 0; }
     // Some frame is sent again and again, and does not arrive.
     virtual void stalled() {}
     // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.

@@ -25,7 +25,7 @@ SKIP = 77
 RUNS = 1500  # inputs of each target in a test
 TEST_SECONDS = 20  # and then it is enough, on a slow machine
 LENGTHS = {"reader_fuzz": 4000, "snapshot_fuzz": 1500, "restore_fuzz": 600, "pages_fuzz": 2000, "texts_fuzz": 600}
-LENGTHS |= {"wire_fuzz": 4000, "services_fuzz": 4000, "file_edit_fuzz": 2000, "heartbeat_fuzz": 300}
+LENGTHS |= {"wire_fuzz": 4000, "services_fuzz": 4000, "file_edit_fuzz": 2000, "heartbeat_fuzz": 300, "trial_fuzz": 300}
 IN_TESTS = ["cpg_fuzz", "ring_fuzz", "server_fuzz"]
 LIMITS = ("-rss_limit_mb=2048", "-timeout=20")
 

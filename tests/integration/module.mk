@@ -61,6 +61,7 @@ cluster_scripts = \
 	tests/integration/quorum/quorum_options.py \
 	tests/integration/quorum/reachability.py \
 	tests/integration/quorum/suspend.py \
+	tests/integration/reload/link_trial.py \
 	tests/integration/reload/reload_keys.py \
 	tests/integration/reload/reload_outcome.py \
 	tests/integration/rsm/rsm_beginnings.py \

@@ -7,6 +7,7 @@
 
 #include "libs/base/json.h"
 #include "libs/base/text.h"
+#include "libs/config/link_table.h"
 #include "libs/wire/cfg.h"
 
 namespace motet::cfg {
@@ -33,7 +34,9 @@ bool needs_settled_ring(Request type) {
     case Request::try_shutdown:
     case Request::reply_shutdown:
     case Request::kill:
-    case Request::reload: return true;
+    case Request::reload:
+    case Request::reload_untried:
+    case Request::try_links: return true;
     default: return false;
     }
 }
@@ -128,8 +131,17 @@ void Core::on_request(ConnId conn, Request type, std::uint64_t request, ByteView
         break;
     }
     case Request::reload:
-        if (payload.empty()) return reload_.ask(conn, request, out);
+    case Request::reload_untried:
+        if (payload.empty()) return reload_.ask(conn, request, out, type == Request::reload_untried);
         break;
+    case Request::try_links: {
+        Reader in(payload);
+        const std::string digest(as_text(in.bytes(in.u8())));
+        const std::optional<config::LinkTable> links = config::LinkTable::decode(in);
+        if (!links || in.remaining() != 0) break;
+        const auto file = digest.empty() ? std::nullopt : std::optional(digest == world_.digest_in_force() ? "" : digest);
+        return reload_.check_links(conn, request, links->encoded(), file, out);
+    }
     case Request::reopen_logs:
         if (!payload.empty()) break;
         out.operate(Operation::reopen_logs, 0, {});

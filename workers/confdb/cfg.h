@@ -41,6 +41,7 @@ public:
     // From the daemon.
     void on_prepared(std::uint64_t number, const Prepared& prepared, Output& out) { reload_.on_prepared(number, prepared, out); }
     void on_applied(std::uint64_t number, bool good, std::string_view why, Output& out) { reload_.on_applied(number, good, why, out); }
+    void on_verdict(std::uint64_t number, std::string_view failure, Output& out) { reload_.on_verdict(number, failure, out); }
     void on_reload_wanted(Output& out) { reload_.ask(0, 0, out); }
     // A new configuration was decided on, and the daemon has not reported yet.
     bool awaits_configuration() const { return reload_.awaits_configuration(); }
@@ -54,6 +55,9 @@ public:
     bool restore(Reader& in);
     void save_rest(Writer& out) const { reload_.save_rest(out); }
     bool restore_rest(Reader& in) { return reload_.restore_rest(in); }
+    void save_trial(Writer& out) const { reload_.save_trial(out); }
+    bool restore_trial(Reader& in) { return reload_.restore_trial(in); }
+    const Reload& reload() const { return reload_; }
 
     std::string status_json() const;
     std::uint64_t dropped() const { return dropped_; }   // messages from peers that made no sense

@@ -16,7 +16,7 @@ using ConnId = std::uint64_t;
 
 // Results of requests: the numbers of cs_error_t.
 enum class Code : std::uint32_t {
-    ok = 1, try_again = 6, invalid_param = 7, busy = 10, not_exist = 12, exist = 14, failed_operation = 21,
+    ok = 1, try_again = 6, invalid_param = 7, busy = 10, not_exist = 12, exist = 14, not_supported = 19, failed_operation = 21,
 };
 
 // What only the daemon around the worker can do. `number` is echoed in the answer, where there is one.
@@ -29,6 +29,7 @@ enum class Operation : std::uint32_t {
     discard = 6,      // forget what was prepared
     switch_key = 7,   // send with the new key; received is what either key fits
     forget_key = 8,   // accept the new key only
+    try_links = 9,    // the text is that of feed::kOperationTryLinks; answer: on_verdict()
 };
 
 enum class Say : std::uint8_t { error, warning, notice };
@@ -61,6 +62,7 @@ public:
     virtual ~World() = default;
     virtual std::optional<LinkView> link(NodeId node, unsigned link) const = 0;   // nullopt: membership has not told
     virtual std::uint64_t shutdown_timeout_ms() const = 0;                        // cfg.shutdown_timeout
+    virtual std::string digest_in_force() const { return {}; }                    // of the file
 };
 
 }  // namespace motet::cfg

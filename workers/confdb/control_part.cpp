@@ -4,6 +4,8 @@
 
 #include "libs/base/log.h"
 #include "libs/config/changes.h"
+#include "libs/config/default_file.h"
+#include "libs/config/link_table.h"
 #include "libs/feed/feed.h"
 #include "workers/confdb/fill.h"
 
@@ -11,7 +13,9 @@ namespace motet::confdb {
 namespace {
 
 static_assert(static_cast<std::uint64_t>(cfg::Operation::switch_key) == feed::kOperationSwitchKey &&
-              static_cast<std::uint64_t>(cfg::Operation::forget_key) == feed::kOperationForgetKey);
+              static_cast<std::uint64_t>(cfg::Operation::forget_key) == feed::kOperationForgetKey &&
+              static_cast<std::uint64_t>(cfg::Operation::try_links) == feed::kOperationTryLinks &&
+              static_cast<std::uint64_t>(cfg::Operation::discard) == feed::kOperationDiscard);
 
 constexpr std::uint64_t kShutdownTimeout_ms = 5000;
 constexpr std::string_view kReloading = "config.reload_in_progress", kTotemReloading = "config.totemconfig_reload_in_progress",
@@ -81,8 +85,21 @@ void ControlPart::close(ConnId conn, Close why) {
 }
 
 void ControlPart::operate(cfg::Operation what, std::uint64_t number, std::string_view text) {
+    if (what == cfg::Operation::prepare) ask_about_trials();    // this worker may have taken over since the ring formed
     shared_.host.operate(static_cast<std::uint32_t>(what), number, text);
 }
+
+// The membership process outlives an upgrade, and is replaced with a change of the ring.
+void ControlPart::ask_about_trials() {
+    if (!reload().tries_links()) shared_.host.operate(feed::kOperationDiscard, 0, {});
+}
+
+void ControlPart::on_complete(const feed::Complete& complete) {
+    ask_about_trials();
+    core_->on_complete(complete.all_motet, *this);
+}
+
+std::string ControlPart::digest_in_force() const { return std::string(settings_.config.get_or(config::kFileDigest, "")); }
 
 void ControlPart::reload_begins() {
     shared_.store.set(kReloading, Value::u8(1));
@@ -163,7 +180,12 @@ void ControlPart::on_prepared(const control::Prepared& answer, std::string_view 
     } else if (prepared.good) {
         prepared.text = config::shared_settings(*configuration);
         prepared.same_links = config::same_links(settings_.config, *configuration);
-        for (const config::NodeSettings& node : config::derive(*configuration).nodes) prepared.nodes.push_back(node.id);
+        const config::TotemSettings totem = config::derive(*configuration);
+        for (const config::NodeSettings& node : totem.nodes) prepared.nodes.push_back(node.id);
+        const config::LinkTable links = config::LinkTable::of(totem);
+        prepared.loses_link = config::LinkTable::of(config::derive(settings_.config)).loses_link_in(links);
+        prepared.links = links.encoded();
+        if (const auto digest = configuration->get_or(config::kFileDigest, ""); digest != digest_in_force()) prepared.file = digest;
     }
     core_->on_prepared(answer.number, prepared, *this);
 }

@@ -21,7 +21,7 @@ public:
     void on_sync_started() override { core_->on_sync_started(); }
     void on_ring(const feed::Init& init) override { core_->on_ring(init.members, init.continuing, *this); }
     void on_process(feed::Step step) override { shared_.host.sync_done(step.service, step.round); }
-    void on_complete(const feed::Complete& complete) override { core_->on_complete(complete.all_motet, *this); }
+    void on_complete(const feed::Complete& complete) override;
     void on_message(const feed::Message& message) override { core_->on_message(message.from, message.body, message.foreign_order, *this); }
     void on_connect(ConnId conn, std::int32_t, std::uint32_t, std::uint32_t) override { core_->on_connect(conn); }
     void on_request(ConnId conn, std::uint8_t number, std::uint64_t request, ByteView payload) override;
@@ -37,6 +37,11 @@ public:
     // What snapshots have from version 4 on.
     void save_rest(Writer& out) const { core_->save_rest(out); }
     bool restore_rest(Reader& in) { return core_->restore_rest(in); }
+    // And from version 6 on.
+    void save_trial(Writer& out) const { core_->save_trial(out); }
+    bool restore_trial(Reader& in) { return core_->restore_trial(in); }
+    const cfg::Reload& reload() const { return core_->reload(); }
+    void on_verdict(std::uint64_t number, std::string_view failure) { core_->on_verdict(number, failure, *this); }
 
     // Messages of the supervisor, with the configuration that came along.
     void on_reload() { core_->on_reload_wanted(*this); }
@@ -62,7 +67,9 @@ private:
     // cfg::World
     std::optional<cfg::LinkView> link(NodeId node, unsigned link) const override;
     std::uint64_t shutdown_timeout_ms() const override;
+    std::string digest_in_force() const override;
 
+    void ask_about_trials();
     void take_configuration(config::Snapshot fresh);
 
     const Shared shared_;

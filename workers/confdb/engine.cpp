@@ -18,7 +18,7 @@
 namespace motet::confdb {
 namespace {
 
-constexpr std::uint32_t kSnapshotVersion = 5, kWithoutGrants = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
+constexpr std::uint32_t kSnapshotVersion = 6, kWithoutTrial = 5, kWithoutGrants = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
 constexpr std::size_t kClientsMax = pools::kConnections.all;
 constexpr std::uint8_t kInForce = 0xFF;   // begins what a successor was started with: u8 Compare, configuration. Pages have lower numbers
 
@@ -95,6 +95,11 @@ void Engine::on_message(const feed::Message& message) {
     const auto header = wire::decode_service_header(message.body, message.foreign_order);
     if (!header) return;
     if (Part* part = serving(header->service())) part->on_message(message);
+    settle();
+}
+
+void Engine::on_verdict(std::uint64_t number, std::string_view failure) {
+    control().on_verdict(number, failure);
     settle();
 }
 
@@ -198,6 +203,9 @@ void Engine::on_told(control::Message& message) {
 std::string Engine::status_json() {
     JsonWriter json;
     json.open('{').field("synchronised", synchronised_).field("clients", clients_.size()).field("objects", store_.objects());
+    const cfg::Reload& reload = control().reload();
+    if (!reload.cut_off().why.empty()) json.field("cut_off", reload.cut_off().why).field("cut_off_by", reload.cut_off().file);
+    if (!reload.untried().empty()) json.field("untried", reload.untried());
     return json.field("keys", store_.keys()).field("bytes", store_.bytes()).field("changes", store_.version()).close().str();
 }
 
@@ -250,6 +258,7 @@ bool Engine::snapshot(Bytes& out) const {
     control().save_configuration(to);
     control().save_rest(to);
     grants_.save(to);
+    control().save_trial(to);
     return true;
 }
 
@@ -274,6 +283,7 @@ Status Engine::restore(ByteView state) {
     if (version > kWithoutConfiguration && !control().restore_configuration(in)) return error("confdb: the configuration of the snapshot does not decode");
     if (version >= kWithoutGrants && !control().restore_rest(in)) return error("confdb: the reload of the snapshot does not decode");
     if (version > kWithoutGrants && !grants_.restore(in)) return error("confdb: the grants of the snapshot do not decode");
+    if (version > kWithoutTrial && !control().restore_trial(in)) return error("confdb: the trial of links of the snapshot does not decode");
     if (!in.ok() || in.remaining() != 0) return error("confdb: the snapshot does not end where it should");
     compare_ = version > kWithoutConfiguration ? Compare::known : Compare::unknown;
     return Done{};

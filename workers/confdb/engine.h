@@ -26,6 +26,7 @@ public:
     void on_abort(feed::Step step) override;
     void on_complete(const feed::Complete& complete) override;
     void on_message(const feed::Message& message) override;
+    void on_verdict(std::uint64_t number, std::string_view failure) override;
     void on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) override;
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override;

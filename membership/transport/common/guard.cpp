@@ -139,6 +139,15 @@ std::vector<int> udp_sockets() {
     return sockets;
 }
 
+std::vector<int> sockets_at(const Address& own) {
+    std::vector<int> sockets = open_descriptors();
+    std::erase_if(sockets, [&own](int fd) {
+        const Address bound = bound_to(fd);
+        return !same_host(bound, own) || !same_port(bound, own);
+    });
+    return sockets;
+}
+
 Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules) {
     Guard guard{.sockets = {}, .smallest_buffer = rules.buffer_bytes, .complete = true};
     std::vector<bool> found(links.size());

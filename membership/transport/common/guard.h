@@ -35,6 +35,8 @@ Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules)
 // This process's, but for the standard ones. libknet and its sockets are found among them.
 std::vector<int> open_descriptors();
 std::vector<int> udp_sockets();
+// Those that are bound to this address and port.
+std::vector<int> sockets_at(const Address& own);
 
 // For the log, when a reload has left a Guard incomplete.
 inline constexpr const char* kNoFilter = "the kernel takes no filter for so many addresses, so packets of unlisted senders are dropped by this process; raise net.core.optmem_max";

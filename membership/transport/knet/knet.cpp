@@ -84,6 +84,8 @@ public:
     const Counters& counters() const override { return counters_; }
     std::string describe() const override { return "knet"; }
     std::size_t packet_max() const override { return packet_max_; }
+    std::size_t ip_packet_size() const override { return packet_max_ + overhead_; }
+    std::uint64_t ping(NodeId peer, unsigned link) override;
     void stalled() override { stalled_ = true; }
     void doubt(NodeId peer, Instant now) override;
     bool take_reopened() override { return std::exchange(reopened_, false); }
@@ -168,13 +170,14 @@ private:
         std::uint64_t packets = 0;      // received
         Instant heard;                  // when that last grew
         std::uint64_t pings = 0;        // sent by then
+        bool asked = false;             // by ping(), since the last look
     };
     std::vector<Sampled> sampled_;      // of each link
     std::map<NodeId, bool> reached_;
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
     bool stalled_ = false, reopened_ = false;
-    std::size_t packet_max_ = 0;
+    std::size_t packet_max_ = 0, overhead_ = 0;
     PathSearch paths_;
     Instant unused_since_ = kNever;     // some link is up and gets no frames
     Instant renewed_{};
@@ -330,6 +333,7 @@ void Knet::sample(std::size_t index, Instant now) {
     if (knet_link_get_status(handle_.get(), static_cast<knet_node_id_t>(state.peer), static_cast<std::uint8_t>(state.link), &status, sizeof status) != 0) return;
     const knet_link_stats& s = status.stats;
     state.mtu = status.mtu;
+    if (status.connected != 0) overhead_ = status.proto_overhead;
     state.latency_us = s.latency_ave;
     state.latency_min_us = s.latency_min == UINT32_MAX ? 0 : s.latency_min;
     state.latency_max_us = s.latency_max;
@@ -368,13 +372,24 @@ void Knet::sample(std::size_t index, Instant now) {
     reached_[state.peer] = handle_.reaches(state.peer);
     state.carries = status.connected != 0 && reached_[state.peer];
     // Not while paths are being measured: a change of timers would begin that anew.
-    const bool eager = status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
+    const bool eager = std::exchange(sampled.asked, false) || status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
     if (std::exchange(sampled.eager, eager) != eager) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
     links_[index] = state;
     std::uint64_t all = 0;
     for (const LinkState& l : links_)
         if (l.peer == state.peer) all += l.send_errors;
     send_errors_.note(state.peer, all, notes.send_errno);
+}
+
+std::uint64_t Knet::ping(NodeId peer, unsigned link) {
+    const auto found = std::ranges::find_if(links_, [&](const LinkState& l) { return l.peer == peer && l.link == link; });
+    if (found == links_.end()) return 0;
+    Sampled& sampled = sampled_[static_cast<std::size_t>(found - links_.begin())];
+    sampled.asked = true;
+    if (!std::exchange(sampled.eager, true)) handle_.set_eager(config_, peer, static_cast<std::uint8_t>(link), true);
+    knet_link_status status{};
+    const int failed = knet_link_get_status(handle_.get(), static_cast<knet_node_id_t>(peer), static_cast<std::uint8_t>(link), &status, sizeof status);
+    return failed == 0 ? status.stats.rx_pong_packets : 0;
 }
 
 void Knet::doubt(NodeId peer, Instant now) {

@@ -82,6 +82,9 @@ public:
     // Frames up to this length travel whole.
     std::size_t frame_max() const { return datagram_ - sealed::kOverhead; }
 
+    // As Transport::ping().
+    std::uint64_t ping(NodeId peer, unsigned link, Instant now);
+
     // Whether the best link to some peer has become another one since the last call.
     bool take_rerouted() { return std::exchange(rerouted_, false); }
 

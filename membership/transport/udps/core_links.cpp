@@ -93,6 +93,15 @@ void Core::each_link(const std::function<void(const LinkView&)>& look) const {
             if (peer->links[n]) look({peer->id, n, peer->links[n]->path, peer->links[n]->counts});
 }
 
+std::uint64_t Core::ping(NodeId peer, unsigned link, Instant now) {
+    const auto found = find(peer);
+    OneLink* const one = found && link < kLinksMax ? peers_[*found]->links[link].get() : nullptr;
+    if (one == nullptr) return 0;
+    one->path.ask_now(now);
+    due_ = std::min(due_, now);
+    return one->counts.kinds[2].rx_packets;
+}
+
 // --- time
 
 void Core::on_time(Instant now) {

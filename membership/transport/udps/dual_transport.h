@@ -69,6 +69,8 @@ public:
     }
     std::size_t frame_max() const override { return next_->frame_max(); }
     std::size_t packet_max() const override { return next_->packet_max(); }
+    std::size_t ip_packet_size() const override { return before_->ip_packet_size(); }
+    std::uint64_t ping(NodeId peer, unsigned link) override { return before_->ping(peer, link) + next_->ping(peer, link); }
     void stalled() override { before_->stalled(); }
     void doubt(NodeId peer, Instant now) override { before_->doubt(peer, now); }
     bool take_rerouted() override { return next_->take_rerouted(); }

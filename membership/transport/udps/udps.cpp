@@ -118,6 +118,12 @@ public:
     std::string describe() const override { return "udps"; }
     std::size_t frame_max() const override { return std::max(core_->frame_max(), kLongFrame); }
     std::size_t packet_max() const override { return core_->frame_max(); }
+    std::size_t ip_packet_size() const override { return core_->frame_max() + sealed::kOverhead + kHeaders4; }
+    std::uint64_t ping(NodeId peer, unsigned link) override {
+        const std::uint64_t answers = core_->ping(peer, link, loop::monotonic_now());
+        arm();
+        return answers;
+    }
     bool take_rerouted() override { return core_->take_rerouted(); }
 
     void on_time(Instant now) override;

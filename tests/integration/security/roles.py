@@ -109,6 +109,8 @@ REQUESTS: dict[str, dict[str, tuple[int, bytes]]] = {
         "kill": (ADMIN, kill(9, b"why")),
         "reload": (ADMIN, b""),
         "reopen_logs": (ADMIN, b""),
+        "reload_untried": (ADMIN, b""),
+        "try_links": (ADMIN, bytes(25)),
     },
     "quorum": {
         "open": (READ, words(2, 0)),

@@ -15,7 +15,7 @@ std::string list_of(const std::set<NodeId>& nodes) {
 
 std::set<NodeId> Agreement::awaited() const {
     std::set<NodeId> nodes = members_;
-    for (const auto& [node, vote] : votes_) nodes.erase(node);
+    std::erase_if(nodes, [this](NodeId node) { return passed_ ? passed_->contains(node) : votes_.contains(node); });
     return nodes;
 }
 
@@ -44,7 +44,40 @@ Agreement::Outcome Agreement::outcome(NodeId asker, const std::vector<NodeId>& l
         if (std::ranges::count(listed, node) == 0)
             return Refused{"node " + std::to_string(node) +
                            " is a member of the ring and not in the new nodelist; stop that node first"};
-    return Agreed{std::get<Accepts>(votes_.begin()->second).new_key};
+
+    if (saying(wire::cfg::kLosesLink, true).empty()) return Agreed{has_new_key()};
+    if (const std::set<NodeId> older = saying(wire::cfg::kTriesLinks, false); !older.empty())
+        return Agreed{has_new_key(), "node " + list_of(older) + " runs a membership process of an earlier release"};
+    if (const std::set<NodeId> sure = saying(wire::cfg::kSkipsTrial, true); !sure.empty())
+        return Agreed{has_new_key(), "an option of motetctl on node " + list_of(sure) + " has allowed that"};
+    return NeedsTrial{};
+}
+
+// Of votes that all accept.
+std::set<NodeId> Agreement::saying(std::uint8_t trial, bool set) const {
+    std::set<NodeId> nodes;
+    for (const auto& [node, vote] : votes_)
+        if (((std::get<Accepts>(vote).trial & trial) != 0) == set) nodes.insert(node);
+    return nodes;
+}
+
+bool Agreement::all_accept() const {
+    return !votes_.empty() && votes_.size() == members_.size() &&
+           std::ranges::all_of(votes_, [](const auto& each) { return std::holds_alternative<Accepts>(each.second); });
+}
+
+void Agreement::begin_trial() {
+    MOTET_ASSERT(all_accept() && !passed_);
+    passed_.emplace();
+}
+
+void Agreement::on_passed(NodeId from) {
+    MOTET_ASSERT(passed_.has_value());
+    if (passed_ && members_.contains(from)) passed_->insert(from);
+}
+
+void Agreement::restore_trial_of(NodeId node, std::uint8_t trial) {
+    if (auto* accepts = votes_.contains(node) ? std::get_if<Accepts>(&votes_.at(node)) : nullptr) accepts->trial = trial;
 }
 
 // Of votes that all accept.

@@ -32,17 +32,20 @@ void Reload::on_crypto(NodeId from, std::uint32_t phase, Output& out) const {
     if (from == self_ && phase == kCorosyncForgets) out.operate(Operation::forget_key, 0, {});
 }
 
-void Reload::commit(bool new_key, Output& out) {
+void Reload::commit(const Agreement::Agreed& agreed, Output& out) {
     Question& q = *question_;
+    cut_off_ = {};
+    untried_ = agreed.untried;
+    if (!untried_.empty()) out.say(Say::warning, "reload: links change, and were not tried, because " + untried_);
     if (q.rollout)
         q.rollout->decide_again();
     else
-        q.rollout = Rollout::decided(q.agreement ? q.agreement->members() : std::set{self_}, new_key);
+        q.rollout = Rollout::decided(q.agreement ? q.agreement->members() : std::set{self_}, agreed.new_key);
     q.agreement.reset();
     retry_.on_decided();
     begin_stage();
     out.reload_begins();
-    out.operate(Operation::commit, q.ticket, {});
+    if (!q.holds_commit) out.operate(Operation::commit, q.ticket, {});
 }
 
 // The ring has not agreed as a whole: back to the key that was decided on.

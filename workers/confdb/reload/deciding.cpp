@@ -37,6 +37,7 @@ void Reload::on_question(NodeId from, std::uint64_t number, Output& out) {
 }
 
 void Reload::open(NodeId asker, std::uint64_t number, bool of_all, Output& out) {
+    end_check(Code::busy, {}, out);
     Question& q = question_.emplace();
     q.asker = asker;
     q.number = number;
@@ -75,7 +76,8 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
     if (!q.of_all) {
         if (!prepared.good) return refuse(prepared.text, out);
         // Corosync refuses this at run time, so the other nodes of a mixed ring do.
-        if (!prepared.moved) return commit(prepared.rekeyed, out);
+        if (!prepared.moved)
+            return commit({prepared.rekeyed, prepared.loses_link ? "a node of the ring runs Corosync" : ""}, out);
         return refuse(
             "the address of a node has changed, which Corosync nodes in this ring do not take at run time; restart the "
             "nodes one by one instead",
@@ -89,8 +91,11 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
         q.own = {};
         return vote(q.asker, q.number, Withdraws{}, 0, out);
     }
+    if (std::string why = objection_to_links(); !why.empty())
+        return vote(q.asker, q.number, Refuses{std::move(why)}, 0, out);
     // A successor of an older worker does not know the links of the votes so far.
-    vote(q.asker, q.number, vote_for(q.own), q.own.same_links & q.agreement->same_links(), out);
+    vote(q.asker, q.number, vote_for(q.own, tries_links_, skips_trial()), q.own.same_links & q.agreement->same_links(),
+         out);
 }
 
 void Reload::vote(NodeId asker, std::uint64_t number, const Vote& own, std::uint8_t same_links, Output& out) const {
@@ -109,7 +114,8 @@ void Reload::on_vote(NodeId from, const wire::cfg::ReloadMessage& message, Outpu
     if (!q.agreement->awaited().empty()) return;
 
     const Agreement::Outcome outcome = q.agreement->outcome(q.asker, q.own.nodes);
-    if (const auto* agreed = std::get_if<Agreement::Agreed>(&outcome)) return commit(agreed->new_key, out);
+    if (const auto* agreed = std::get_if<Agreement::Agreed>(&outcome)) return commit(*agreed, out);
+    if (std::holds_alternative<Agreement::NeedsTrial>(outcome)) return begin_trial(out);
     if (const auto* refused = std::get_if<Agreement::Refused>(&outcome)) return refuse(refused->why, out);
     if (const auto* disagreed = std::get_if<Agreement::Disagreed>(&outcome))
         return q.has_new_key() ? refuse(disagreed->why, out) : repeat_later(disagreed->why, out);

@@ -26,7 +26,13 @@ Reload::Stage Reload::Question::stage() const {
     return rollout->is_switching() ? Stage::switching : Stage::applying;
 }
 
+Duration Reload::Question::time_limit() const {
+    if (holds_commit) return kHoldMax;
+    return rollout || is_trying() ? kStepMax : kReadMax;
+}
+
 bool Reload::Question::is_valid() const {
+    if (holds_commit && !rollout) return false;
     if (!of_all) return !agreement && !(rollout && rollout->is_switching());
     if (agreement && rollout) return has_new_key() && !rollout->is_switching();
     return agreement || rollout;
@@ -34,23 +40,27 @@ bool Reload::Question::is_valid() const {
 
 const char* Reload::stage() const {
     if (!question_) return asked_ || wants_question() ? "asked" : "none";
+    if (question_->is_trying()) return "trying";
     const Stage now = question_->stage();
     return now == Stage::preparing ? "preparing" : now == Stage::applying ? "applying" : "switching";
 }
 
 bool Reload::awaits_configuration() const { return question_ && question_->rollout && !question_->is_applied_here(); }
 
-void Reload::ask(ConnId conn, std::uint64_t request, Output& out) {
+void Reload::ask(ConnId conn, std::uint64_t request, Output& out, bool skips_trial) {
     const bool waits = std::ranges::count(callers_, conn, &Caller::conn) != 0;
     if (waits && conn != 0) return reply(conn, request, Code::busy, out);
     retry_.on_request(callers_.empty());
-    if (!waits) callers_.push_back({conn, request});
+    if (callers_.empty()) asked_among_.clear();
+    asked_among_.insert(members_.begin(), members_.end());
+    if (!waits) callers_.push_back({conn, request, false, skips_trial});
     wanted_ |= waits;  // another signal
     if (complete_ && !question_ && !asked_) ask_ring(out);
 }
 
 void Reload::on_disconnect(ConnId conn) {
     std::erase_if(callers_, [conn](const Caller& caller) { return caller.conn == conn; });
+    if (check_ && check_->conn == conn) check_.reset();
 }
 
 bool Reload::wants_question() const { return wanted_ || !std::ranges::all_of(callers_, &Caller::served); }
@@ -112,6 +122,8 @@ void Reload::send(ReloadMessage message, Output& out) const {
 void Reload::on_ring(std::span<const NodeId> members, std::span<const NodeId> continuing, Output& out) {
     members_ = {members.begin(), members.end()};
     complete_ = false;
+    end_check(Code::try_again, {}, out);
+    release_commit(out);
     if (asked_ && !(question_ && question_->has_new_key())) {
         // Whether it was lost with the old ring or comes in the new one: it is asked again, and a second one is refused.
         asked_ = false;
@@ -151,6 +163,8 @@ void Reload::on_step(NodeId from, const ReloadMessage& message, Output& out) {
     Question& q = *question_;
     if (!(q.agreement ? q.agreement->members() : q.rollout->state().members).contains(from)) return;
     if (message.step == ReloadStep::vote && q.agreement) return on_vote(from, message, out);
+    if (message.step == ReloadStep::tried && q.is_trying()) return on_tried(from, message, out);
+    if (message.step == ReloadStep::decided) return release_commit(out);
     if (message.step == ReloadStep::applied && q.stage() == Stage::applying) {
         if (!message.good)
             note_failure("node " + std::to_string(from) + " could not carry out the reload: " + std::string(message.text),
@@ -173,8 +187,7 @@ void Reload::on_corosync_reload(NodeId from, Output& out) {
 }
 
 void Reload::on_time(Instant now, Output& out) {
-    if (std::exchange(clock_starts_, false))
-        due_ = now + (!question_ ? retry_.pause() : question_->rollout ? kStepMax : kReadMax);
+    if (std::exchange(clock_starts_, false)) due_ = now + (question_ ? question_->time_limit() : retry_.pause());
     if (now < due_) return;
     due_ = kNever;
     if (!question_) {
@@ -184,6 +197,7 @@ void Reload::on_time(Instant now, Output& out) {
         return go_on(out);
     }
     const Question& q = *question_;
+    if (q.holds_commit) return release_commit(out);
     if (!q.of_all && !q.rollout) return refuse("motet did not read its configuration in time", out);
     if (!q.of_all || (!q.agreement && !q.has_new_key())) return give_up_waiting(out);
     // All go on at the same place in the order of messages.

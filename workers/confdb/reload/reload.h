@@ -1,6 +1,6 @@
 // A new configuration for the whole ring. In a ring of Motet nodes (libs/wire/cfg_reload.h) everybody reads its file and
-// votes; all switch at the delivery of the last vote, or nobody does. With Corosync nodes in the ring, every node reloads
-// for itself at the delivery of Corosync's own message.
+// votes; all switch at the delivery of the last vote, or nobody does. If links change, their trial comes in between. With
+// Corosync nodes in the ring, every node reloads for itself at the delivery of Corosync's own message.
 //
 // A request is served by the first question that is delivered after it, whoever has asked that one. This class leads a
 // question through its parts and speaks for them: Agreement decides, Rollout follows the decision through, and Retry says
@@ -19,11 +19,16 @@ class Reload {
 public:
     static constexpr Duration kReadMax = seconds(70);  // for every node to read its file; its supervisor gives up first
     static constexpr Duration kStepMax = seconds(15);  // to carry it out, and for newcomers during a change of the key
+    static constexpr Duration kHoldMax = milliseconds(500);  // for the sign that all members know of new links
 
     Reload(NodeId self, std::uint64_t incarnation) : self_(self), number_(incarnation << 32) {}
 
     // A client's request; the reply follows. 0: of nobody (SIGHUP).
-    void ask(ConnId conn, std::uint64_t request, Output& out);
+    void ask(ConnId conn, std::uint64_t request, Output& out, bool skips_trial = false);
+    // A trial of these links on this node alone, which the client asks of all members at once. `file`: as in CutOff, if a
+    // file on this node's disk has them.
+    void check_links(ConnId conn, std::uint64_t request, std::string_view links, std::optional<std::string> file,
+                     Output& out);
     void on_disconnect(ConnId conn);
 
     // Nodes may have joined that the core does not know of yet: what concerns them waits for on_complete().
@@ -37,18 +42,31 @@ public:
 
     void on_prepared(std::uint64_t ticket, const Prepared& prepared, Output& out);
     void on_applied(std::uint64_t ticket, bool good, std::string_view why, Output& out);
+    // Any verdict shows that the membership process can try links.
+    void on_verdict(std::uint64_t ticket, std::string_view failure, Output& out);
+    bool tries_links() const { return tries_links_; }
     // The daemon is carrying a decision out.
     bool awaits_configuration() const;
 
     Instant deadline() const { return clock_starts_ ? Instant{} : due_; }
     void on_time(Instant now, Output& out);
     const char* stage() const;  // one word for the status page
+    // The last file whose links have failed their trial.
+    struct CutOff {
+        std::string file;  // as in Prepared
+        std::string why;   // empty: there is none
+    };
+    const CutOff& cut_off() const { return cut_off_; }
+    // Why the last reload has changed links without a trial; empty if it has not.
+    const std::string& untried() const { return untried_; }
 
     // For a successor of this process, in saved.cpp. The rest is what the snapshots of older releases lack.
     void save(Writer& out) const;
     bool restore(Reader& in);
     void save_rest(Writer& out) const;
     bool restore_rest(Reader& in);
+    void save_trial(Writer& out) const;
+    bool restore_trial(Reader& in);
 
 private:
     enum class Stage : std::uint8_t { preparing, applying, switching };  // these numbers are sent and saved
@@ -63,8 +81,11 @@ private:
         Prepared own;
         std::optional<Agreement> agreement;
         std::optional<Rollout> rollout;
+        bool holds_commit = false;  // it is decided, and the daemon is not told yet
 
         Stage stage() const;
+        Duration time_limit() const;  // of what it waits for
+        bool is_trying() const { return agreement && agreement->passed(); }
         bool has_new_key() const { return rollout && rollout->state().new_key; }
         bool is_applied_here() const { return rollout && rollout->state().applied_here; }
         bool has_newcomers() const { return of_all && !agreement && rollout->has_newcomers(); }
@@ -74,6 +95,12 @@ private:
         ConnId conn;  // 0: a signal
         std::uint64_t request;
         bool served = false;  // a question has been opened since it came
+        bool skips_trial = false;
+    };
+    struct Check {
+        ConnId conn = 0;
+        std::uint64_t request = 0, ticket = 0;
+        std::optional<std::string> file;
     };
 
     // Asking, and answering callers: reload.cpp.
@@ -100,8 +127,16 @@ private:
     void refuse(const std::string& why, Output& out);
     void discard(Output& out);
 
+    // The trial of links: trying.cpp.
+    bool skips_trial() const;
+    std::string objection_to_links() const;
+    void begin_trial(Output& out);
+    void on_tried(NodeId from, const wire::cfg::ReloadMessage& message, Output& out);
+    void release_commit(Output& out);
+    void end_check(Code code, std::string_view why, Output& out);
+
     // From the decision on: carrying_out.cpp.
-    void commit(bool new_key, Output& out);
+    void commit(const Agreement::Agreed& agreed, Output& out);
     void keep_key(Output& out);
     void on_switched(NodeId from, const wire::cfg::ReloadMessage& message, Output& out);
     void on_cancel(Output& out);
@@ -128,6 +163,11 @@ private:
     bool clock_starts_ = false;  // at the next look at it
     bool cancelled_ = false;     // we have asked for the end of the present stage
     Instant due_ = kNever;
+    bool tries_links_ = false;
+    std::set<NodeId> asked_among_;  // the members at the time of the requests that are open
+    std::optional<Check> check_;
+    CutOff cut_off_;
+    std::string untried_;
 };
 
 }  // namespace motet::cfg

@@ -165,4 +165,45 @@ bool Reload::restore_rest(Reader& in) {
     return in.ok();
 }
 
+void Reload::save_trial(Writer& out) const {
+    put_flags(out, {tries_links_, check_.has_value(), check_ && check_->file});
+    for (const Caller& caller : callers_) put_flags(out, {caller.skips_trial});
+    put_nodes(out, asked_among_);
+    for (const std::string* text : {&cut_off_.file, &cut_off_.why, &untried_}) put_text(out, *text);
+    if (check_) {
+        for (const std::uint64_t number : {check_->conn, check_->request, check_->ticket}) out.u64(number);
+        put_text(out, check_->file.value_or(""));
+    }
+    if (!question_) return;
+    const Question& q = *question_;
+    put_flags(out, {q.own.loses_link, q.holds_commit, q.is_trying()});
+    put_text(out, q.own.links);
+    put_text(out, q.own.file);
+    if (!q.agreement) return;
+    for (const auto& [node, vote] : q.agreement->votes()) out.u8(message_of(vote).trial);
+    put_nodes(out, q.agreement->passed().value_or(std::set<NodeId>()));
+}
+
+bool Reload::restore_trial(Reader& in) {
+    bool checks = false, of_file = false, trying = false;
+    take_flags(in, {&tries_links_, &checks, &of_file});
+    for (Caller& caller : callers_) take_flags(in, {&caller.skips_trial});
+    asked_among_ = take_nodes<std::set<NodeId>>(in);
+    for (std::string* text : {&cut_off_.file, &cut_off_.why, &untried_}) *text = take_text(in);
+    if (checks) check_ = Check{in.u64(), in.u64(), in.u64(), take_text(in)};
+    if (check_ && !of_file) check_->file.reset();
+    if (!question_) return in.ok();
+    Question& q = *question_;
+    take_flags(in, {&q.own.loses_link, &q.holds_commit, &trying});
+    q.own.links = take_text(in);
+    q.own.file = take_text(in);
+    if (!q.agreement) return in.ok() && q.is_valid();
+    for (const auto& [node, vote] : q.agreement->votes()) q.agreement->restore_trial_of(node, in.u8());
+    const auto passed = take_nodes<std::set<NodeId>>(in);
+    if (trying ? !q.agreement->all_accept() : !passed.empty()) return false;
+    if (trying) q.agreement->begin_trial();
+    for (const NodeId node : passed) q.agreement->on_passed(node);
+    return in.ok() && q.is_valid();
+}
+
 }  // namespace motet::cfg

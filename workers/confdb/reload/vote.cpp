@@ -9,12 +9,16 @@ constexpr std::string_view kBusyUpTo04 = "another reload is under way there; rep
 
 }  // namespace
 
-Vote vote_for(const Prepared& file) {
-    return vote_in({.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .text = file.text});
+Vote vote_for(const Prepared& file, bool tries_links, bool skips_trial) {
+    using namespace wire::cfg;
+    const auto trial = static_cast<std::uint8_t>((tries_links ? kTriesLinks : 0) | (file.loses_link ? kLosesLink : 0) |
+                                                 (skips_trial ? kSkipsTrial : 0));
+    return vote_in(
+        {.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .trial = trial, .text = file.text});
 }
 
 Vote vote_in(const wire::cfg::ReloadMessage& message) {
-    if (message.good) return Accepts{std::string(message.text), message.rekeyed, message.key_check};
+    if (message.good) return Accepts{std::string(message.text), message.rekeyed, message.key_check, message.trial};
     if (message.text.empty()) return Withdraws{};
     if (message.text == kBusy || message.text == kBusyUpTo04) return Busy{};
     return Refuses{std::string(message.text)};
@@ -26,6 +30,7 @@ wire::cfg::ReloadMessage message_of(const Vote& vote) {
         message.good = true;
         message.rekeyed = accepts->new_key;
         message.key_check = accepts->key_check;
+        message.trial = accepts->trial;
         message.text = accepts->settings;
     }
     if (const auto* refuses = std::get_if<Refuses>(&vote)) message.text = refuses->why;

@@ -18,12 +18,16 @@ struct Prepared {
     std::uint8_t same_links = 0;  // as in a vote
     std::string text;             // good: the settings that must be equal everywhere, else why not
     std::vector<NodeId> nodes;    // of the new node list
+    bool loses_link = false;      // as in config::LinkTable
+    std::string links = {};       // that table, encoded
+    std::string file = {};        // its digest; empty: it is the file in force
 };
 
 struct Accepts {
     std::string settings;  // cfg_settings.h
     bool new_key = false;
     std::uint32_t key_check = 0;
+    std::uint8_t trial = 0;  // as in the message
 };
 struct Refuses {
     std::string why;
@@ -32,7 +36,7 @@ struct Busy {};       // with another reload
 struct Withdraws {};  // the asker has nothing to ask any more
 using Vote = std::variant<Accepts, Refuses, Busy, Withdraws>;
 
-Vote vote_for(const Prepared& file);
+Vote vote_for(const Prepared& file, bool tries_links, bool skips_trial);
 Vote vote_in(const wire::cfg::ReloadMessage& message);
 // Without the question and the links. Its text points into the vote.
 wire::cfg::ReloadMessage message_of(const Vote& vote);

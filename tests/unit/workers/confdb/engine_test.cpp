@@ -297,7 +297,8 @@ TEST_F(Reload, AnOlderSnapshotIsTakenUp) {
     node->set("client.key", Value::text("kept"));
     Bytes state;
     node->engine().snapshot(state);
-    const std::size_t behind = 4 + old.encode().size() + 4 + 16 + 25;  // and an idle reload's rest, and no grants
+    const std::size_t behind =
+        4 + old.encode().size() + 4 + 16 + 25 + 19;  // and an idle reload's rest, no grants and no trial
     ASSERT_GT(state.size(), behind);
     state.resize(state.size() - behind);
     state[0] = 2;

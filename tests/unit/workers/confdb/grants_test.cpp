@@ -89,11 +89,12 @@ TEST_F(Granting, AGrantForWhichThereIsNoRoomFails) {
 
 TEST(Grants, ASnapshotOfVersionFourOpens) {
     constexpr std::size_t kNoGrants = 1 + 8 + 8 + 4 + 4;  // what version 5 has at its end
+    constexpr std::size_t kNoTrial = 3 + 4 + 12;          // and version 6
     Process old(configuration());
     EXPECT_EQ(old.set("uidgid.uid.7", Value::u8(1)), 1U) << "a supervisor that sends no list is not waited for";
     Bytes state;
     old.engine().snapshot(state);
-    state.resize(state.size() - kNoGrants);
+    state.resize(state.size() - kNoGrants - kNoTrial);
     const std::uint32_t version = 4;
     std::memcpy(state.data(), &version, sizeof version);
     Process fresh(configuration());

@@ -1,0 +1,102 @@
+// The trial of links between the votes on a reload and its decision.
+#include "tests/unit/workers/confdb/cfg_ring.h"
+
+namespace motet::test {
+namespace {
+
+using client::Request;
+
+class ReloadTrial : public testing::Test {
+protected:
+    void ask(Request type = Request::reload, NodeId older = 0) {
+        for (NodeId id = 1; id <= 3; ++id)
+            if (id != older) ring_[id].core.on_verdict(0, {}, ring_[id].out());
+        ring_[2].found.loses_link = true;  // a name has another address there
+        ring_[1].request(1, type);
+        ring_.run();
+    }
+    void report(NodeId id, std::string_view failure = {}) {
+        ASSERT_EQ(ring_[id].operations.back().what, Operation::try_links);
+        ring_[id].core.on_verdict(ring_[id].operations.back().number, failure, ring_[id].out());
+    }
+    auto count(Operation what) { return ring_[1].count(what) + ring_[2].count(what) + ring_[3].count(what); }
+
+    CfgRing ring_{3};
+};
+
+TEST_F(ReloadTrial, TheLastReportDecides) {
+    ask();
+    report(1), report(3);
+    ring_.run();
+    EXPECT_EQ(count(Operation::commit), 0);
+    report(2);
+    ring_.run();
+    EXPECT_EQ(count(Operation::commit), 3);
+    EXPECT_EQ(ring_[1].code(1), Code::ok);
+}
+
+TEST_F(ReloadTrial, OneFailureRefusesAndIsKeptForHealth) {
+    ask();
+    report(3, "no way");
+    ring_.pass(60'000);
+    EXPECT_EQ(count(Operation::commit), 0);
+    EXPECT_EQ(ring_[1].code(1), Code::invalid_param);
+    EXPECT_EQ(ring_[2].core.reload().cut_off().why, "no way");
+}
+
+TEST_F(ReloadTrial, ANodeKeepsItsLinksUntilAllCanKnowTheDecisionButNotForLong) {
+    ask();
+    for (NodeId id = 1; id <= 3; ++id) report(id);
+    ring_.run([this] { return ring_[1].core.awaits_configuration(); });
+    ring_.bus.clear();
+    ring_.tick(0);
+    EXPECT_EQ(count(Operation::commit), 0);
+    ring_.tick(cfg::Reload::kHoldMax.ms());
+    EXPECT_EQ(count(Operation::commit), 3);
+}
+
+TEST_F(ReloadTrial, BesideAnEarlierReleaseItSaysThatNothingWasTried) {
+    ask(Request::reload, 3);
+    EXPECT_EQ(count(Operation::try_links), 0);
+    EXPECT_EQ(ring_[1].code(1), Code::ok);
+    EXPECT_TRUE(ring_[1].said("were not tried, because node 3 runs a membership process of an earlier release"));
+}
+
+TEST_F(ReloadTrial, TheAdministratorCanLeaveItOutOnce) {
+    ask(Request::reload_untried);
+    EXPECT_EQ(count(Operation::commit), 3);
+    EXPECT_EQ(count(Operation::try_links), 0);
+    ask();
+    EXPECT_EQ(count(Operation::try_links), 3);
+}
+
+TEST_F(ReloadTrial, ANodeThatIsLeftAloneDoesNotMoveAway) {
+    ring_[1].found.loses_link = true;
+    ask();
+    ring_.form({1});
+    ring_.pass(5000);
+    EXPECT_EQ(count(Operation::commit), 0);
+    EXPECT_EQ(ring_[1].code(1), Code::invalid_param);
+    EXPECT_TRUE(ring_[1].said("node 2, 3 has left the ring since the request"));
+}
+
+TEST_F(ReloadTrial, ASuccessorGoesOnWithIt) {
+    ask();
+    report(2);
+    ring_.run();
+    CfgRing next(3);
+    for (NodeId id = 1; id <= 3; ++id) {
+        Bytes bytes;
+        Writer out(bytes);
+        ring_[id].core.save(out), ring_[id].core.save_rest(out), ring_[id].core.save_trial(out);
+        Reader in(bytes);
+        ASSERT_TRUE(next[id].core.restore(in) && next[id].core.restore_rest(in) && next[id].core.restore_trial(in));
+        EXPECT_EQ(in.remaining(), 0U);
+        if (id != 2) next[id].core.on_verdict(ring_[id].operations.back().number, {}, next[id].out());
+    }
+    next.run();
+    EXPECT_EQ(next[1].code(1), Code::ok);
+}
+
+}  // namespace
+}  // namespace motet::test
