@@ -8,11 +8,38 @@ namespace motet::sim {
 
 std::string Keys::describe() const {
     return "file " + std::to_string(file_) + " in force " + std::to_string(in_force_) + " sends with " +
-           std::to_string(sends_) + " still accepts " + std::to_string(old_) + ", " + core_.stage() +
-           (said_.empty() ? "" : " (" + said_ + ")");
+           std::to_string(sends_) + " still accepts " + std::to_string(old_) + ", in network " +
+           std::to_string(edit_.network) + ", " + core_.stage() + (said_.empty() ? "" : " (" + said_ + ")");
+}
+
+void Keys::try_links(Instant now) {
+    if (const std::optional<std::string> request = std::exchange(to_try_, {})) {
+        Reader in(as_bytes(*request));
+        const std::uint64_t id = in.u64();
+        const config::LinkTable next = config::LinkTable::decode(in).value_or(config::LinkTable());
+        trial::Plan plan =
+            trial::plan_trial(self_, Addresses::table(edit_.network, nodes_), next, node_->totem().members(), {});
+        if (mutator_ != nullptr && mutator_->skips_trial()) plan.to_show.clear();
+        trial_.emplace(std::move(plan), id, static_cast<std::uint64_t>(now.ns), now);
+    }
+    if (!trial_) return;
+    trial_->on_time(now, *this);
+    if (const auto& verdict = trial_->verdict(); verdict && trial_ticket_ != 0)
+        core_.on_verdict(std::exchange(trial_ticket_, 0), *verdict, *this);
+}
+
+std::string Keys::send(const trial::Route& route, const trial::Probe& probe) {
+    const auto front = encode(probe);
+    Bytes datagram(front.begin(), front.end());
+    if (!probe.answer && probe.size != 0) datagram.resize(probe.size);
+    const auto network = static_cast<std::uint32_t>(std::stoul(route.own.substr(3)));
+    if (around_.addresses.carries(network, self_, route.peer, datagram.size()))
+        around_.network.send(self_, route.peer, std::make_shared<const Bytes>(std::move(datagram)), false);
+    return {};
 }
 
 void Keys::submit_all(Instant now) {
+    try_links(now);
     core_.on_time(now, *this);
     while (!submitted_.empty()) {
         const Submission& s = submitted_.front();
@@ -25,13 +52,19 @@ void Keys::submit_all(Instant now) {
 void Keys::complete(RingId, bool all_motet) { core_.on_complete(all_motet, *this); }
 
 void Keys::message(NodeId from, ByteView body, bool foreign_order, bool) {
-    if (const auto step = wire::cfg::decode_reload_message(body, foreign_order)) core_.on_step(from, *step, *this);
+    const auto step = wire::cfg::decode_reload_message(body, foreign_order);
+    if (step && step->step == wire::cfg::ReloadStep::prepare) question_ = {step->asker, step->number};
+    if (step) core_.on_step(from, *step, *this);
 }
 
-void Keys::operate(cfg::Operation what, std::uint64_t number, std::string_view) {
+void Keys::operate(cfg::Operation what, std::uint64_t number, std::string_view text) {
     switch (what) {
         case cfg::Operation::prepare:
-        case cfg::Operation::commit: asked_.push_back({what, number}); return;
+        case cfg::Operation::commit: asked_.push_back({what, number, question_, members_}); return;
+        case cfg::Operation::try_links:
+            to_try_ = text;
+            trial_ticket_ = number;
+            return;
         case cfg::Operation::discard: prepared_ = 0; return;
         case cfg::Operation::switch_key: sends_ = in_force_; return;
         case cfg::Operation::forget_key: old_ = 0; return;
@@ -44,12 +77,19 @@ void Keys::work() {
     asked_.pop_front();
     if (asked.what == cfg::Operation::prepare) {
         prepared_ = file_;
-        const cfg::Prepared found{.good = true,
+        prepared_edit_ = around_.on_disk;
+        read_for_ = asked;
+        const std::string settings = "network=" + std::to_string(prepared_edit_.network) +
+                                     "\nsetting=" + std::to_string(prepared_edit_.setting) + "\n";
+        const cfg::Prepared found{.good = !prepared_edit_.broken,
                                   .rekeyed = prepared_ != in_force_,
                                   .moved = false,
                                   .key_check = prepared_,
-                                  .text = {},
-                                  .nodes = nodes_};
+                                  .text = prepared_edit_.broken ? "a fault in the file" : settings,
+                                  .nodes = nodes_,
+                                  .loses_link = prepared_edit_.network != edit_.network,
+                                  .links = Addresses::table(prepared_edit_.network, nodes_).encoded(),
+                                  .file = {}};
         return core_.on_prepared(asked.number, found, *this);
     }
     if (prepared_ != 0 && prepared_ != in_force_) {
@@ -61,6 +101,8 @@ void Keys::work() {
             old_ = 0;
         }
     }
+    around_.addresses.on_commit(self_, read_for_.question, read_for_.members, edit_, prepared_edit_);
+    edit_ = prepared_edit_;
     core_.on_applied(asked.number, true, {}, *this);
 }
 

@@ -1,5 +1,5 @@
-// The cluster's key at one simulated node: the real core of a reload, the daemon that reads the key file for it, and what
-// the transport sends with and accepts. A key is a number.
+// Reloads at one simulated node: their real core and the real trial of links, the daemon that reads the file for them, and
+// what the transport sends with and accepts. A key is a number.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -10,30 +10,55 @@
 #include <vector>
 
 #include "membership/node/node.h"
+#include "membership/trial/trial.h"
+#include "tests/sim/addresses.h"
 #include "tests/sim/mutator.h"
+#include "tests/sim/network.h"
 #include "workers/confdb/reload/reload.h"
 
 namespace motet::sim {
 
-class Keys final : public node::Service, private cfg::Output {
+class Keys final : public node::Service, private cfg::Output, private trial::Network {
 public:
+    struct Around {
+        Addresses& addresses;
+        sim::Network& network;
+        const Edit& on_disk;
+        Edit started_with;
+    };
+
     // `file`: the key in the file, which a node that starts knows alone.
     Keys(NodeId self, std::uint64_t life, const std::unique_ptr<node::Node>& node, std::vector<NodeId> nodes,
-         std::uint32_t file, Mutator* mutator)
-        : self_(self),
+         std::uint32_t file, Mutator* mutator, const Around& around)
+        : around_(around),
+          edit_(around.started_with),
+          self_(self),
           nodes_(std::move(nodes)),
           node_(node),
           mutator_(mutator),
           core_(self, life),
           file_(file),
           in_force_(file),
-          sends_(file) {}
+          sends_(file) {
+        core_.on_verdict(0, {}, *this);
+    }
 
     // Comes into force with a reload.
     void replace_file(std::uint32_t key) { file_ = key; }
-    void reload() { core_.ask(0, 0, *this); }
-    bool outdated() const { return in_force_ != file_ || sends_ != in_force_ || old_ != 0; }
-    bool idle() const { return std::string_view(core_.stage()) == "none"; }
+    void reload() {
+        around_.addresses.on_request(self_, members_);
+        core_.ask(0, 0, *this);
+    }
+    bool outdated() const { return in_force_ != file_ || sends_ != in_force_ || old_ != 0 || edit_ != around_.on_disk; }
+    std::string_view stage() const { return core_.stage(); }
+    bool idle() const { return stage() == "none"; }
+    const Edit& edit() const { return edit_; }
+    std::uint32_t network() const { return edit_.network; }
+    // Only where links are tried; the rest has time until the next event.
+    Instant deadline() const { return trial_ ? std::min(trial_->deadline(), core_.deadline()) : kNever; }
+    void on_probe(const trial::Probe& probe) {
+        if (trial_) trial_->on_probe(probe, *this);
+    }
     std::string describe() const;
 
     std::uint32_t in_force() const { return in_force_; }
@@ -44,12 +69,14 @@ public:
         sends_ = in_force_;
         old_ = 0;
         changed_in_ = 0;
+        trial_.reset();
     }
     // Sequence of the ring in which the key in force came into force; 0: in none.
     std::uint64_t changed_in() const { return changed_in_; }
 
     // A ring is being synchronised; `continuing`: members that came along from the last one.
     void synchronise(std::span<const NodeId> members, std::span<const NodeId> continuing) {
+        members_ = {members.begin(), members.end()};
         core_.on_ring(members, continuing, *this);
     }
     void submit_all(Instant now);
@@ -76,6 +103,10 @@ private:
     void reload_begins() override {}
     void reload_ends(cfg::Code, std::string_view) override {}
     void say(cfg::Say, std::string_view text) override { said_ = text; }
+    std::string send(const trial::Route& route, const trial::Probe& probe) override;
+    std::uint32_t datagram_size(const trial::Route&) override { return sim::Network::kPacket; }
+    std::uint64_t ping(const trial::Route&) override { return 0; }
+    void try_links(Instant now);
 
     struct Submission {
         Bytes message;
@@ -84,8 +115,18 @@ private:
     struct Asked {
         cfg::Operation what;
         std::uint64_t number;
+        Addresses::Question question;
+        std::set<NodeId> members;
     };
 
+    Around around_;
+    Edit edit_, prepared_edit_;
+    Addresses::Question question_;  // the last one that was delivered
+    Asked read_for_{};
+    std::set<NodeId> members_;
+    std::optional<std::string> to_try_;
+    std::uint64_t trial_ticket_ = 0;  // 0: the core has the verdict
+    std::optional<trial::Trial> trial_;
     NodeId self_;
     std::vector<NodeId> nodes_;
     const std::unique_ptr<node::Node>& node_;

@@ -44,6 +44,8 @@ public:
     virtual bool witness_skips_wait() { return false; }
     // A node that uses a new key, and only that, before the others have it.
     virtual bool switches_at_once(NodeId) { return false; }
+    // A membership process that says at once that new links carry.
+    virtual bool skips_trial() { return false; }
 };
 
 }  // namespace motet::sim

@@ -18,8 +18,8 @@ constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop",
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
                           {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
-                          {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
-constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted"};
+                          {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
+constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted", "reading", "trying", "applying", "switching"};
 
 const char* name(Act act) {
     for (const Word& w : kActs)
@@ -123,10 +123,16 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::link_loss:
         if (!next(node) || !next(other) || !next(s.b) || !next(s.a) || s.b > 1) return false;
         break;
+    case Act::edit:
+        if (!next(node) || !next(s.a) || !next(s.b) || !next(s.c)) return false;
+        break;
+    case Act::limit_network:
+        if (!next(node) || !next(other) || !next(s.a) || !next(s.b)) return false;
+        break;
     case Act::give:
         if (!next(node) || !next(s.a)) return false;
         break;
-    case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works:
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works:
         if (!next(node)) return false;
         break;
     case Act::join:
@@ -256,8 +262,10 @@ std::string to_text(const Step& s) {
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
+    case Act::edit: out << ' ' << s.node << ' ' << s.a << ' ' << s.b << ' ' << s.c; break;
+    case Act::limit_network: out << ' ' << s.node << ' ' << s.other << ' ' << s.a << ' ' << s.b; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
-    case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;
     case Act::leave: case Act::finalize: case Act::disconnect: out << ' ' << s.node << '.' << s.client; break;
     case Act::multicast: case Act::parts:

@@ -37,6 +37,9 @@ enum class Act : std::uint8_t {
     new_key,         // node: all nodes have a new key in their files, and this one reloads
     give,            // node, a: this file is on its disk from now on
     reload,          // node: the members of its ring put their files into force
+    edit,            // node: its file has addresses in the network a and the setting b from now on; c: the reader refuses it
+    limit_network,   // node -> other (0: all): the network a carries frames of up to b bytes only
+    ask,             // node: a client asks the core of a reload
     join, leave, finalize, disconnect,   // node.client (join: a = group)
     multicast,       // node.client: a bytes, b times, c flags
     parts,           // node.client: a bytes in all, b bytes per part, c flags
@@ -44,7 +47,7 @@ enum class Act : std::uint8_t {
 inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2;   // SAFE; with a reply (zero-copy send)
 
 // A step may wait for a situation of a node once its time has come.
-enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted };
+enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted, reading, trying, applying, switching };
 
 struct Step {
     std::int64_t at_us = 0;
@@ -121,6 +124,8 @@ Plan draw_operation(std::uint64_t seed);       // for every fourth
 Plan draw_sites(std::uint64_t seed);           // for another fourth
 Plan draw_witness(std::uint64_t seed);         // in place of every fourth of those, and for all from kWitnessSeeds on
 inline constexpr std::uint64_t kWitnessSeeds = 1'000'000'000'000;
+Plan draw_reloads(std::uint64_t seed);         // for every sixteenth, and for all from kReloadSeeds up to kWitnessSeeds
+inline constexpr std::uint64_t kReloadSeeds = 500'000'000'000;
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

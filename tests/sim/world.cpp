@@ -71,6 +71,7 @@ void World::run_until(Instant end) {
 
 void World::handle_frame(SimNode& n, ByteView frame) {
     if (trace_ > 1) trace("node %u <- %s", n.id_, describe_frame(frame).c_str());
+    if (const auto probe = trial::decode_probe(frame)) return n.keys_->on_probe(*probe);
     n.note_held(frame);
     n.node_->on_frame(frame, queue_.now());
     settle(n);

@@ -80,6 +80,7 @@ private:
     bool grants_lost_ = false;
     std::optional<SlowDisk> slow_disk_;
     File on_disk_, in_force_;
+    Edit edit_, readable_edit_;     // on its disk, and the last one that was not broken
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
     bool restarts_ = false;     // it was started while it stopped
@@ -120,7 +121,7 @@ private:
     void resume(SimNode& n);
     void replace_worker(SimNode& n);
     void replace_membership(SimNode& n, Duration gap);
-    bool understands(const SimNode& to, const SimNode& from);   // by the key
+    bool understands(const SimNode& to, const SimNode& from, std::size_t bytes);   // by the addresses and the key
     void reload_outdated();
     bool one_key(std::string* why);
     void take_step(const Step& step);
@@ -173,6 +174,7 @@ private:
     Observer observer_;
     Promises promises_;
     Arbiter arbiter_;
+    Addresses addresses_{history_};
     Witness witness_{plan_, queue_, mutator_};
     Prng chance_;
     std::vector<std::unique_ptr<SimNode>> nodes_;

@@ -12,6 +12,12 @@ void World::finish() {
     promises_.healed(Instant{} + microseconds(plan_.end_us));
     waiting_steps_.clear();
     network_.heal();
+    addresses_.heal();
+    // Where the nodes are in one network, they stay there.
+    Edit last;
+    for (const auto& n : nodes_)
+        if (n->alive()) last = n->keys_->edit();
+    for (const auto& n : nodes_) n->edit_ = n->readable_edit_ = last;
     healed_at_ = queue_.now();
     disturb();
     trace("healed: the cluster must become one ring");

@@ -89,6 +89,11 @@ void World::judge_availability() {
     const Instant due = std::exchange(availability_due_, kNever);
     // A node that missed a new key needs an administrator.
     if (key_ != 1) return;
+    // And so does one that has missed new addresses.
+    std::set<std::uint32_t> networks;
+    for (const auto& n : nodes_)
+        if (n->alive()) networks.insert(n->keys_->network());
+    if (networks.size() > 1) return;
     std::vector<NodeId> owed;
     for (const auto& n : nodes_) {
         if (!runs(*n)) continue;

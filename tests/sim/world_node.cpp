@@ -22,7 +22,7 @@ Frame make_frame(ByteView bytes) { return std::make_shared<const Bytes>(bytes.be
 void SimNode::multicast(ByteView bytes) {
     const Frame frame = make_frame(bytes);
     for (NodeId to = 1; to <= world_.plan_.nodes; ++to)
-        if (to != id_ && world_.understands(world_.at(to), *this)) world_.network_.send(id_, to, frame, true);
+        if (to != id_ && world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, true);
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated() || mcast->system_from != id_) return;
     auto& seqs = held_[mcast->ring];
@@ -55,7 +55,7 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
     }
     const Frame frame = make_frame(bytes);
     if (to == id_) world_.network_.send_self(id_, generation_, frame);
-    else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this)) world_.network_.send(id_, to, frame, false);
+    else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, false);
 }
 
 void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, request); }
@@ -204,7 +204,7 @@ void World::settle(SimNode& n) {
         if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
         trace("node %u: %s", n.id_, totem::name(state));
     }
-    const Instant due = std::min(n.node_->deadline(), n.lifecycle_->deadline());
+    const Instant due = std::min({n.node_->deadline(), n.lifecycle_->deadline(), n.booting() ? kNever : n.keys_->deadline()});
     if (due != n.timer_at_) {
         n.timer_at_ = due;
         ++n.timer_generation_;
@@ -254,6 +254,10 @@ bool World::holds(const Step& step) {
     case When::recovery: return state == totem::State::recovery;
     case When::operational: return state == totem::State::operational && n.node_->sync().complete();
     case When::counted: return n.quorum_ && n.quorum_->quorate() && n.quorum_->members() == plan_.nodes;
+    case When::reading: return n.keys_->stage() == "preparing";
+    case When::trying: return n.keys_->stage() == "trying";
+    case When::applying: return n.keys_->stage() == "applying";
+    case When::switching: return n.keys_->stage() == "switching";
     case When::sending: return n.worker_ && !n.worker_->drained();
     }
     return false;
@@ -333,7 +337,7 @@ void World::start(SimNode& n) {
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
     n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, plan_, promises_, arbiter_, mutator_);
     n.quorum_at_ = kNever;
-    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_);
+    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_, Keys::Around{addresses_, network_, n.edit_, n.readable_edit_});
     attach(n);
     n.lifecycle_->start(queue_.now(), {});
     settle(n);
@@ -395,8 +399,10 @@ void World::replace_membership(SimNode& n, Duration gap) {
     settle(n);
 }
 
-bool World::understands(const SimNode& to, const SimNode& from) {
+bool World::understands(const SimNode& to, const SimNode& from, std::size_t bytes) {
     if (!list_each_other(to, from)) return false;
+    if (to.keys_ && from.keys_ && (to.keys_->network() != from.keys_->network() || !addresses_.carries(to.keys_->network(), from.id_, to.id_, bytes)))
+        return false;
     if (!to.alive() || !from.keys_ || to.keys_->accepts(from.keys_->sends())) return true;
     ++history_.figures.refused_frames;
     const totem::Totem &a = to.node_->totem(), &b = from.node_->totem();
@@ -432,7 +438,7 @@ void World::take_step(const Step& step) {
     const auto in_range = [&](std::uint32_t node) { return node >= 1 && node <= plan_.nodes; };
     const bool about_client = step.act >= Act::join;
     const bool about_witness = step.act >= Act::witness_loss && step.act <= Act::witness_restore;
-    if (step.act != Act::partition && step.act != Act::heal && !about_witness && !in_range(step.node)) return;
+    if (step.act != Act::partition && step.act != Act::heal && step.act != Act::limit_network && !about_witness && !in_range(step.node)) return;
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
     const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::replace_membership;
@@ -506,12 +512,22 @@ void World::take_step(const Step& step) {
         ++history_.figures.new_keys;
         for (const auto& each : nodes_)
             if (each->alive()) each->keys_->replace_file(key_);
+        [[fallthrough]];
+    }
+    case Act::ask: {
         SimNode& n = at(step.node);
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
         n.keys_->reload();
         settle(n);
         break;
     }
+    case Act::edit: {
+        SimNode& n = at(step.node);
+        n.edit_ = {static_cast<std::uint32_t>(step.a), static_cast<std::uint32_t>(step.b), step.c != 0};
+        if (!n.edit_.broken) n.readable_edit_ = n.edit_;
+        break;
+    }
+    case Act::limit_network: addresses_.limit(static_cast<std::uint32_t>(step.a), step.node, step.other, static_cast<std::uint32_t>(step.b)); break;
     case Act::give: at(step.node).on_disk_ = plan_.file(step.a); break;
     case Act::reload: reload(at(step.node)); break;
     case Act::join: ask({.kind = Op::Kind::join, .group = "g" + std::to_string(step.a)}); break;

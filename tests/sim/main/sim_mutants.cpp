@@ -279,6 +279,10 @@ struct HastyWitness : Mutator {
     explicit HastyWitness(std::uint64_t) {}
     bool witness_skips_wait() override { return true; }
 };
+struct SkipTrial : Mutator {
+    explicit SkipTrial(std::uint64_t) {}
+    bool skips_trial() override { return true; }
+};
 struct ShorterLeases : Mutator {
     explicit ShorterLeases(std::uint64_t) {}
     void heartbeat(wire::Heartbeat& beat) override { beat.lease_ms /= 3; }
@@ -342,6 +346,7 @@ int main(int argc, char** argv) {
         mutant<LoseJoinLists>("one node misses the join lists of another", {"V5", "V10", "E2", "V7"}),
         mutant<LoseSentMessages>("a successor of membership forgets what was sent", {"B4", "A6"}, kRare),
         mutant<SwitchAtOnce>("a node uses a new key before the others have it", {"K1"}),
+        mutant<SkipTrial>("new links are not tried", {"Reload"}, kRare),
         mutant<WrongNode>("a message reaches one worker as another node's", {"B1", "O6", "S1", "S2", "B4"}),
         mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
