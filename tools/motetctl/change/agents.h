@@ -51,6 +51,7 @@ struct Seen {
 
     bool running = false, quorate = false, device_votes = false;
     bool knows_witnesses = false;  // its membership process does
+    bool tries_links = false;      // likewise
     NodeId id = 0;
     NodeIds ring;
     Settings in_force, loaded;  // the second has what waits for a restart, too
@@ -109,7 +110,7 @@ enum class Verb : std::uint8_t {
     mark,     // `text` becomes the mark of an unfinished change; empty: none
     write,    // `contents`
     join,     // stops everything, puts other configurations and the CIB aside, writes `contents` and `files`
-    reload,   // the ring of this node
+    reload,   // the ring of this node; `flag`: without a trial of links
     // `units`; `flag`: disables them and all that needs the engine. The device is stopped alone, and disabled unless
     // `for_now`. Pacemaker starts nothing more on the nodes with the ids in `names`
     stop,
@@ -123,6 +124,9 @@ enum class Verb : std::uint8_t {
     purge,   // deletes earlier keys
     commit,  // what has been done stays
     undo,    // takes back files and services since then; with `contents` those are written before anything starts
+    // Two orders, because names may take long to look up, and all members have to try at the same time.
+    find_links,  // those that `node` would have with `contents`
+    try_links,   // those; answers with why it would not reach a member
 };
 
 struct Order {

@@ -115,6 +115,8 @@ private:
             case Verb::propose:
             case Verb::mark:
             case Verb::reload:
+            case Verb::find_links:
+            case Verb::try_links:
             case Verb::commit:
             case Verb::undo: break;
         }

@@ -42,6 +42,7 @@ private:
     void guard(const Wanted& wanted, const Cast& cast);
     void count_votes(const Settings& before, const Wanted& wanted, const Cast& cast, Stage& stage);
     void write(const Wanted& wanted, const Cast& cast, Stage& stage);
+    Goal plan_trial(const Settings& before, const Wanted& wanted, const Cast& cast);
     void start(const Wanted& wanted, const Cast& cast, Stage& stage);
     void reload(const Settings& before, const Wanted& wanted);
     void restart(const Cast& cast);
@@ -208,6 +209,35 @@ void Changes::write(const Wanted& wanted, const Cast& cast, Stage& stage) {
                                                 : "none to the settings; brought up to date: " + survey_.names(written));
 }
 
+// The reload tries the links, too. Before it, a failure has changed no file. Returns what has to hold after the reload.
+Goal Changes::plan_trial(const Settings& before, const Wanted& wanted, const Cast& cast) {
+    Goal goal;
+    bool loses_link = false;
+    for (const NodeId id : present_) {
+        const std::optional<Node> was = before.node(id), is = wanted.settings.node(id);
+        if (creates_ || !was || !is || std::ranges::count(cast.gone, id, &Node::id) != 0 || !survey_.ring().contains(id))
+            continue;
+        for (std::size_t link = 0; link < was->written.size(); ++link)
+            loses_link |=
+                !was->written[link].empty() && (link >= is->written.size() || is->written[link] != was->written[link]);
+        goal.with.insert(id);
+        if (const Index machine = survey_.machine_of(*is); among(cast.staying, machine)) goal.watched.push_back(machine);
+    }
+    if (!loses_link || goal.with.size() < 2) return {};
+    const Indexes unable = survey_.those(goal.watched, [](const Machine& one) { return !one.seen.tries_links; });
+    if (!unable.empty())
+        plan_.notes.push_back("Links change, and are not tried, because " + survey_.names(unable) +
+                              " runs a membership process of an earlier release.");
+    else if (goal.watched.size() < goal.with.size())
+        plan_.notes.emplace_back("Links change, and are not tried before the reload, because a member was not reached.");
+    else if (plan_.trial.orders.empty())
+        for (const Index machine : goal.watched)
+            plan_.trial.orders.emplace_back(machine, Order{.verb = Verb::find_links,
+                                                           .node = cast.ids.at(machine),
+                                                           .contents = Contents{{}, files_.settings_on(machine), ""}});
+    return request_.allows(Risk::lose_quorum) ? Goal() : goal;
+}
+
 void Changes::start(const Wanted& wanted, const Cast& cast, Stage& stage) {
     const bool device = !wanted.settings.get("quorum.device.model").empty();
     Step here{"Giving the files to " + survey_.names(cast.joining)},
@@ -289,6 +319,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     write(wanted, who, stage);
     const Step reload{.doing = "Reloading", .reload = who.staying};
     stage.steps.push_back(reload);
+    stage.steps.back().goal = plan_trial(before, wanted, who);
     start(wanted, who, stage);
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});

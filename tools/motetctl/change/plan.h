@@ -52,6 +52,7 @@ struct Plan {
     std::vector<Advice> advice;
     std::vector<Danger> dangers;
     Step checks{"Checking the change"};
+    Step trial{"Trying the links"};   // has each member find its new links
     std::optional<Contents> witness;  // has to answer before anything is changed
     std::vector<Stage> stages;
     Step last{""};  // when the marks have gone

@@ -67,6 +67,7 @@ private:
 
     Result<std::vector<Reply>> ask(const Step& step);
     Status check();
+    void try_links();
     Status introduce(const Contents& files);
     Status reload(const Step& step);
     Status await(const Step& step);
@@ -87,7 +88,7 @@ private:
     std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
     Words flaws_;                    // that the command has not caused, or was allowed to
     Indexes marked_;
-    bool quiet_ = false;
+    bool quiet_ = false, links_carry_ = false;
 };
 
 Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice) const {
@@ -264,6 +265,22 @@ Status Run::check() {
     return Done{};
 }
 
+// Where it cannot be done now, the reload still does it.
+void Run::try_links() {
+    if (plan_.trial.orders.empty()) return;
+    Step step = plan_.trial;
+    auto replies = ask(step);
+    for (auto& [machine, order] : step.orders) order = {.verb = Verb::try_links};
+    if (replies) replies = ask(step);
+    if (!replies) return console_.say(List::notes, "The new links could not be tried yet: " + replies.error().text);
+    const auto failed = std::ranges::find_if(*replies, [](const Reply& reply) { return !reply.names.empty(); });
+    links_carry_ = failed == replies->end();
+    if (links_carry_)
+        console_.say(List::quorum, "Links: tried, and every member would still reach the others.");
+    else
+        plan_.dangers.push_back({Risk::lose_quorum, failed->names[0]});
+}
+
 // Once in each ring, the quorate one first: a node that has missed a change may be in one of its own.
 Status Run::reload(const Step& step) {
     now_.look(agents_, step.reload, step.doing);
@@ -278,7 +295,8 @@ Status Run::reload(const Step& step) {
         for (int tries = 0; tries < kReloadTries && is_behind(now_[machine]); ++tries) {
             if (!now_[machine].seen.reached()) return Error{now_[machine].called() + ": " + now_[machine].seen.problem};
             if (tries > 0) agents_.pause(kReloadPause, step.doing);
-            const auto replies = ask(step_for({machine}, {.verb = Verb::reload}, step.doing));
+            const bool untried = request_.allows(Risk::lose_quorum) && !links_carry_;
+            const auto replies = ask(step_for({machine}, {.verb = Verb::reload, .flag = untried}, step.doing));
             why = replies
                       ? now_[machine].called() + " has reloaded, but its files are not in force; see motetctl status there"
                       : "the reload has failed on " + replies.error().text;
@@ -471,6 +489,7 @@ Verdict Run::go() {
     if (plan_.lacks_ssh) return leave_to_hand();
     if (!plan_.refusal.empty()) return end(Kind::refused, plan_.refusal, plan_.advice);
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
+    try_links();
     predict();
     if (const std::optional<Verdict> refusal = get_permission(!request_.dry_run)) return *refusal;
     if (const Status good = plan_.witness && !request_.dry_run ? introduce(*plan_.witness) : Done{}; !good)

@@ -19,6 +19,10 @@ enum class Scrutiny : std::uint8_t { as_start, text, folder, machine };
 Result<config::Snapshot> compile(std::string_view text, const std::string& path, NodeId node,
                                  Scrutiny scrutiny = Scrutiny::text);
 
+// What a node that runs with `running` would put into force if it reloaded that.
+Result<config::Snapshot> as_reloaded(std::string_view text, const std::string& path, NodeId node,
+                                     const config::Snapshot& running);
+
 struct Edited {
     std::string text;
     bool yaml;

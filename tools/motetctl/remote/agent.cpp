@@ -1,7 +1,5 @@
 #include "tools/motetctl/remote/agent.h"
 
-#include <corosync/cfg.h>
-#include <corosync/cmap.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/file.h>
@@ -15,6 +13,7 @@
 #include "libs/base/unique_fd.h"
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
+#include "libs/config/default_file.h"
 #include "libs/config/host.h"
 #include "libs/config/key_file.h"
 #include "libs/health/health.h"
@@ -22,6 +21,7 @@
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/cfg_requests.h"
 #include "tools/motetctl/remote/messages.h"
 #include "tools/motetctl/remote/own_files.h"
 #include "tools/motetctl/remote/pacemaker.h"
@@ -37,24 +37,6 @@ constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
 constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
 constexpr std::chrono::seconds kExamineLimit{20};
 constexpr const char* kMark = "/change.unfinished";
-
-Status reload_ring(const Invocation& invocation) {
-    setenv("MOTET_RUNTIME_DIR", invocation.runtime_dir.c_str(), 1);
-    corosync_cfg_handle_t cfg = 0;
-    cs_error_t result = corosync_cfg_initialize(&cfg, nullptr);
-    if (result == CS_OK) result = corosync_cfg_reload_config(cfg);
-    corosync_cfg_finalize(cfg);
-    if (result == CS_OK) return Done{};
-    cmap_handle_t map = 0;
-    char* reason = nullptr;
-    const bool told = (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) &&
-                      cmap_initialize(&map) == CS_OK &&
-                      cmap_get_string(map, "config.reload_error_message", &reason) == CS_OK;
-    const Error why{told ? reason : cs_strerror(result)};
-    std::free(reason);
-    cmap_finalize(map);
-    return why;
-}
 
 // As a start of the unit would read it.
 File read_at_rest(const std::string& text, const std::string& path, bool as_pair) {
@@ -80,6 +62,8 @@ private:
     Status look(Seen& seen);
     Status lock(const std::string& holder);
     Status check(const Order& order, const Seen& seen) const;
+    Status find_links(const Order& order, const Seen& seen);
+    Status try_links(Reply& reply) const;
     Status write(const Order& order, const Seen& seen);
     void remember_units(const Seen& seen);
     Status stop(const Order& order, const Seen& seen);
@@ -93,6 +77,8 @@ private:
     UniqueFd lock_;
     std::string text_, known_text_;  // on the disk; as the command has seen or written it
     OwnFiles files_;
+    config::LinkTable links_;                          // for their trial
+    std::string links_digest_;                         // of the file on the disk, if it has them
     std::vector<std::pair<std::string, Unit>> units_;  // as they were, once one has been touched
     Words resources_;                                  // that ran before Pacemaker was stopped here
 };
@@ -125,6 +111,7 @@ Status Agent::look_at_engine(Seen& seen) {
         return quorum.is_object() && flag_of(quorum.value(voter, Json()), "votes_for_us", false);
     };
     seen.device_votes = votes("device") || votes("witness");
+    seen.tries_links = flag_of(membership, "tries_links", false);
     seen.knows_witnesses = membership.contains("witness");
     for (const Json& member : list_of(membership, "members"))
         if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
@@ -192,7 +179,7 @@ Status Agent::check(const Order& order, const Seen& seen) const {
     if (!files) return files.error();
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
     // A key that is missing or unfit is about to be replaced, and a look at the machine would fail over it.
-    struct stat file {};
+    struct stat file{};
     const bool mends_key = !files->key.empty() && !key.empty() &&
                            (stat(key.c_str(), &file) != 0 || !config::key_file_fault(key, file, true).empty());
     if (const auto here = compile(files->text, files->path, order.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
@@ -219,6 +206,29 @@ Status Agent::check(const Order& order, const Seen& seen) const {
         for (const config::Finding& finding : config::merge(in_force_, fresh).findings)
             if (!finding.warning) return Error{finding.key + ": " + finding.text};
     return Done{};
+}
+
+// Host names get the addresses that a reload would give them.
+Status Agent::find_links(const Order& order, const Seen& seen) {
+    const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
+    const Result<config::Snapshot> next =
+        files ? as_reloaded(files->text, files->path, order.node, in_force_) : files.error();
+    if (!next) return next.error();
+    links_ = config::LinkTable::of(config::derive(*next));
+    const auto written = [](const Settings& settings) {
+        std::map<NodeId, Words> all;
+        for (const Node& node : settings.nodes()) all[node.id] = node.written;
+        return all;
+    };
+    const bool on_disk = seen.disk.settings && written(*seen.disk.settings) == written(Settings::of(files->snapshot));
+    links_digest_ = on_disk ? config::key_fingerprint(as_bytes(text_)) : "";
+    return Done{};
+}
+
+Status Agent::try_links(Reply& reply) const {
+    const Result<std::string> failure = ctl::try_links(invocation_.runtime_dir, links_, links_digest_);
+    if (failure && !failure->empty()) reply.names = {*failure};
+    return failure ? Status(Done{}) : failure.error();
 }
 
 Status Agent::write(const Order& order, const Seen& seen) {
@@ -310,7 +320,8 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
         case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag, reply.resources));
         case Verb::forget: return answer(pacemaker::forget(order.names));
         case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? order.resources : resources_);
-        case Verb::reload: return reload_ring(invocation_);
+        case Verb::reload: return reload_ring(invocation_.runtime_dir, order.flag);
+        case Verb::try_links: return try_links(reply);
         case Verb::fetch: reply.files = companion_files(); return Done{};
         case Verb::commit:
             files_.commit();
@@ -352,6 +363,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
     if (!good) return good;
     switch (order.verb) {
         case Verb::check: return check(order, seen);
+        case Verb::find_links: return find_links(order, seen);
         case Verb::write:
         case Verb::join: return write(order, seen);
         case Verb::stop: return stop(order, seen);

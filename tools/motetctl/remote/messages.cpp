@@ -12,10 +12,11 @@ namespace {
 using namespace change;
 
 constexpr int kProtocol = 1;
-constexpr std::array<std::string_view, 21> kVerbs{
-    "look",        "report",     "events", "lock",    "try",    "predict", "fetch",  "propose", "mark",   "write", "join",
-    "reload-ring", "stop-units", "start",  "restart", "settle", "retire",  "forget", "purge",   "commit", "undo"};
-static_assert(kVerbs.size() == static_cast<std::size_t>(Verb::undo) + 1);
+constexpr std::array<std::string_view, 23> kVerbs{
+    "look",   "report", "events", "lock",        "try",        "predict",    "fetch",    "propose",
+    "mark",   "write",  "join",   "reload-ring", "stop-units", "start",      "restart",  "settle",
+    "retire", "forget", "purge",  "commit",      "undo",       "find-links", "try-links"};
+static_assert(kVerbs.size() == static_cast<std::size_t>(Verb::try_links) + 1);
 
 // One list of fields for both directions.
 struct Fields {
@@ -115,6 +116,7 @@ struct Fields {
                                          {"quorate", &seen.quorate},
                                          {"device", &seen.device_votes},
                                          {"knows_witnesses", &seen.knows_witnesses},
+                                         {"tries_links", &seen.tries_links},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
                                          {"primary", &seen.has_primary},
