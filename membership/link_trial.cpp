@@ -37,6 +37,7 @@ std::set<NodeId> Process::unreached_members() const {
 
 void Process::begin_trial(std::uint64_t ticket, ByteView request) {
     end_trial("another trial of links has begun");
+    other_family_.close();
     Reader in(request);
     const std::uint64_t id = in.u64();
     const std::optional<config::LinkTable> next = config::LinkTable::decode(in);

@@ -21,6 +21,7 @@
 #include "membership/heard.h"
 #include "membership/link.h"
 #include "membership/lookups.h"
+#include "membership/other_family.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
 #include "membership/status.h"
@@ -108,6 +109,7 @@ private:
     void change_key(bool use);
     void ask_for_buffers();
     void ask_for_addresses();
+    void follow_family();
     void answer_config(std::uint64_t number, const Status& done);
     void tell(const control::Header& header);
     void tell_owed();
@@ -156,6 +158,7 @@ private:
     totem::State told_state_{};         // in a debug line
     Heard heard_;
     Lookups lookups_;
+    OtherFamily other_family_;
     std::optional<witness::KeySource> witness_keys_;
     std::optional<witness::Caller> witness_;
     bool witness_heard_ = false;

@@ -88,6 +88,25 @@ void Process::ask_for_addresses() {
     control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
 }
 
+void Process::follow_family() {
+    const NodeId self = settings_.self().id;
+    const std::span<const transport::LinkState> links = transport_->links();
+    for (std::size_t link = 0; link < config::kLinksMax && !trial_; ++link) {
+        std::set<NodeId> here{self};
+        for (const transport::LinkState& state : link < settings_.self().others.size() ? links : links.first(0))
+            if (state.link == link && state.connected) here.insert(state.peer);
+        if (links.empty()) here.insert(node_->totem().members().begin(), node_->totem().members().end());
+        if (!other_family_.look(settings_, link, here, node_->heartbeats().quorate(), now_)) continue;
+        const bool to_ipv6 = settings_.self().in_other_family(link).find(':') != std::string::npos;
+        MOTET_LOG(notice, "link %zu: the other nodes call this one over %s, so it follows them", link, to_ipv6 ? "IPv6" : "IPv4");
+        Bytes body;
+        Writer out(body);
+        out.u32(self);
+        out.u8(static_cast<std::uint8_t>(link | (to_ipv6 ? config::kToIpv6 : config::kToIpv4)));
+        control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
+    }
+}
+
 // All or nothing: what can fail comes first.
 Status Process::reconfigure(const config::Snapshot& snapshot) {
     Result<config::TotemSettings> settings = config::totem_settings(snapshot, options_.node);
@@ -97,6 +116,7 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     // The transport may need the addresses that these hold.
     if (config::LinkTable::of(*settings) != config::LinkTable::of(settings_)) {
         end_trial("the links have changed during their trial");
+        other_family_.close();
     }
     for (const int fd : transport_->descriptors()) poller_->remove(fd);
     const Status reached = reconfigure_transport(*settings);

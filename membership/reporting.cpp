@@ -138,6 +138,7 @@ void Process::publish_status() {
         if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
     transport_->on_time(now_);
     if (transport_->take_reopened()) ask_for_buffers();
+    follow_family();
     ask_for_addresses();
     tell_of_witness();
     limit_frames();
@@ -156,8 +157,9 @@ void Process::write_pages() {
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);
     late_.write(*values_);
-    values_->u32("stats.worker.membership.troubles",
-                 (not_in_force_.empty() ? 0U : 1U) + (node_->totem().state() == totem::State::operational ? 0U : 1U));
+    values_->u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) +
+                                                         (settings_.families.empty() ? 0U : 1U) +
+                                                         (node_->totem().state() == totem::State::operational ? 0U : 1U));
     values_->u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
     values_->commit(now_.ns);
 }

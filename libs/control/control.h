@@ -40,7 +40,7 @@ enum class Type : std::uint32_t {
     config_taken = 34,  // membership -> : body: why not
     buffers = 35,     // membership -> : fds: its UDP sockets, which are to get kSocketBuffer
     change = 37,      // confdb -> : body: keys that a client has changed while the node runs (libs/config/live.h), for motet-config
-    look_up = 38,     // membership -> : body: u32 peer and u8 link of each link that is down and has a host name, for motet-config
+    look_up = 38,     // membership -> : body: u32 peer and u8 link of each link that is down and has a host name, or is to change its family, for motet-config
     reload = 36,      // -> worker of cfg: ask the ring to reload (SIGHUP)
     event = 60,       // membership -> : as `log`, but for motetctl events alone: a change of the ring and why
     log = 16,         // child -> : body: up to kLineMax bytes of text, then the fields of an event

@@ -88,6 +88,7 @@ cluster_scripts = \
 	tests/integration/supervisor/service_manager.py \
 	tests/integration/supervisor/single_node.py \
 	tests/integration/supervisor/worker_deaths.py \
+	tests/integration/transports/address_families.py \
 	tests/integration/transports/garbage.py \
 	tests/integration/transports/host_names.py \
 	tests/integration/transports/knet_links.py \
