@@ -57,5 +57,21 @@ TEST(Migrate, SbdFollowsCorosyncAndWhatIsNoServiceIsNamed) {
     EXPECT_TRUE(steps.notes[0].starts_with("mine (pid 7)"));
 }
 
+TEST(Migrate, AnAddressThatCorosyncDoesNotUseIsAnObstacle) {
+    config::LinkTable motets;
+    motets.nodes[1] = {"192.0.2.1", "fd00::1"};
+    motets.nodes[2] = {"192.0.2.2", "fd00::2"};
+    const std::string own =
+        "    Nodeid      Votes    Qdevice Name\n         1          1    A,V,NMW 192.0.2.1,fd00::1 (local)\n";
+    Steps steps;
+    compare_addresses(motets, own + "         2          1    A,V,NMW 192.0.2.2,fd00::2\n         0          1  Qdevice\n",
+                      steps);
+    EXPECT_TRUE(steps.obstacles.empty());
+    compare_addresses(motets, own + "         2          1    A,V,NMW 192.0.2.7,fd00::2\n", steps);
+    ASSERT_EQ(steps.obstacles.size(), 1U);
+    EXPECT_TRUE(
+        steps.obstacles[0].starts_with("Corosync uses 192.0.2.7 for node 2, and Motet would use 192.0.2.2 fd00::2"));
+}
+
 }  // namespace
 }  // namespace motet::migrate

@@ -96,6 +96,10 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
     if (!config && read.status == 0) steps.obstacles.push_back(file + " could not be checked: " + config.error().text);
     if (config && !config->get(config::kLocalPosition))
         steps.obstacles.push_back("no node in " + file + " is this machine; correct the nodelist");
+    if (config && machine.runs) {
+        const Outcome members = run_one({{"/usr/sbin/corosync-quorumtool", "-l", "-a", "-i"}}, kLookLimit);
+        migrate::compare_addresses(config::LinkTable::of(config::derive(*config)), members.output, steps);
+    }
     if (read.status != 0 && read.status != 1)
         steps.obstacles.push_back(file +
                                   " could not be checked; install the libraries that dpkg -f motet_*.deb Depends names");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "libs/config/address.h"
 #include "tools/motetctl/fixed_words.h"
 
 namespace motet::migrate {
@@ -90,6 +91,24 @@ Steps steps_for(const Machine& machine) {
     for (const char* unit : {"pve-ha-crm", "pve-ha-lrm"})
         if (machine.proxmox_ha.contains(unit)) commands.push_back(std::string("systemctl start ") + unit);
     return out;
+}
+
+// A member's line has its id, its votes, perhaps the state of a device, and its addresses with commas between them.
+void compare_addresses(const config::LinkTable& motets, const std::string& members, Steps& steps) {
+    std::istringstream lines(members);
+    for (std::string line; std::getline(lines, line);) {
+        std::ranges::replace(line, ',', ' ');
+        std::istringstream words(line);
+        NodeId node = 0;
+        if (!(words >> node) || !motets.nodes.contains(node)) continue;
+        const config::LinkTable::Addresses& addresses = motets.nodes.at(node);
+        for (std::string used; words >> used;) {
+            if (!config::parse_address(used) || std::ranges::count(addresses, used) != 0) continue;
+            std::string text = "Corosync uses " + used + " for node " + std::to_string(node) + ", and Motet would use";
+            for (const std::string& address : addresses) text += address.empty() ? "" : " " + address;
+            return steps.obstacles.push_back(text + "; correct the host names, or set totem.ip_version");
+        }
+    }
 }
 
 }  // namespace motet::migrate

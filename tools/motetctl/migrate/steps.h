@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "libs/config/link_table.h"
+
 namespace motet::migrate {
 
 struct Votes {
@@ -36,5 +38,9 @@ struct Steps {
     std::string condition;
 };
 Steps steps_for(const Machine& machine);
+
+// Corosync has looked the names up when it started, and they may give other addresses today. `members`: what
+// corosync-quorumtool -l -a -i prints.
+void compare_addresses(const config::LinkTable& motets, const std::string& members, Steps& steps);
 
 }  // namespace motet::migrate
