@@ -84,6 +84,7 @@ struct HandleStatistic {
 struct Crypto {
     std::string model = "nss", cipher = "none", hash = "none";
     bool on() const { return cipher != "none" || hash != "none"; }
+    bool operator==(const Crypto&) const = default;
 };
 
 struct Configs;     // configs.h

@@ -22,6 +22,7 @@ extern "C" {
 
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
+#include "membership/transport/knet/path_search.h"
 
 namespace motet::transport {
 namespace {
@@ -282,20 +283,25 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
                                      : "check the address, the port and the permissions");
 }
 
-Status Handle::enable_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
+Status Handle::tune_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     const auto id = static_cast<knet_node_id_t>(node);
     const KnetLink& link = config.links[n];
     if (!set_timers(config, node, n, link.ping_interval)) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
     if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
-    if (knet_link_set_enable(handle_, id, n, 1) != 0) return failed("enabling a link");
+    return Done{};
+}
+
+Status Handle::enable_link(NodeId node, std::uint8_t n) {
+    if (knet_link_set_enable(handle_, static_cast<knet_node_id_t>(node), n, 1) != 0) return failed("enabling a link");
     return Done{};
 }
 
 Status Handle::renew_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     clear_link(node, n);
     if (const Status set = set_link(config, *config.find(config.self), *config.find(node), n); !set) return set;
-    return enable_link(config, node, n);
+    if (const Status tuned = tune_link(config, node, n); !tuned) return tuned;
+    return enable_link(node, n);
 }
 
 void Handle::set_mode(NodeId node, KnetConfig::Mode mode) {
@@ -306,8 +312,12 @@ Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
     const KnetNode* self = config.find(config.self);
     const KnetNode* self_before = before == nullptr ? nullptr : before->find(config.self);
     if (self == nullptr) return error("this node (%u) is not in the nodelist", config.self);
+    // Each link that goes makes libknet measure the others. A measurement that begins during one of these calls is not ended by it, and keeps
+    // libknet's lock for as long as it waits for a peer that has moved already. Under a limit there is none; set_parameters() lifts that.
+    if (before != nullptr) limit_packets(PathSearch::kSmallest);
     for (const NodeId host : std::vector<NodeId>(hosts_))
         if (config.find(host) == nullptr) remove_node(host);
+    std::vector<std::pair<NodeId, std::uint8_t>> links;
     for (const KnetNode& node : config.nodes) {
         if (node.id == config.self) continue;       // what is for ourselves never comes here
         const auto id = static_cast<knet_node_id_t>(node.id);
@@ -325,9 +335,13 @@ Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
             if (!wanted) continue;
             if (!same)
                 if (const Status set = set_link(config, *self, node, n); !set) return set;
-            if (const Status enabled = enable_link(config, node.id, n); !enabled) return enabled;
+            if (const Status tuned = tune_link(config, node.id, n); !tuned) return tuned;
+            links.emplace_back(node.id, n);
         }
     }
+    // Last: each call above would have to wait for the pings of a link that is enabled.
+    for (const auto& [node, n] : links)
+        if (const Status enabled = enable_link(node, n); !enabled) return enabled;
     return Done{};
 }
 

@@ -23,7 +23,7 @@ public:
 
     // The handle itself, its threads, the data socket and everything but hosts and links.
     Status open(const KnetConfig& config, const Key& key);
-    // Makes hosts and links what `config` wants; `before` is what they are, null at the start. What has not changed is not touched.
+    // Makes hosts and links what `config` wants; `before` is what they are, null at the start. After a change, set_parameters() has to follow.
     Status set_nodes(const KnetConfig& config, const KnetConfig* before);
     Status set_parameters(const KnetConfig& config);
     // Takes a configured link away and makes it again.
@@ -54,7 +54,8 @@ public:
 private:
     static void tell_change(void* changes, std::uint16_t node, std::uint8_t, std::uint8_t, std::uint8_t);
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
-    Status enable_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    Status tune_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    Status enable_link(NodeId node, std::uint8_t link);
     bool set_timers(const KnetConfig& config, NodeId node, std::uint8_t link, Duration interval);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);

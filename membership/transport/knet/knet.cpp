@@ -88,6 +88,7 @@ public:
     std::uint64_t ping(NodeId peer, unsigned link) override;
     void stalled() override { stalled_ = true; }
     void doubt(NodeId peer, Instant now) override;
+    bool take_rerouted() override { return std::exchange(rerouted_, false); }
     bool take_reopened() override { return std::exchange(reopened_, false); }
 
     void on_time(Instant now) override {
@@ -176,7 +177,7 @@ private:
     std::map<NodeId, bool> reached_;
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
-    bool stalled_ = false, reopened_ = false;
+    bool stalled_ = false, reopened_ = false, rerouted_ = false;
     std::size_t packet_max_ = 0, overhead_ = 0;
     PathSearch paths_;
     Instant unused_since_ = kNever;     // some link is up and gets no frames
@@ -226,18 +227,19 @@ Status Knet::reconfigure(const Configs& all, int key) {
     if (wanted.compression_model != config_.compression_model || wanted.compression_threshold != config_.compression_threshold ||
         wanted.compression_level != config_.compression_level)
         return error("the compression of knet cannot change while the node runs; restart motet to use it");
-    const bool rekey = key >= 0 || wanted.crypto.cipher != config_.crypto.cipher || wanted.crypto.hash != config_.crypto.hash ||
-                       wanted.crypto.model != config_.crypto.model;
+    const bool rekey = key >= 0 || wanted.crypto != config_.crypto;
+    // Whatever libknet is told, it measures all paths again, with packets of up to 64 KiB.
+    if (!rekey && wanted.same_links(config_) && paths_.limit() == 0) return Done{};
     if (rekey)
         if (const Status installed = install_key(wanted.crypto, key); !installed) return installed;
     const KnetConfig before = config_;
     ways_.clear();  // libknet gets the configured mode again
-    Status set = handle_.set_parameters(wanted);
-    if (set) set = handle_.set_nodes(wanted, &before);
+    Status set = handle_.set_nodes(wanted, &before);
+    if (set) set = handle_.set_parameters(wanted);
     if (!set) {
-        (void)handle_.set_parameters(before);
         if (const Status back = handle_.set_nodes(before, &wanted); !back)
             MOTET_LOG(error, "knet: the earlier settings of the links cannot be restored: %s", back.error().text.c_str());
+        (void)handle_.set_parameters(before);
         if (rekey) (void)forget_old_key();
         return set;
     }
@@ -370,7 +372,8 @@ void Knet::sample(std::size_t index, Instant now) {
     state.up_count = std::max(state.up_count, s.up_count);
     state.down_count = std::max(state.down_count, s.down_count);
     reached_[state.peer] = handle_.reaches(state.peer);
-    state.carries = status.connected != 0 && reached_[state.peer];
+    const bool carried = std::exchange(state.carries, status.connected != 0 && reached_[state.peer]);
+    rerouted_ |= state.carries && !carried;     // a token that was sent while the link was set up is lost
     // Not while paths are being measured: a change of timers would begin that anew.
     const bool eager = std::exchange(sampled.asked, false) || status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
     if (std::exchange(sampled.eager, eager) != eager) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);

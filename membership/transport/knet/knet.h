@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "libs/base/result.h"
@@ -29,11 +30,13 @@ struct KnetLink {
     std::uint8_t priority = 1;
     Duration ping_interval = milliseconds(750), ping_timeout = milliseconds(1500);
     std::uint32_t ping_precision = 2048;
+    bool operator==(const KnetLink&) const = default;
 };
 
 struct KnetNode {
     NodeId id = 0;
     std::array<std::string, kKnetLinksMax> addresses;   // numeric, by link; empty: not on this link
+    bool operator==(const KnetNode&) const = default;
 };
 
 struct KnetConfig {
@@ -52,6 +55,11 @@ struct KnetConfig {
     // Runs what starts threads so that they have no privileges. Empty: libknet's threads keep those of the process.
     std::function<Status(const std::function<void()>& start)> start_threads;
 
+    // In all that a reload can change, but for the encryption.
+    bool same_links(const KnetConfig& other) const {
+        const auto of = [](const KnetConfig& c) { return std::tie(c.nodes, c.links, c.mode, c.block_unlisted, c.dscp, c.pmtud_interval_s, c.mtu); };
+        return of(*this) == of(other);
+    }
     // Null: not in the list.
     const KnetNode* find(NodeId id) const {
         for (const KnetNode& node : nodes)
