@@ -11,9 +11,10 @@ struct Fencers {
     bool sbd = false;                     // here
 
     // The one that would fence a healthy node if this node's own failure looked to it like a partition; or null.
-    const char* misled_by_partition(std::size_t nodes_listed) const {
+    // `quorate_alone`: it can be, with the votes of a quorum device.
+    const char* misled_by_partition(std::size_t nodes_listed, bool quorate_alone = false) const {
         if (dlm) return "DLM";
-        return pacemaker && nodes_listed == 2 ? "Pacemaker" : nullptr;
+        return pacemaker && (nodes_listed == 2 || quorate_alone) ? "Pacemaker" : nullptr;
     }
 
     std::uint64_t word() const { return (dlm ? 1U : 0U) | (pacemaker ? 2U : 0U) | (sbd ? 4U : 0U); }

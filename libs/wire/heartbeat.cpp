@@ -17,8 +17,53 @@ enum : std::uint8_t {
     kAdmits = 8,
     kSteppedAside = 16,
     kQuorate = 32,
-    kNoList = 64
+    kNoList = 64,
+    kEnded = 128
 };
+
+Malformed read_nodes(Reader& in, std::vector<NodeId>& nodes) {
+    const std::uint32_t count = in.u32();
+    if (!in.ok()) return Malformed::truncated;
+    if (count > kNodesMax) return Malformed::count;
+    if (in.remaining() < count * sizeof(NodeId)) return Malformed::truncated;
+    nodes.resize(count);
+    for (NodeId& node : nodes) node = in.u32();
+    return std::ranges::adjacent_find(nodes, std::greater_equal{}) == nodes.end() ? Malformed::none : Malformed::value;
+}
+
+void write_nodes(Writer& out, std::span<const NodeId> nodes) {
+    out.u32(static_cast<std::uint32_t>(nodes.size()));
+    for (const NodeId node : nodes) out.u32(node);
+}
+
+bool tells_of_waits(const Heartbeat& beat) {
+    return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty();
+}
+
+Malformed read_waits(Reader& in, Heartbeat& beat) {
+    beat.wait.node = in.u32();
+    beat.wait.ms = in.u32();
+    const std::uint8_t count = in.u8();
+    if (count > Heartbeat::kEndedMax) return Malformed::count;
+    beat.ended_sessions.resize(count);
+    for (Heartbeat::Ended& ended : beat.ended_sessions) {
+        ended.node = in.u32();
+        ended.session = in.u64();
+        if (in.ok() && ended.session == 0) return Malformed::value;
+    }
+    return read_nodes(in, beat.may_be_quorate);
+}
+
+void write_waits(Writer& out, const Heartbeat& beat) {
+    out.u32(beat.wait.node);
+    out.u32(beat.wait.ms);
+    out.u8(static_cast<std::uint8_t>(beat.ended_sessions.size()));
+    for (const Heartbeat::Ended& ended : beat.ended_sessions) {
+        out.u32(ended.node);
+        out.u64(ended.session);
+    }
+    write_nodes(out, beat.may_be_quorate);
+}
 
 }  // namespace
 
@@ -51,17 +96,14 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     beat.released = (flags & kReleased) != 0;
     beat.admits = (flags & kAdmits) != 0;
     beat.quorate = (flags & kQuorate) != 0;
+    beat.ended = (flags & kEnded) != 0;
     beat.session = in.u64();
     beat.probe.session = in.u64();
     beat.probe.number = in.u64();
     beat.probe.sent.ns = static_cast<std::int64_t>(in.u64());
     beat.lease_ms = in.u32();
-    const std::uint32_t count = in.u32();
-    if (!in.ok()) return {{}, Malformed::truncated};
-    if (count > kNodesMax) return {{}, Malformed::count};
-    if (in.remaining() < count * sizeof(NodeId)) return {{}, Malformed::truncated};
-    std::vector<NodeId> reachable(count);
-    for (NodeId& node : reachable) node = in.u32();
+    std::vector<NodeId> reachable;
+    if (const Malformed list = read_nodes(in, reachable); list != Malformed::none) return {{}, list};
     // A heartbeat of release 0.3 ends here.
     Departure reason = Departure::unknown;
     if (in.remaining() != 0) {
@@ -71,10 +113,12 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
         if (!in.ok()) return {{}, Malformed::truncated};
         if (in.remaining() >= sizeof(std::uint64_t)) beat.stored = in.u64();
         if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
+        constexpr std::size_t kLeastOfWaits = 13;
+        if (in.remaining() >= kLeastOfWaits)
+            if (const Malformed waits = read_waits(in, beat); waits != Malformed::none) return {{}, waits};
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
-    const bool ascending = std::ranges::adjacent_find(reachable, std::greater_equal{}) == reachable.end();
-    if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0 || !ascending) return {{}, Malformed::value};
+    if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0) return {{}, Malformed::value};
     if ((flags & kNoList) == 0) beat.reachable = std::move(reachable);
     return out;
 }
@@ -85,20 +129,20 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     write_ring_id(w, kTag);
     w.u8((beat.answer ? kAnswer : 0) | (beat.wants_lease ? kWantsLease : 0) | (beat.released ? kReleased : 0) |
          (beat.admits ? kAdmits : 0) | (beat.departure != Departure::none ? kSteppedAside : 0) |
-         (beat.quorate ? kQuorate : 0) | (beat.reachable ? 0 : kNoList));
+         (beat.quorate ? kQuorate : 0) | (beat.reachable ? 0 : kNoList) | (beat.ended ? kEnded : 0));
     w.u64(beat.session);
     w.u64(beat.probe.session);
     w.u64(beat.probe.number);
     w.u64(static_cast<std::uint64_t>(beat.probe.sent.ns));
     w.u32(beat.lease_ms);
-    const auto reachable = beat.reachable ? std::span<const NodeId>(*beat.reachable) : std::span<const NodeId>();
-    w.u32(static_cast<std::uint32_t>(reachable.size()));
-    for (const NodeId node : reachable) w.u32(node);
+    write_nodes(w, beat.reachable ? std::span<const NodeId>(*beat.reachable) : std::span<const NodeId>());
     w.u8(static_cast<std::uint8_t>(beat.departure));
     write_quorate_ring(w, beat.quorate_ring);
     w.u32(beat.has_reachable);
-    if (beat.stored || beat.probes_sent != 0) w.u64(beat.stored.value_or(UINT64_MAX));
-    if (beat.probes_sent != 0) w.u64(beat.probes_sent);
+    const bool waits = tells_of_waits(beat);
+    if (beat.stored || beat.probes_sent != 0 || waits) w.u64(beat.stored.value_or(UINT64_MAX));
+    if (beat.probes_sent != 0 || waits) w.u64(beat.probes_sent);
+    if (waits) write_waits(w, beat);
 }
 
 }  // namespace motet::wire

@@ -26,6 +26,18 @@ struct Heartbeat {
         Instant sent;               // by the clock of the node that asks
     };
 
+    // A process that has said farewell.
+    struct Ended {
+        NodeId node = 0;
+        std::uint64_t session = 0;
+        bool operator==(const Ended&) const = default;
+    };
+    static constexpr std::size_t kEndedMax = 8;
+    struct Wait {
+        NodeId node = 0;  // 0: nobody is waited for
+        std::uint32_t ms = 0;
+    };
+
     Header header{.type = FrameType::hold_cancel};
     bool answer = false;
     bool wants_lease = false;  // of a probe
@@ -34,7 +46,9 @@ struct Heartbeat {
     Departure departure = Departure::none;  // the sender has left the ring that it shared with the receiver
     std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
-    std::uint32_t lease_ms = 0;  // of an answer: granted for so long from Probe::sent; 0: not granted
+    // Of an answer: granted for so long from Probe::sent; 0: not granted. Of a probe: the longest lease that the sender
+    // would count; 0 up to release 0.5.
+    std::uint32_t lease_ms = 0;
     // The nodes to which the sender has a good link, ascending. Left out if the receiver has said that it has this list.
     std::optional<std::vector<NodeId>> reachable;
     std::uint32_t has_reachable = 0;  // digest() of the receiver's list as the sender knows it; 0: none
@@ -45,6 +59,14 @@ struct Heartbeat {
     // The ring sequence on the sender's disk. Up to release 0.4 a node says nothing, and stores each before it uses it.
     std::optional<std::uint64_t> stored;
     std::uint64_t probes_sent = 0;  // to the receiver so far; only beside `reachable`, and 0 up to release 0.4
+
+    // Up to release 0.5 a heartbeat has none of these.
+    bool ended = false;  // the sender's process ends, and its clients can read that it has no quorum
+    Wait wait;           // of a probe: a node outside the sender's ring may hold a lease from it for so long
+    // Of the answer to such a probe: the last processes that have ended; and, unless it is empty, all nodes that can be
+    // quorate, ascending.
+    std::vector<Ended> ended_sessions;
+    std::vector<NodeId> may_be_quorate;
 };
 
 // Never 0, and the same on every machine.

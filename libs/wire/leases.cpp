@@ -31,6 +31,7 @@ void encode_lease_table(const LeaseTable& table, Bytes& out) {
     write_entries(w, table.entries);
     write_entries(w, table.pending);
     write_quorate_ring(w, table.outside);
+    w.u8(static_cast<std::uint8_t>(table.device));
 }
 
 std::optional<LeaseTable> decode_lease_table_head(Reader& in) {
@@ -41,11 +42,18 @@ std::optional<LeaseTable> decode_lease_table_head(Reader& in) {
     return table;
 }
 
-std::optional<LeaseTable> decode_lease_table(Reader& in) {
+std::optional<LeaseTable> decode_lease_table_without_device(Reader& in) {
     std::optional<LeaseTable> table = decode_lease_table_head(in);
     if (!table || in.remaining() == 0) return table;
     if (!read_entries(in, table->pending) || !read_quorate_ring(in, table->outside)) return std::nullopt;
     return table;
+}
+
+std::optional<LeaseTable> decode_lease_table(Reader& in) {
+    std::optional<LeaseTable> table = decode_lease_table_without_device(in);
+    if (!table || in.remaining() == 0) return table;
+    table->device = static_cast<LeaseTable::Device>(in.u8());
+    return table->device <= LeaseTable::Device::withheld ? table : std::nullopt;
 }
 
 }  // namespace motet::wire

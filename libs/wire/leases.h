@@ -22,11 +22,16 @@ struct LeaseTable {
     std::vector<Entry> entries;
     std::vector<Entry> pending;          // leases of new members, which count from the next decision on
     std::optional<QuorateRing> outside;  // a quorate ring with another rule, of which a member is heard
+    // The vote of a quorum device. not_yet: a node outside may hold a lease from an earlier process. withheld: this node
+    // is sick, and the device's server has to give it up.
+    enum class Device : std::uint8_t { counts, not_yet, withheld } device = Device::counts;
 };
 
 // Appends.
 void encode_lease_table(const LeaseTable& table, Bytes& out);
 std::optional<LeaseTable> decode_lease_table(Reader& in);
+// Up to `outside`, where a table of release 0.5 ends.
+std::optional<LeaseTable> decode_lease_table_without_device(Reader& in);
 // Up to `entries`, where a table of release 0.3 ends.
 std::optional<LeaseTable> decode_lease_table_head(Reader& in);
 

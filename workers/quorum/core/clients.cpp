@@ -1,6 +1,7 @@
 // What clients ask and what they are told. Payloads lie in memory that the client can change: each is copied once, then read.
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "workers/quorum/core/core.h"
 
@@ -61,6 +62,7 @@ std::uint32_t Core::service_of(ConnId conn) const {
 void Core::on_disconnect(ConnId conn) {
     clients_.erase(conn);
     if (pending_.conn == conn) pending_ = {};
+    if (held_poll_.conn == conn) held_poll_ = {};
 }
 
 void Core::answer(ConnId conn, std::uint64_t request, std::uint32_t error, ByteView rest) {
@@ -239,6 +241,18 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
     answer(conn, request, kOk, bytes_of(info));
 }
 
+void Core::answer_poll(const HeldPoll& held) {
+    const client::PollRequest& poll = held.poll;
+    const bool had_vote = present({}).device;
+    const Refusal refusal = votes_.poll_device(text_of(poll.name), poll.vote != 0, {poll.ring_rep, poll.ring_seq}, *this);
+    if (had_vote && !present({}).device) check_leases();
+    answer(held.conn, held.request, static_cast<std::uint32_t>(refusal));
+}
+
+void Core::release_poll() {
+    if (held_poll_.conn != 0) answer_poll(std::exchange(held_poll_, {}));
+}
+
 void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request, ByteView payload) {
     const auto refuse = [&] { out_->close(conn, Output::Close::violation); };
     const auto say = [&, had_vote = present({}).device](Refusal refusal) {
@@ -271,8 +285,12 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
         case client::Request::device_poll: {
             client::PollRequest poll;
             if (!read(payload, poll)) return refuse();
-            const RingId ring{poll.ring_rep, poll.ring_seq};
-            return say(votes_.poll_device(text_of(poll.name), poll.vote != 0, ring, *this));
+            if (leases_.device != wire::LeaseTable::Device::counts) poll.vote = 0;
+            release_poll();     // a client that has waited in vain asks again
+            // A vote that is taken back must not count any longer, so that is never held.
+            if (!holds_polls() || (poll.vote == 0 && present({}).device)) return answer_poll({conn, request, poll});
+            held_poll_ = {conn, request, poll};
+            return;
         }
         case client::Request::device_master_wins: {
             client::MasterWinsRequest wish;

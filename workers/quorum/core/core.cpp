@@ -145,7 +145,7 @@ void Core::on_message(NodeId from, ByteView body, bool foreign_order, Output& ou
 }
 
 Instant Core::deadline() const {
-    return std::min({settings_.provider == Provider::votequorum ? votes_.deadline() : kNever, expires(), look_due()});
+    return std::min({settings_.provider == Provider::votequorum ? votes_.deadline() : kNever, expires(), look_due(), late_from()});
 }
 
 void Core::on_time(Instant now, Output& out) {
@@ -163,8 +163,11 @@ void Core::on_leases(const wire::LeaseTable& table, Output& out) {
     leases_ = table;
     leases_.outside.reset();
     look_ = Look::due;
+    late_ = false;
     with(out, [&] {
         check_leases();
+        if (table.device == wire::LeaseTable::Device::withheld) held_poll_.poll.vote = 0;
+        if (!holds_polls()) release_poll();
         if (!table.outside || !synchronised_ || counting()) return;
         comparison_.on_outside(*table.outside, quorate_members(), present(members_));
         compare_again();

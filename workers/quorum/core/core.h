@@ -114,6 +114,12 @@ private:
         std::uint64_t request = 0;
     };
 
+    struct HeldPoll {
+        ConnId conn = 0;
+        std::uint64_t request = 0;
+        wire::quorum_client::PollRequest poll;
+    };
+
     // Effects of the votes.
     void send(ByteView message) override;
     void nodes_changed() override;
@@ -132,6 +138,8 @@ private:
     void open(ConnId conn, std::uint64_t request, ByteView payload);
     void track(ConnId conn, Client& client, std::uint64_t request, ByteView payload);
     void vote_request(ConnId conn, wire::quorum_client::Request type, std::uint64_t request, ByteView payload);
+    void answer_poll(const HeldPoll& poll);
+    void release_poll();
     void send_info(ConnId conn, std::uint64_t request, NodeId node);
     void tell_nodelist(ConnId conn, std::span<const NodeId> joined, std::span<const NodeId> left);
     void tell_quorum(ConnId conn);
@@ -144,6 +152,8 @@ private:
     static bool has_witness_in(std::span<const wire::LeaseTable::Entry> entries);
     Instant own_lease_ends() const;
     Instant look_due() const;
+    Instant late_from() const;
+    bool holds_polls() const;
     void expire_leases(Instant now);
     void check_leases();
     void lapse(const std::string& why);
@@ -171,6 +181,7 @@ private:
     Output* out_ = nullptr;
     std::map<ConnId, Client> clients_;
     PendingRegistration pending_;
+    HeldPoll held_poll_;
     // The quorum service's own view of rings.
     RingId ring_;
     std::vector<NodeId> members_, settled_, joined_, left_;
@@ -185,6 +196,7 @@ private:
     wire::LeaseTable leases_;             // those that have not run out
     bool lapsed_ = false;                 // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
     bool stalled_ = false;                // and the node's own has run out while this worker ran
+    bool late_ = false;                   // membership owes a table
     // The worker's look at the clock when half of the node's own lease has passed.
     enum class Look : std::uint8_t { due, late, in_time } look_ = Look::due;
     bool list_quorate_ = false;           // of the providers without votes

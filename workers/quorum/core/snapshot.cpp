@@ -1,5 +1,6 @@
 // What a worker that takes over has to know, in the formats of all releases.
 #include <algorithm>
+#include <cstring>
 
 #include "workers/quorum/core/core.h"
 
@@ -9,9 +10,10 @@ namespace client = wire::quorum_client;
 
 namespace {
 // "MQU1" has neither the settings nor what subscribers were told last; "MQU2" and "MQU3" have no leases; "MQU4" has no
-// terms; "MQU5" has no binding files.
-constexpr std::uint32_t kFormat = 0x4D515536, kWithoutFiles = 0x4D515535, kWithoutTerms = 0x4D515534,
-                        kWithoutLeases = 0x4D515533, kWithoutRingless = 0x4D515532, kOlder = 0x4D515531;
+// terms; "MQU5" has no binding files; "MQU6" has no held poll.
+constexpr std::uint32_t kFormat = 0x4D515537, kWithoutPoll = 0x4D515536, kWithoutFiles = 0x4D515535,
+                        kWithoutTerms = 0x4D515534, kWithoutLeases = 0x4D515533, kWithoutRingless = 0x4D515532,
+                        kOlder = 0x4D515531;
 
 void put(Writer& w, RingId ring) {
     w.u32(ring.rep);
@@ -48,6 +50,10 @@ void Core::save(Bytes& out) const {
     w.u8(look_ != Look::due ? 1 : 0);
     w.u8(look_ == Look::in_time ? 1 : 0);
     comparison_.save(out);
+    w.u8(late_ ? 1 : 0);
+    w.u64(held_poll_.conn);
+    w.u64(held_poll_.request);
+    w.bytes({reinterpret_cast<const std::uint8_t*>(&held_poll_.poll), sizeof held_poll_.poll});
     votes_.save(out);
     put(w, ring_);
     for (const auto* nodes : {&members_, &settled_, &joined_, &left_}) put(w, *nodes);
@@ -82,7 +88,8 @@ bool Core::restore(ByteView bytes) {
     Reader in(bytes);
     Core next = *this;
     const std::uint32_t format = in.u32();
-    const bool with_leases = format == kFormat || format == kWithoutFiles || format == kWithoutTerms;
+    const bool with_files = format == kFormat || format == kWithoutPoll;
+    const bool with_leases = with_files || format == kWithoutFiles || format == kWithoutTerms;
     if (!with_leases && format != kWithoutLeases && format != kWithoutRingless && format != kOlder) return false;
     if (format != kOlder) {
         if (!next.settings_.restore(in) || next.settings_.self != settings_.self) return false;
@@ -92,15 +99,25 @@ bool Core::restore(ByteView bytes) {
         Timer().restore(in);
     }
     if (with_leases) {
-        const auto leases = format == kFormat ? wire::decode_lease_table(in) : wire::decode_lease_table_head(in);
+        const auto leases = format == kFormat ? wire::decode_lease_table(in)
+                            : with_files      ? wire::decode_lease_table_without_device(in)
+                                              : wire::decode_lease_table_head(in);
         if (!leases) return false;
         next.leases_ = *leases;
     }
-    if (format == kFormat) {
+    if (with_files) {
         next.timeout_.ns = std::clamp<std::int64_t>(static_cast<std::int64_t>(in.u64()), 0, std::int64_t{1} << 60);
         const bool looked = in.u8() != 0, in_time = in.u8() != 0;
         next.look_ = !looked ? Look::due : in_time ? Look::in_time : Look::late;
         if (!next.comparison_.restore(in)) return false;
+    }
+    if (format == kFormat) {
+        next.late_ = in.u8() != 0;
+        next.held_poll_.conn = in.u64();
+        next.held_poll_.request = in.u64();
+        const ByteView poll = in.bytes(sizeof next.held_poll_.poll);
+        if (!in.ok()) return false;
+        std::memcpy(&next.held_poll_.poll, poll.data(), poll.size());
     }
     if (Terms terms; format == kWithoutFiles && (!read_terms(in, terms) || !next.comparison_.restore_ranked(in)))
         return false;

@@ -177,6 +177,67 @@ TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
 }
 
+// Node 1 of a pair, alone, and its device.
+struct DevicePolls : testing::Test {
+    using Device = wire::LeaseTable::Device;
+    DevicePolls() {
+        node.core.on_file({{}, {}, kLease});
+        node.open(8, client::Interface::votequorum);
+        node.ask(8, Request::device_register, record(device_name("Qdevice")));
+        c.deliver({1});
+    }
+    static Settings settings() {
+        Settings s;
+        s.device = {.configured = true, .votes = 1};
+        s.expected_votes = 3;
+        return s;
+    }
+    void table(Device device) { node.core.on_leases({1, false, {{1, kUntil}}, {}, {}, device}, node.notes); }
+    // 0: no answer.
+    std::uint32_t poll() {
+        const std::uint32_t code =
+            node.ask(8, Request::device_poll, record(client::PollRequest{ring.seq, ring.rep, 1, device_name("Qdevice")}));
+        c.deliver({1});
+        return code;
+    }
+    bool answered() {
+        c.deliver({1});
+        return node.notes.replies.contains({8, node.request});
+    }
+
+    Cluster c{2, settings()};
+    RingId ring = c.ring({1});
+    Node& node = c.node(1);
+};
+
+TEST_F(DevicePolls, WaitWhileMembershipIsLateAlsoForTheNextWorker) {
+    table(Device::counts);
+    node.core.on_time(kUntil - kLease * 3 / 4, node.notes);
+    EXPECT_EQ(poll(), 0U);
+    replace_worker(node, c.settings(1));
+    EXPECT_FALSE(answered());
+    table(Device::counts);
+    EXPECT_TRUE(answered());
+    EXPECT_TRUE(c.quorate(1));
+}
+
+TEST_F(DevicePolls, OfASickNodeWaitAndBringNoVote) {
+    table(Device::withheld);
+    EXPECT_EQ(poll(), 0U);
+    table(Device::counts);
+    EXPECT_TRUE(answered());
+    EXPECT_FALSE(c.quorate(1)) << "the server may have given that vote away meanwhile";
+}
+
+TEST_F(DevicePolls, BringNoVoteWhileAnInheritedLeaseMayLast) {
+    table(Device::not_yet);
+    EXPECT_EQ(poll(), kOk);
+    EXPECT_FALSE(c.quorate(1));
+    table(Device::counts);
+    EXPECT_EQ(poll(), kOk);
+    EXPECT_TRUE(c.quorate(1));
+}
+
 TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
     Settings s;
     s.device = {.configured = true, .votes = 2};
