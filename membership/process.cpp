@@ -40,6 +40,8 @@ bool Process::store_is_pending() { return ring_file_->failure() == 0 && now_ - d
 void Process::follow_disk() {
     if (const int failure = ring_file_->failure(); !std::exchange(store_failed_, failure != 0) && failure != 0)
         MOTET_LOG(error, "%s: cannot be written: %s; mend that, or this node will join no more rings", ring_file_->path().c_str(), std::strerror(failure));
+    ring_file_->store_lease(node_->leases().length_to_store(now_));
+    node_->on_stored_length(ring_file_->stored_lease());
     if (node_->on_stored(ring_file_->stored())) ring_stored_ = node_->totem().ring().seq;
     if (Link* const link = serving(sync::kQuorum)) link->tell_stored(ring_stored_);
 }
@@ -145,7 +147,7 @@ wire::Fencers Process::fencers() {
 
 // After a death or a hang, before any client or node hears of another ring.
 bool Process::ends_for_fencer() {
-    if (misled_ == nullptr) misled_ = fencers().misled_by_partition(settings_.nodes.size());
+    if (misled_ == nullptr) misled_ = fencers().misled_by_partition(settings_.nodes.size(), node_->leases().device_makes_quorum_alone());
     return misled_ != nullptr;
 }
 

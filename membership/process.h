@@ -17,7 +17,7 @@
 #include "libs/witness/caller.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
-#include "membership/leases/lifecycle.h"
+#include "membership/node/lifecycle.h"
 #include "membership/heard.h"
 #include "membership/link.h"
 #include "membership/lookups.h"
@@ -28,6 +28,7 @@
 #include "membership/status_values.h"
 #include "membership/step_watchdog.h"
 #include "membership/trial/sockets.h"
+#include "membership/wait_lines.h"
 #include "membership/watched_lines.h"
 
 namespace motet {
@@ -116,6 +117,7 @@ private:
     void tell_event(const std::string& text, const EventFields& fields);
     void tell_departure(NodeId node, wire::Departure departure, const std::string& detail);
     void tell_departures();
+    void tell_of_wait();
     void log_events();
     void publish_status();
     void write_pages();
@@ -143,6 +145,7 @@ private:
     std::optional<GrantFile> grant_file_;
     std::vector<NodeId> unexplained_;   // have left the ring, and have not said why
     Instant explain_until_;
+    LongWaits long_waits_;
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<node::Lifecycle> lifecycle_;
     std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker

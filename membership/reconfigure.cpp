@@ -96,7 +96,7 @@ void Process::follow_family() {
         for (const transport::LinkState& state : link < settings_.self().others.size() ? links : links.first(0))
             if (state.link == link && state.connected) here.insert(state.peer);
         if (links.empty()) here.insert(node_->totem().members().begin(), node_->totem().members().end());
-        if (!other_family_.look(settings_, link, here, node_->heartbeats().quorate(), now_)) continue;
+        if (!other_family_.look(settings_, link, here, node_->leases().quorate(), now_)) continue;
         const bool to_ipv6 = settings_.self().in_other_family(link).find(':') != std::string::npos;
         MOTET_LOG(notice, "link %zu: the other nodes call this one over %s, so it follows them", link, to_ipv6 ? "IPv6" : "IPv4");
         Bytes body;

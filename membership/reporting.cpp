@@ -75,6 +75,18 @@ void Process::tell_departures() {
     });
 }
 
+void Process::tell_of_wait() {
+    const node::Node::Wait wait = node_->wait(now_);
+    const bool lasted = long_waits_.lasts();
+    if (long_waits_.is_news(wait, now_)) {
+        const std::string text = describe(wait, settings_.self().id, now_);
+        MOTET_LOG(notice, "%s", text.c_str());
+        tell_event(text,
+                   EventFields(EventKind::view).number("waits_for", wait.node).number("wait_ms", (wait.until - now_).ms()));
+    }
+    if (lasted || long_waits_.lasts()) pages_due_ = now_;
+}
+
 void Process::log_events() {
     watched_lines_.look_at_token(node_->totem(), settings_, now_);
     tell_departures();
@@ -132,7 +144,7 @@ void Process::limit_frames() {
 void Process::publish_status() {
     status_due_ = now_ + kStatusEvery;
     follow_disk();
-    if (const std::uint64_t stalls = node_->totem().counters().stalls; stalls != std::exchange(stalls_told_, stalls))
+    if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
         transport_->stalled();
     for (const auto& [id, peer] : node_->heartbeats().peers())
         if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
@@ -141,6 +153,7 @@ void Process::publish_status() {
     follow_family();
     ask_for_addresses();
     tell_of_witness();
+    tell_of_wait();
     limit_frames();
     const std::span<const transport::LinkState> links = transport_->links();
     watched_lines_.look_at_links(links);

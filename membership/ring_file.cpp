@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <cstring>
@@ -18,33 +19,39 @@ namespace motet {
 struct RingFile::Writer {
     static constexpr std::chrono::milliseconds kRetry{200};
 
-    void write(std::uint64_t seq) {
+    static bool put(const UniqueFd& to, std::uint64_t value) {
         errno = EIO;    // of a short write
-        const bool done = ::pwrite(file.get(), &seq, sizeof seq, 0) == sizeof seq && ::fdatasync(file.get()) == 0;
+        return ::pwrite(to.get(), &value, sizeof value, 0) == sizeof value && ::fdatasync(to.get()) == 0;
+    }
+    bool write(std::uint64_t seq) {
+        const bool done = put(file, seq);
         failure = done ? 0 : errno;
         if (done) stored = seq;
+        return done;
     }
     void run() {
         for (std::unique_lock lock(mutex); !ended;) {
-            if (wanted <= stored) {
+            if (wanted <= stored && !lease_due) {
                 changed.wait(lock);
                 continue;
             }
-            const std::uint64_t seq = wanted;
+            const std::uint64_t seq = wanted, lease = wanted_lease_ms;
+            const bool of_ring = seq > stored;
             lock.unlock();
-            write(seq);
-            if (failure != 0) std::this_thread::sleep_for(kRetry);
+            const bool done = of_ring ? write(seq) : put(lease_file, lease);
+            if (!done) std::this_thread::sleep_for(kRetry);
             lock.lock();
+            if (done && !of_ring && lease == wanted_lease_ms) stored_lease_ms = lease, lease_due = false;
         }
     }
 
-    UniqueFd file;
+    UniqueFd file, lease_file;
     std::atomic<std::uint64_t> stored = 0;
     std::atomic<int> failure = 0;
     std::mutex mutex;
     std::condition_variable changed;
-    std::uint64_t wanted = 0;
-    bool ended = false;
+    std::uint64_t wanted = 0, wanted_lease_ms = 0, stored_lease_ms = 0;
+    bool ended = false, lease_due = false;
 };
 
 Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self) {
@@ -93,6 +100,29 @@ bool RingFile::store(std::uint64_t seq) {
     const std::lock_guard lock(writer_->mutex);
     if (std::exchange(writer_->wanted, reserve_.wanted()) != reserve_.wanted()) writer_->changed.notify_one();
     return covered;
+}
+
+void RingFile::open_lease(const std::string& state_dir, NodeId self, Duration length) {
+    Writer& writer = *writer_;
+    writer.lease_file = UniqueFd(::open((state_dir + "/lease_" + std::to_string(self)).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
+    std::uint64_t ms = 0;
+    if (::pread(writer.lease_file.get(), &ms, sizeof ms, 0) != sizeof ms || ms > static_cast<std::uint64_t>(kLeaseMax.ms())) ms = 0;
+    if (const auto least = static_cast<std::uint64_t>(length.ms()); ms < least && Writer::put(writer.lease_file, least)) ms = least;
+    writer.wanted_lease_ms = writer.stored_lease_ms = ms;
+}
+
+void RingFile::store_lease(Duration length) {
+    const auto ms = static_cast<std::uint64_t>(length.ms());
+    const std::lock_guard lock(writer_->mutex);
+    if (!writer_->lease_file || std::exchange(writer_->wanted_lease_ms, ms) == ms) return;
+    writer_->stored_lease_ms = std::min(writer_->stored_lease_ms, ms);
+    writer_->lease_due = true;
+    writer_->changed.notify_one();
+}
+
+Duration RingFile::stored_lease() const {
+    const std::lock_guard lock(writer_->mutex);
+    return milliseconds(static_cast<std::int64_t>(writer_->stored_lease_ms));
 }
 
 int RingFile::failure() const { return writer_->failure; }

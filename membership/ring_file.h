@@ -1,6 +1,8 @@
 // A ring sequence on disk: <state_dir>/ringid_<nodeid>, 8 bytes in native order, mode 0600, as Corosync keeps it. Uniqueness of
 // ring ids over restarts depends on it; node/ring_reserve.h has the rule. A busy disk can take seconds to store 8 bytes, so
 // while the ring runs only a thread of its own touches the file.
+//
+// Beside it, <state_dir>/lease_<nodeid> has the length of the longest lease that the node may have granted: milliseconds, in the same form.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -8,6 +10,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
+#include "libs/base/time.h"
 #include "membership/node/ring_reserve.h"
 
 namespace motet {
@@ -16,6 +19,8 @@ class RingFile {
 public:
     // No cluster reaches it: what claims more is not what store() wrote.
     static constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 62;
+    // A longer one is damage, and would hold up every start.
+    static constexpr Duration kLeaseMax = seconds(3600);
     static constexpr std::uint64_t kAhead = node::RingReserve::kAhead;
     // Opens or creates the file and waits for the disk; `loaded()` is 0 for a new or short one.
     static Result<RingFile> open(const std::string& state_dir, NodeId self);
@@ -29,6 +34,12 @@ public:
     // Never waits. False: the disk is too far behind for such a ring.
     bool store(std::uint64_t seq);
     std::uint64_t stored() { return reserve().stored(); }
+    // Once, before start_writer(): makes sure that the disk has `length` at least, and waits for it. If that fails, the next process goes by its own T.
+    void open_lease(const std::string& state_dir, NodeId self, Duration length);
+    // Never waits.
+    void store_lease(Duration length);
+    // The disk has no less than this, also while it is written. Zero: it has nothing.
+    Duration stored_lease() const;
     // The errno of the last write; 0: it has succeeded.
     int failure() const;
     const std::string& path() const { return path_; }

@@ -80,9 +80,9 @@ Process::Ended Process::start(control::Message& message) {
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
+    ring_file_->open_lease(options_.state_dir, settings_.self().id, settings_.token + settings_.consensus);
     if (!options_.runtime_dir.empty()) {
-        const bool first_start = ring_file_->loaded() == 0;
-        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, first_start ? Instant{} : loop::monotonic_now());
+        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, loop::monotonic_now());
         if (!grants) return {3, grants.error().text};
         grant_file_.emplace(std::move(*grants));
     }
@@ -117,7 +117,8 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
-    const Duration longest = detector::GrantedLease::longest(settings_.token + settings_.consensus);
+    const Duration longest =
+        leases::GrantedLease::longest(std::max(settings_.token + settings_.consensus, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)
         if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
     config.rounds_from = message.as<control::Start>().incarnation
@@ -125,6 +126,7 @@ Process::Ended Process::start(control::Message& message) {
     if (const auto services = config::foreign_services(*snapshot))
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
+    node_->on_stored_length(ring_file_->stored_lease());
     lifecycle_ = std::make_unique<node::Lifecycle>(*node_, *this);
     limit_frames();
     open_witness();

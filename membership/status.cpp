@@ -4,6 +4,7 @@
 
 #include "libs/base/json.h"
 #include "libs/metrics/status_page.h"
+#include "membership/wait_lines.h"
 
 namespace motet {
 namespace {
@@ -110,6 +111,10 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     for (const auto& [link, family] : settings.families) out.open('{').field("link", link).key("ip_version").value(family, 8).close();
     out.close();
     out.list("bad_links_to", node.heartbeats().detector(now).bad());
+    if (const node::Node::Wait wait = node.wait(now); wait.reason != node::Node::Wait::For::nothing) {
+        out.open("wait", '{').field("for", name_of(wait.reason)).field("at", wait.at).field("node", wait.node);
+        out.field("ms", (wait.until - now).ms()).key("text").value(describe(wait, settings.self().id, now), kNodeTextMax * 2).close();
+    }
     out.field("stays_alone", node.heartbeats().closed()).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);
     out.field("mcast_received", c.mcast_received);

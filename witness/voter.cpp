@@ -7,7 +7,7 @@
 namespace motet::witness {
 namespace {
 
-using detector::GrantedLease;
+using leases::GrantedLease;
 
 // Of the requests of one lease. A line that loses 5 % stays below this.
 constexpr std::size_t kLostMax = 6;

@@ -46,6 +46,8 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
         out.push_back("the last reload is not in force on this node: " + why);
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational")
         out.push_back("the ring is being formed (" + state + ")");
+    if (const std::string wait = text_of(membership.value("wait", Json()), "text"); !wait.empty())
+        out.push_back(wait + "; it goes on by itself");
     if (flag_of(membership, "stays_alone", false)) {
         out.emplace_back("this node stays alone for 30 s, as its membership process has hung; it then joins by itself");
         return;

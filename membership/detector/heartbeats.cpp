@@ -4,33 +4,21 @@
 #include <utility>
 
 #include "libs/base/assert.h"
-#include "libs/quorum/decide.h"
 
 namespace motet::detector {
-namespace {
 
-// The same for all peers, so that an idle node wakes once for all of them.
-Instant next_multiple(Instant after, Duration period) {
-    const std::int64_t ns = std::max(period, milliseconds(1)).ns;
-    return {(after.ns / ns + 1) * ns};
-}
+using leases::kCoalesce;
+using leases::next_multiple;
 
-bool are_majority(const VotingRule& file, std::span<const NodeId> nodes) {
-    return quorum::decide(quorum::majority_of(file.node_votes()), {}, quorum::votes_under(file, nodes)).quorate();
-}
-
-}  // namespace
-
-Heartbeats::Heartbeats(const Config& config, std::uint64_t session, std::uint64_t epoch, Output& out)
-    : session_(session), out_(out), epoch_(epoch), turn_(config.self) {
-    MOTET_ASSERT(session != 0 && epoch != 0);
+Heartbeats::Heartbeats(const Config& config, std::uint64_t session, leases::Leases& leases, const Gossip& gossip,
+                       Output& out)
+    : session_(session), leases_(leases), gossip_(gossip), out_(out), turn_(config.self) {
+    MOTET_ASSERT(session != 0);
     reconfigure(config);
 }
 
 void Heartbeats::reconfigure(const Config& config) {
     config_ = config;
-    renewed_until_ = {};
-    majority_ = are_majority(config_.file.rule, members());
     for (const auto& [node, votes] : config.nodes) {
         if (Peer* const listed = peer(node)) {
             listed->votes = votes;
@@ -44,7 +32,8 @@ Peer* Heartbeats::peer(NodeId node) {
     if (const auto found = peers_.find(node); found != peers_.end()) return &found->second;
     const bool ours = !config_.block_unlisted || config_.nodes.contains(node);
     if (node == 0 || node == config_.self || !ours || peers_.size() >= kNodesMax) return nullptr;
-    return &peers_.emplace(node, Peer(epoch_, forgotten_probes_)).first->second;
+    leases_.add(node);
+    return &peers_.emplace(node, Peer(forgotten_probes_)).first->second;
 }
 
 // A node that has been taken out of the configuration is remembered until what it was granted has run out.
@@ -52,18 +41,15 @@ void Heartbeats::forget_removed(Instant now) {
     if (!config_.block_unlisted) return;
     std::erase_if(peers_, [&](const auto& each) {
         const auto& [node, peer] = each;
-        if (peer.member || peer.link.good() || peer.granted.until() > now || config_.nodes.contains(node)) return false;
+        if (peer.member || peer.link.good() || config_.nodes.contains(node) || !leases_.forget(node, now)) return false;
         forgotten_probes_ = std::max(forgotten_probes_, peer.link.sent());
         return true;
     });
 }
 
-void Heartbeats::inherit(NodeId node, Instant until) {
-    if (Peer* const known = peer(node)) known->granted.inherit(until);
-}
-
 void Heartbeats::takes_part(NodeId node, bool heartbeats) {
     if (Peer* const known = peer(node)) known->heartbeats = heartbeats;
+    leases_.takes_part(node, heartbeats);
 }
 
 // --- from peers
@@ -71,9 +57,8 @@ void Heartbeats::takes_part(NodeId node, bool heartbeats) {
 bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     Peer* const from = peer(beat.header.nodeid);
     if (from == nullptr) return false;
-    from->heartbeats = true;
-    const Instant granted = from->granted.until();
     const NodeId node = beat.header.nodeid;
+    if (!from->heartbeats) takes_part(node, true);
     const bool fresh = beat.answer ? on_answer(node, *from, beat, now) : on_probe(node, *from, beat, now);
     if (fresh) {
         Report& report = from->report;
@@ -85,17 +70,11 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
             report.departed_at = now;
         }
         report.quorate = beat.quorate;
-        report.stored = beat.stored.value_or(UINT64_MAX);
-        const bool had_ring = std::exchange(report.quorate_ring, beat.quorate_ring).has_value();
-        // This node may be the only one through which two quorate rings hear of each other.
-        if (beat.quorate_ring && !had_ring && !quorum_.quorate) tell_non_members();
+        if (!beat.answer) report.waits_for = beat.wait.node, report.waits_until = now + milliseconds(beat.wait.ms);
+        if (gossip_.take(beat, report)) tell_non_members();
     }
-    // Whoever counted on an earlier process of this node is in that ring, or has lost quorum before the ring gained it.
-    if (fresh && beat.quorate && beat.quorate_ring && beat.released)
-        for (auto& [id, peer] : peers_) peer.granted.inherit({});
-    if (from->granted.until() < granted) out_.granted(node, from->granted.until());
     // Only ever earlier: to look at all peers for each heartbeat would cost more than to wake once in vain.
-    deadline_ = std::min({deadline_, table_due_, probe_due(*from)});
+    deadline_ = std::min(deadline_, probe_due(node, *from));
     return fresh;
 }
 
@@ -109,7 +88,7 @@ void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
         const auto lost = std::ranges::binary_search(*beat.reachable, node) ? peers_.end() : peers_.find(node);
         if (lost == peers_.end()) continue;
         lost->second.link.suspect();
-        deadline_ = std::min(deadline_, probe_due(lost->second));
+        deadline_ = std::min(deadline_, probe_due(node, lost->second));
     }
     peer.report.reachable = *beat.reachable;
     peer.report.digest = wire::digest(*beat.reachable);
@@ -140,14 +119,10 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
     take_list(peer, beat);  // the answer says whether it is admitted
-    if (beat.released) peer.granted.release();
-    if (beat.wants_lease && peer.member && peer.link.usable()) {
-        peer.granted.grant(now, config_.timeout, peer.link.sent());
-        out_.granted(from, peer.granted.until());
-        answer.lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(config_.timeout.ms(), UINT32_MAX));
-    }
+    leases_.on_probe(beat, peer.link.usable(), answer, now);
+    if (beat.wait.node != 0) leases_.vouch(answer, now);
     // It has come to count this node as a member, so it will grant what it has refused before.
-    if (beat.wants_lease && peer.member && peer.held.until() <= now) peer.urgent = true;
+    if (beat.wants_lease && peer.member && leases_.held(from).until() <= now) peer.urgent = true;
     send(from, peer, answer, now);
     return true;
 }
@@ -166,7 +141,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         peer.session_from = peer.link.sent();
         peer.last_probe = beat.probes_sent;  // those may have been meant for an earlier process of this node
         peer.urgent = true;
-        peer.held.peer_restarted();
+        leases_.on_session(from, beat.session);
         peer.report.reachable.clear();
         peer.report.digest = 0;
         // The silence between two processes says nothing of the link.
@@ -179,13 +154,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     peer.awaited_since = now;
     const Duration queued = peer.round_trip - peer.least_round_trip;
     peer.least_round_trip = std::min(peer.round_trip, peer.least_round_trip + queued / kAnswersToForget);
-    if (beat.released) peer.granted.release(beat.probe.number);
-    if (beat.lease_ms != 0) {
-        const bool has_time = peer.held.until() > now + config_.timeout / 2;
-        const Duration length = std::min(milliseconds(beat.lease_ms), config_.timeout);
-        peer.held.granted(beat.probe.number, beat.probe.sent + length, now);
-        table_due_ = std::min(table_due_, now + (has_time ? round() / kRenewalsWithin : kCoalesce));
-    }
+    leases_.on_answer(beat, now);
     // A link that works again proves that within milliseconds.
     peer.urgent |= !peer.link.good();
     if (peer.link.good() && !was_good) {
@@ -204,10 +173,20 @@ void Heartbeats::on_time(Instant now) {
     if (closed_until_ <= now) closed_until_ = {};
     forget_removed(now);
     if (round_due_ <= now) probe_in_turn(now);
-    for (auto& [node, peer] : peers_)
-        if (probe_due(peer) <= now) send_probe(node, peer, now);
-    if (table_due_ <= now) publish(now, false);
+    for (auto& [node, peer] : peers_) {
+        if (probe_due(node, peer) > now) continue;
+        send_probe(node, peer, now);
+        if (!peer.member && !peer.link.usable() && leases_.granted_until(node) > now) ask_about(node);
+    }
     schedule();
+}
+
+// A node that this one does not reach may have given its lease back to one that does.
+void Heartbeats::ask_about(NodeId node) {
+    const auto reaches = [node](const auto& each) {
+        return each.second.member && each.second.link.good() && each.second.report.reaches(node);
+    };
+    if (const auto found = std::ranges::find_if(peers_, reaches); found != peers_.end()) found->second.urgent = true;
 }
 
 // A round reaches half of the peers, and goes on until they are a quorum with this node. So the leases that keep the
@@ -227,7 +206,7 @@ void Heartbeats::probe_in_turn(Instant now) {
 }
 
 // Out of turn.
-Instant Heartbeats::probe_due(const Peer& peer) const {
+Instant Heartbeats::probe_due(NodeId node, const Peer& peer) const {
     const Instant last = peer.link.sent_at();
     // At most four probes are under way at a time, or a long link would look like one that loses them.
     const Duration quick = std::min(config_.join, config_.timeout / kProbesPerLeaseInDoubt);
@@ -236,15 +215,16 @@ Instant Heartbeats::probe_due(const Peer& peer) const {
     // doubt keeps its pace: it is judged by a count of probes, and the others rely on the time that this takes.
     const Instant news =
         last + std::max(kCoalesce, std::min((peer.round_trip - peer.least_round_trip) * kBackOff, round()));
-    const Instant due = std::min(peer.urgent ? news : kNever, in_doubt_due(peer, soon));
-    const bool lease_runs_out = peer.held.until() > last && peer.held.until() < last + config_.timeout / 2;
-    return lease_runs_out ? std::min(due, soon) : due;
+    const Instant due = peer.urgent ? news : kNever;
+    // A ring may be waiting for this node to give its lease back.
+    if (!peer.member && leases_.granted_until(node) > last) return std::min(due, soon);
+    const Instant held = leases_.held(node).until();
+    const bool lease_runs_out = held > last && held < last + config_.timeout / 2;
+    return std::min({due, in_doubt_due(peer, soon), lease_runs_out ? soon : kNever});
 }
 
 Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
     const Instant last = peer.link.sent_at();
-    // A ring may be waiting for this node to give its lease back.
-    if (!peer.member && peer.granted.until() > last) return soon;
     if (!peer.link.in_doubt()) return peer.link.suspected() ? next_multiple(last, round() / 2) : kNever;
     if (peer.link.saturated() && !(peer.considered() && peer.heartbeats))
         return next_multiple(last, std::min(round(), config_.merge));
@@ -256,8 +236,8 @@ Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
 }
 
 void Heartbeats::schedule() {
-    deadline_ = std::min(table_due_, round_due_);
-    for (const auto& [node, peer] : peers_) deadline_ = std::min(deadline_, probe_due(peer));
+    deadline_ = round_due_;
+    for (const auto& [node, peer] : peers_) deadline_ = std::min(deadline_, probe_due(node, peer));
 }
 
 void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
@@ -265,7 +245,6 @@ void Heartbeats::send_probe(NodeId to, Peer& peer, Instant now) {
     wire::Heartbeat beat;
     beat.probe = {session_, peer.link.probe(now), now};
     update_reachable(to, peer);
-    beat.wants_lease = peer.held.wanted();
     peer.urgent = false;
     send(to, peer, std::move(beat), now);
 }
@@ -274,12 +253,11 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     beat.header.nodeid = config_.self;
     beat.header.target = to;
     beat.session = session_;
-    beat.released = peer.held.released(quorum_.epoch);
     beat.admits = merge_policy().admits(to);
     beat.departure = peer.left;
-    beat.quorate = quorum_.quorate;
-    beat.stored = stored_;
-    beat.quorate_ring = ring_for(peer, now);
+    beat.quorate = leases_.quorate();
+    leases_.stamp(beat, now);
+    gossip_.stamp(beat, peers_, now);
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
@@ -291,16 +269,9 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     out_.unicast(to, frame_);
 }
 
-// Non-members wait for news from this node: that it gives their leases back, that it admits them, and which ring is
-// quorate.
 void Heartbeats::tell_non_members() {
     for (auto& [node, peer] : peers_) peer.urgent |= !peer.member && peer.link.usable();
     schedule();
-}
-
-// A ring that merges in vain again and again stands only for moments, too short for a round.
-void Heartbeats::set_counted(bool counted) {
-    if (std::exchange(counted_, counted) != counted && counted && quorum_.quorate) tell_non_members();
 }
 
 void Heartbeats::depart(wire::Departure reason, Instant now) {
@@ -312,7 +283,7 @@ void Heartbeats::depart(wire::Departure reason, Instant now) {
 }
 
 void Heartbeats::farewell(Instant now) {
-    MOTET_ASSERT(ringless_);
+    MOTET_ASSERT(leases_.ringless());
     for (auto& [node, peer] : peers_) {
         // Twice: a peer that misses it waits until the lease has run out.
         send_probe(node, peer, now);
@@ -320,27 +291,16 @@ void Heartbeats::farewell(Instant now) {
     }
 }
 
-// --- leases
+// --- the ring
 
-void Heartbeats::set_members(std::span<const NodeId> members, Instant now) {
+void Heartbeats::set_members(std::span<const NodeId> members) {
     for (const NodeId node : members) peer(node);
-    bool dropped = false;
     for (auto& [node, peer] : peers_) {
         const bool member = std::ranges::binary_search(members, node);
-        if (member == peer.member) continue;
-        peer.member = member;
-        if (member) {
-            peer.held.ask(peer.link.sent() + 1);
-            peer.left = wire::Departure::none;
-            peer.urgent = true;
-        } else {
-            peer.held.drop(epoch_ + 1);
-            dropped = true;
-        }
+        if (std::exchange(peer.member, member) || !member) continue;
+        peer.left = wire::Departure::none;
+        peer.urgent = true;
     }
-    ringless_ = members.empty();
-    majority_ = are_majority(config_.file.rule, members);
-    publish(now, dropped || ringless_);
 }
 
 void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
@@ -349,144 +309,14 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
     schedule();
 }
 
-void Heartbeats::withdraw(Instant now) {
-    set_members({}, now);
-    set_considered({}, now);
-}
-
-void Heartbeats::ring_formed(std::span<const NodeId> joined) {
-    renewed_until_ = {};
-    token_seen_ = kNever;
-    for (const NodeId node : joined)
-        if (Peer* const known = peer(node)) known->held.peer_joined(known->link.sent() + 1);
-}
-
-// A busy token comes many thousand times a second, so one look at the peers serves for half a round.
-void Heartbeats::token_visits(std::span<const NodeId> ring, bool counts, wire::ShortestLease& shortest, Instant now) {
-    const Instant left = std::exchange(token_seen_, counts ? now : kNever);
-    // Within a rotation the value can rise once and then only fall, so no member has renewed for less than this.
-    const auto own_ms = static_cast<std::uint32_t>(config_.timeout.ms());
-    const std::uint32_t length_ms = std::min({passed_on_ms_, shortest.ms, own_ms});
-    if (shortest.ms == 0 || own_ms < shortest.ms || shortest.of == config_.self) shortest = {own_ms, config_.self};
-    passed_on_ms_ = shortest.ms;
-    const bool changed = std::exchange(renewed_for_ms_, length_ms) != length_ms;
-    if (now <= renewed_until_ && !changed) return;
-    if (changed && !ringless_) deadline_ = table_due_ = now;
-    renewed_until_ = now + round() / 2;
-    for (const NodeId node : ring) {
-        Peer* const member = peer(node);
-        if (member == nullptr) continue;
-        if (member->granted.token_passes(now, renewed_until_, config_.timeout)) out_.granted(node, member->granted.until());
-        if (left != kNever) member->held.token_returned(left + by_token(milliseconds(length_ms)), now);
-    }
-}
-
 bool Heartbeats::needs_outsiders(Instant now) const {
     if (needed_.votes == 0 || closed()) return false;
-    std::vector<NodeId> nodes = members();
+    std::vector<NodeId> nodes = leases_.members();
     const FailureDetector judge = detector(now);
     if (judge.is_quorum(nodes)) return false;
     for (const auto& [node, peer] : peers_)
         if (!peer.member && peer.link.good() && peer.report.admits && !peer.report.quorate) nodes.push_back(node);
     return judge.is_quorum(nodes);
-}
-
-void Heartbeats::ring_begins(Instant now) {
-    for (auto& [node, peer] : peers_) peer.held.ring_begins();
-    publish(now, false);
-}
-
-void Heartbeats::publish(Instant now, bool to_be_confirmed) {
-    if (to_be_confirmed) ++epoch_;
-    wire::LeaseTable table{epoch_, ringless_, {}, {}, ring_outside()};
-    // A member without heartbeats grants nothing. Its vote counts as long as this process runs and keeps it in the ring.
-    const Instant running = now + config_.timeout;
-    if (!ringless_) table.entries.push_back({config_.self, running});
-    for (const auto& [node, peer] : peers_) {
-        MOTET_ASSERT(peer.held.wanted() == peer.member);
-        const Instant until = peer.heartbeats ? peer.held.counts_until() : running;
-        if (peer.member && until > now) table.entries.push_back({node, until});
-        if (peer.member && until <= now && peer.held.until() > now) table.pending.push_back({node, peer.held.until()});
-    }
-    // The next one comes just after the next round of probes, so that it has their answers.
-    table_due_ = ringless_ ? kNever : next_multiple(now, round()) + round() / kRenewalsWithin;
-    out_.lease_table(table);
-    schedule();
-}
-
-std::vector<NodeId> Heartbeats::members() const {
-    std::vector<NodeId> nodes{config_.self};
-    for (const auto& [node, peer] : peers_)
-        if (peer.member) nodes.push_back(node);
-    return nodes;
-}
-
-// Nodes whose lists differ may never form a ring, so this is how they learn of each other's file. A node without quorum may
-// be the only one that hears two quorate rings, and may be a member of one of them.
-std::optional<wire::QuorateRing> Heartbeats::ring_for(const Peer& peer, Instant now) const {
-    std::optional<wire::QuorateRing> found;
-    if (!peer.link.usable() || (quorum_.quorate && peer.member && peer.report.quorate)) return found;
-    // After a pause the worker's word is old, and the members may have gone on. Only their leases show that they have not.
-    if (counted_ && quorum_.quorate && !ringless_ && !has_broken_lease(now))
-        return wire::QuorateRing{config_.file, static_cast<std::uint32_t>(members().size())};
-    if (quorum_.quorate || !peer.report.quorate) return found;
-    for (const auto& [node, each] : peers_) {
-        const std::optional<wire::QuorateRing>& ring = each.report.quorate_ring;
-        if (each.at_work() && ring && (!found || found->yields_to(*ring))) found = ring;
-    }
-    return found;
-}
-
-std::optional<wire::QuorateRing> Heartbeats::ring_outside() const {
-    std::optional<wire::QuorateRing> found;
-    for (const auto& [node, peer] : peers_) {
-        const std::optional<wire::QuorateRing>& ring = peer.report.quorate_ring;
-        if ((peer.member && peer.report.quorate) || !peer.link.usable() || !ring) continue;
-        if (ring->file.rule == config_.file.rule) continue;
-        // What a node says itself is more recent than what is passed on.
-        const auto holder = peers_.find(ring->file.holder);
-        if (ring->file.holder != node && holder != peers_.end() && holder->second.link.usable()) continue;
-        if (!found || found->yields_to(*ring)) found = ring;
-    }
-    return found;
-}
-
-void Heartbeats::on_quorum_state(const wire::QuorumState& state) {
-    if (state.epoch > epoch_ || state == quorum_) return;
-    quorum_ = state;
-    tell_non_members();
-}
-
-bool Heartbeats::holds_all_leases(Instant now) const {
-    return std::ranges::all_of(peers_, [&](const auto& each) {
-        return !each.second.member || !each.second.heartbeats || each.second.held.until() > now;
-    });
-}
-
-bool Heartbeats::has_broken_lease(Instant now) const {
-    return std::ranges::any_of(peers_, [&](const auto& each) {
-        return each.second.member && each.second.heartbeats && !each.second.held.unbroken(now);
-    });
-}
-
-bool Heartbeats::needs_new_ring(Instant now) const {
-    return !ringless_ && confirmed() && holds_all_leases(now) && (quorum_.lapsed || has_broken_lease(now));
-}
-
-bool Heartbeats::is_stored(std::uint64_t ring_seq) const {
-    std::vector<NodeId> nodes = members();
-    const auto behind = [&](NodeId node) {
-        if (node == config_.self) return stored_.value_or(UINT64_MAX) < ring_seq;
-        return peers_.at(node).heartbeats && peers_.at(node).report.stored < ring_seq;
-    };
-    return std::erase_if(nodes, behind) == 0 || are_majority(config_.file.rule, nodes);
-}
-
-Instant Heartbeats::granted_to_others_until(bool inherited) const {
-    Instant until;
-    for (const auto& [node, peer] : peers_)
-        if (!peer.member) until = std::max(until, inherited ? peer.granted.until() : peer.granted.own_until());
-    return until;
 }
 
 }  // namespace motet::detector

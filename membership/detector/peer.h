@@ -8,7 +8,6 @@
 #include "libs/base/ids.h"
 #include "libs/wire/heartbeat.h"
 #include "membership/detector/link_monitor.h"
-#include "membership/leases/lease.h"
 
 namespace motet::detector {
 
@@ -26,12 +25,15 @@ struct Report {
     // For the log: a node that tries to return at once takes its reason back before the others have a ring without it.
     wire::Departure last_departure = wire::Departure::none;
     Instant departed_at{};
+    // For the log too: the node whose lease keeps the peer from counting a ring.
+    NodeId waits_for = 0;
+    Instant waits_until{};
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };
 
 struct Peer {
-    explicit Peer(std::uint64_t epoch, std::uint64_t probes_sent = 0) : link(probes_sent), held(epoch) {}
+    explicit Peer(std::uint64_t probes_sent = 0) : link(probes_sent) {}
 
     // It belongs to the ring of this node, or to the one that is being formed, and is not given up.
     bool member = false;
@@ -53,8 +55,6 @@ struct Peer {
     Duration least_round_trip = seconds(60);  // of the recent answers
     Instant awaited_since;                    // the last answer, or the first probe after it if none was under way
     Report report;
-    HeldLease held;
-    GrantedLease granted;
 
     bool at_work() const { return report.quorate && link.usable(); }
     // Where links are taken in turn, all of our probes may take the sound one and all of our answers the other.

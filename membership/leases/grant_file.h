@@ -18,7 +18,7 @@ public:
     GrantFile& operator=(GrantFile&&) = delete;
     ~GrantFile();
 
-    // What earlier processes have granted to this node. `longest`: of a lease by the present configuration.
+    // What earlier processes have granted to this node. `longest`: of any lease that they may have granted.
     Instant granted(NodeId node, Instant now, Duration longest) const;
     // With all places taken, the one that ends first is used again.
     void store(NodeId node, Instant until);

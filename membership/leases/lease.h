@@ -13,7 +13,7 @@
 #include "libs/base/assert.h"
 #include "libs/base/time.h"
 
-namespace motet::detector {
+namespace motet::leases {
 
 // What a rotation of the token adds to a lease of this length. It is less, so that a ring which has to give up the other
 // end of a dead link does not wait long for the end of its lease.
@@ -76,10 +76,9 @@ public:
         until_ = std::max(until_, now + longest(length));
         probes_sent_ = probes_sent;
     }
-    // For all visits of the token until `last_visit`. False: the lease has ended, and the token does not revive it.
-    bool token_passes(Instant now, Instant last_visit, Duration length) {
+    // For all visits of the token until `last_visit`. The token does not revive a lease that has ended.
+    void token_passes(Instant now, Instant last_visit, Duration length) {
         if (until_ > now) until_ = std::max(until_, last_visit + longest(by_token(length)));
-        return until_ > now;
     }
     // An earlier process of this node has granted it, or may have.
     void inherit(Instant until) { inherited_until_ = until; }
@@ -97,4 +96,4 @@ private:
     std::uint64_t probes_sent_ = 0;
 };
 
-}  // namespace motet::detector
+}  // namespace motet::leases

@@ -8,7 +8,7 @@
 
 #include "libs/witness/messages.h"
 
-namespace motet::node {
+namespace motet::leases {
 
 class WitnessLease {
 public:
@@ -52,4 +52,4 @@ private:
     bool counts_ = false;
 };
 
-}  // namespace motet::node
+}  // namespace motet::leases

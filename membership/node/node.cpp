@@ -35,8 +35,11 @@ detector::Config detector_config(const Config& config) {
     const VotingRule& rule = config.rule;
     const bool expects_more = config.votequorum && config.expected_votes > rule.node_votes() + rule.device_votes;
     const std::uint32_t needed = expects_more ? config.expected_votes / 2 + 1 : rule.needed;
-    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge,
-            {config.config_version, t.self, rule}, needed};
+    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge, needed};
+}
+
+leases::Config lease_config(const Config& config) {
+    return {config.totem.self, config.totem.token + config.totem.consensus, config.rule, !config.witness.empty()};
 }
 
 }  // namespace
@@ -53,10 +56,18 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
       transport_(transport),
       totem_(config.totem, stored_ring_sequence),
       sync_(config.totem.self, ascending(synchronised_), config.rounds_from),
-      heartbeats_(detector_config(config), config.session, config.rounds_from + 1, *this),
+      leases_(lease_config(config), config.session, config.rounds_from + 1, *this),
+      heartbeats_(detector_config(config), config.session, leases_, gossip_, *this),
       services_(wire::kServicesMax, nullptr),
       told_(wire::kServicesMax, 0) {
-    for (const auto& [node, until] : config.granted) heartbeats_.inherit(node, until);
+    configure_parts();
+    for (const auto& [node, until] : config.granted) leases_.inherit(node, until);
+}
+
+void Node::configure_parts() {
+    const totem::Config& t = config_.totem;
+    gossip_.set_file({config_.config_version, t.self, config_.rule});
+    witness_.reconfigure({t.self, config_.rule, config_.preferred, t.token + t.consensus, t.join}, !config_.witness.empty());
 }
 
 Node::~Node() = default;
@@ -95,7 +106,7 @@ void Node::give(std::uint32_t service, Service* to) {
     told_[service] = 0;
     if (awaited_.service == service) awaited_ = {};
     // A worker that is new here has no clients that know of any quorum, nor has one that is gone.
-    if (service == sync::kQuorum) heartbeats_.on_quorum_state({.epoch = heartbeats_.epoch()});
+    if (service == sync::kQuorum) take_quorum_state({.epoch = leases_.epoch()});
 }
 
 bool Node::attached(std::uint32_t service, sync::Round round) const {
@@ -129,11 +140,12 @@ void Node::on_time(Instant now) {
     now_ = now;
     totem_.on_time(now, *this);
     follow_totem();
-    if (started_ && heartbeats_.deadline() <= now) {
+    if (started_ && std::min(heartbeats_.deadline(), leases_.deadline()) <= now) {
         heartbeats_.on_time(now);
+        if (leases_.deadline() <= now) leases_.publish(now, false);
         detect_failures();
     }
-    if (started_ && witness_due_ <= now) ask_witness();
+    if (started_ && witness_.deadline() <= now) ask_witness();
     after_step(now);
 }
 
@@ -146,8 +158,9 @@ void Node::repeat_token(Instant now) {
 
 Instant Node::deadline() const {
     if (held_.service == sync::kQuorum && held_by() == kNobody && totem_.state() == totem::State::operational) return now_;
-    const Instant held = held_.service == kNobody ? kNever : held_until();
-    return started_ ? std::min({totem_.deadline(), heartbeats_.deadline(), witness_due_, held > now_ ? held : kNever}) : kNever;
+    const Instant held = held_.service == kNobody ? kNever : held_for().until;
+    if (!started_) return kNever;
+    return std::min({totem_.deadline(), heartbeats_.deadline(), leases_.deadline(), witness_.deadline(), held > now_ ? held : kNever});
 }
 
 void Node::leave(Instant now) {
@@ -168,9 +181,11 @@ void Node::reconfigure(const Config& config) {
     config_.rule = config.rule;
     config_.config_version = config.config_version;
     config_.preferred = config.preferred;
-    if (std::exchange(config_.witness, config.witness) != config.witness) witness_.drop();
-    ask_witness_soon();
+    if (std::exchange(config_.witness, config.witness) != config.witness) leases_.drop_witness();
+    configure_parts();
+    witness_.ask_soon(now_);
     totem_.reconfigure(config.totem);
+    leases_.reconfigure(lease_config(config_));
     heartbeats_.reconfigure(detector_config(config_));
 }
 std::size_t Node::room() const { return totem_.room(totem::Stream::normal); }
@@ -294,7 +309,7 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     if (members.size() > 1) first_ = false;
     ringless_ = false;
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
-    heartbeats_.ring_formed(joined);
+    leases_.ring_formed(joined);
     processing_ = kNobody;
     awaited_ = {};
     held_ = {};
@@ -353,10 +368,7 @@ void Node::announce_resident(std::uint32_t service) {
 void Node::service_activate(std::uint32_t service, sync::Round round) {
     // New leases count for this decision and not for the one before. Not where it comes late, while the next ring is recovering.
     const bool decides = service == (config_.votequorum ? sync::kVotequorum : sync::kQuorum);
-    if (decides && totem_.state() == totem::State::operational) {
-        witness_.ring_begins(totem_.ring().seq);
-        heartbeats_.ring_begins(now_);
-    }
+    if (decides && totem_.state() == totem::State::operational) leases_.ring_begins(totem_.ring().seq, now_);
     if (attached(service, round)) services_[service]->activate(service, round);
 }
 
@@ -370,7 +382,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
-    ask_witness_soon();
+    witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.
     for (const Holder& h : holders_) {

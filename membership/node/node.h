@@ -14,7 +14,7 @@
 #include "libs/base/time.h"
 #include "membership/detector/heartbeats.h"
 #include "membership/detector/ring_monitor.h"
-#include "membership/leases/witness_lease.h"
+#include "membership/leases/witness_client.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
 
@@ -96,7 +96,7 @@ enum class Submitted {
     refused,    // not a message of that service
 };
 
-class Node final : private totem::Output, private sync::Output, private detector::Output {
+class Node final : private totem::Output, private sync::Output, private detector::Output, private leases::Output {
 public:
     Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& transport);
     ~Node() override;
@@ -115,20 +115,22 @@ public:
     Awaited awaited() const;
     // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
     void withdraw(Instant now);
-    bool withdrawn() const { return heartbeats_.confirmed(); }
+    bool withdrawn() const { return leases_.confirmed(); }
     // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
     void on_votes_needed(wire::VotesNeeded needed) { heartbeats_.on_votes_needed(needed); }
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
     bool on_stored(std::uint64_t seq) {
-        heartbeats_.on_stored(seq);
-        return totem_.state() == totem::State::operational && heartbeats_.is_stored(totem_.ring().seq);
+        gossip_.on_stored(seq);
+        return totem_.state() == totem::State::operational && gossip_.is_stored(totem_.ring().seq, heartbeats_.peers());
     }
+    // What the disk has of leases().length_to_store().
+    void on_stored_length(Duration length) { leases_.on_stored_length(length); }
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
     void on_witness(ByteView bytes, Instant now);
-    bool hears_witness(Instant now) const { return witness_.heard_until() > now; }
+    bool hears_witness(Instant now) const { return leases_.witness().heard_until() > now; }
     void on_time(Instant now);
     Instant deadline() const;
     // The others go on at once if the node has withdrawn(), and otherwise when its leases have run out.
@@ -156,6 +158,14 @@ public:
         std::string detail;
     };
     Departed take_departure() { return std::exchange(departure_, {}); }
+    // Why a ring that has formed is not counted yet, for the log and the status. It may end sooner.
+    struct Wait {
+        enum class For : std::uint8_t { nothing, lease, inherited_lease, member, outsiders, witness, device } reason = For::nothing;
+        NodeId at = 0, node = 0;    // the member that waits, and for whom
+        Instant until;
+    };
+    Wait wait(Instant now) const;
+    const leases::Leases& leases() const { return leases_; }
     const totem::Totem& totem() const { return totem_; }
     const sync::Sync& sync() const { return sync_; }
     const detector::Heartbeats& heartbeats() const { return heartbeats_; }
@@ -174,7 +184,7 @@ private:
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
     bool store_is_pending() override { return transport_.store_is_pending(); }
-    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max(least, least_ring_seq_)); }
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max(least, witness_.least_ring_seq())); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
     bool waits_for_non_members() override;
@@ -200,19 +210,18 @@ private:
     bool ring_works() const;
     void detect_failures();
     void follow_totem();
-    // leases/held_steps.cpp
-    void hold_step(std::uint32_t service, sync::Round round);
-    Instant held_until() const;
-    std::uint32_t held_by() const;
-    Instant granted_until() const;
-    void release_step();
-    // leases/witness.cpp
+    void set_members(std::span<const NodeId> members, std::span<const NodeId> considered);
+    void take_quorum_state(const wire::QuorumState& state);
+    leases::WitnessClient::Ring ring_for_witness() const;
     void ask_witness();
-    void ask_witness_soon();
-    bool holds_majority() const;
-    Instant awaits_witness_until() const;
-    wire::LeaseTable with_witness(wire::LeaseTable table) const;
+    // held_steps.cpp
+    void hold_step(std::uint32_t service, sync::Round round);
+    Wait held_for() const;
+    std::uint32_t held_by() const;
+    leases::Wait granted() const;
+    void release_step();
 
+    void configure_parts();
     void begin_step(std::uint32_t service, sync::Round round);
     void give(std::uint32_t service, Service* to);
     bool attached(std::uint32_t service, sync::Round round) const;
@@ -225,12 +234,12 @@ private:
     Transport& transport_;
     totem::Totem totem_;
     sync::Sync sync_;
+    leases::Leases leases_;
+    leases::WitnessClient witness_{leases_};
+    detector::Gossip gossip_{leases_};
     detector::Heartbeats heartbeats_;
     detector::RingMonitor ring_monitor_;
     std::size_t ring_size_ = 0;
-    WitnessLease witness_{config_.session};
-    Instant witness_due_ = kNever;
-    std::uint64_t least_ring_seq_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
     // The step of the synchronisation that waits for leases or for the quorum worker, and since when.

@@ -1,4 +1,4 @@
-// Where Totem, the heartbeats and the synchronisation meet; docs/internals/totem.md has the rules.
+// Where Totem, the heartbeats, the leases and the synchronisation meet; docs/internals/totem.md has the rules.
 #include <algorithm>
 
 #include "libs/wire/header.h"
@@ -63,7 +63,7 @@ void Node::on_heartbeat(ByteView frame) {
 // Once this node has synchronised, every member has read the features of all, and renews.
 void Node::token_visits(wire::Token& token, std::uint32_t stable) {
     if (sync_.all_have(sync::kTokenLeases))
-        heartbeats_.token_visits(totem_.members(), sync_.complete(), token.lease, now_);
+        leases_.token_visits(totem_.members(), sync_.complete(), token.lease, now_);
     else
         token.lease = {};
     if (sync_.complete()) ring_monitor_.token_visits(token, stable, config_.totem.token, now_);
@@ -72,7 +72,7 @@ void Node::token_visits(wire::Token& token, std::uint32_t stable) {
 // A ring is of no use to a member whose quorum has ended with a lease that it cannot get again.
 bool Node::ring_works() const {
     const totem::Config& times = config_.totem;
-    return ring_monitor_.has_worked(times.token + times.consensus, times.token, now_) && heartbeats_.holds_all_leases(now_);
+    return ring_monitor_.has_worked(times.token + times.consensus, times.token, now_) && leases_.lacks_lease_of(now_) == 0;
 }
 
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
@@ -82,7 +82,7 @@ void Node::detect_failures() {
         if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
         if (const std::vector<NodeId> dead = detector.dead(); !dead.empty()) return totem_.give_up(dead, now_, *this);
     }
-    if (totem_.state() == totem::State::operational && sync_.complete() && heartbeats_.needs_new_ring(now_))
+    if (totem_.state() == totem::State::operational && sync_.complete() && leases_.needs_new_ring(now_))
         totem_.start(now_, *this);
 }
 
@@ -105,25 +105,62 @@ bool Node::steps_aside(std::span<const NodeId> suspects) {
 }
 
 void Node::follow_totem() {
-    heartbeats_.set_counted(totem_.state() == totem::State::operational && sync_.complete());
-    const totem::Counters& count = totem_.counters();
-    const std::uint64_t changes = count.gather_entered + count.commit_entered + count.operational_entered;
-    if (std::exchange(followed_, changes) == changes || ringless_) return;
-    heartbeats_.set_members(totem_.live_members(), now_);
-    heartbeats_.set_considered(totem_.considered(), now_);
+    const bool counted = totem_.state() == totem::State::operational && sync_.complete();
+    // A ring that merges in vain again and again stands only for moments, too short for a round.
+    if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
+    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || ringless_) return;
+    set_members(totem_.live_members(), totem_.considered());
+}
+
+void Node::set_members(std::span<const NodeId> members, std::span<const NodeId> considered) {
+    heartbeats_.set_members(members);
+    leases_.set_members(members, now_);
+    heartbeats_.set_considered(considered, now_);
+}
+
+// --- the witness
+
+leases::WitnessClient::Ring Node::ring_for_witness() const {
+    return {totem_.ring().seq, totem_.members(), totem_.state() == totem::State::operational, sync_.complete(),
+            held_.service == sync::kCmap ? held_since_ : kNever};
+}
+
+void Node::ask_witness() {
+    std::vector<NodeId> reached = leases_.members();
+    std::erase_if(reached, [&](NodeId node) {
+        const auto peer = heartbeats_.peers().find(node);
+        return peer != heartbeats_.peers().end() && peer->second.heartbeats && !peer->second.link.usable();
+    });
+    transport_.to_witness(witness::encode(witness_.ask(ring_for_witness(), std::move(reached), now_)));
+}
+
+void Node::on_witness(ByteView bytes, Instant now) {
+    now_ = now;
+    const std::optional<witness::Answer> answer = witness::decode_answer(bytes);
+    if (answer && witness_.on_answer(*answer, ring_for_witness(), now)) totem_.start(now, *this);
+    after_step(now);
 }
 
 // --- the quorum worker
 
 void Node::withdraw(Instant now) {
+    now_ = now;
     ringless_ = true;
-    witness_.drop();
-    heartbeats_.withdraw(now);
+    leases_.drop_witness();
+    set_members({}, {});
 }
 
-void Node::lease_table(const wire::LeaseTable& table) {
-    if (Service* const worker = services_[sync::kQuorum]) return worker->lease_table(with_witness(table));
-    heartbeats_.on_quorum_state({.epoch = table.epoch});
+void Node::lease_table(const wire::LeaseTable& leases) {
+    Service* const worker = services_[sync::kQuorum];
+    if (worker == nullptr) return take_quorum_state({.epoch = leases.epoch});
+    wire::LeaseTable table = leases;
+    table.outside = gossip_.ring_outside(heartbeats_.peers());
+    if (heartbeats_.closed()) table.device = wire::LeaseTable::Device::withheld;
+    worker->lease_table(table);
+}
+
+void Node::take_quorum_state(const wire::QuorumState& state) {
+    if (leases_.on_quorum_state(state)) heartbeats_.tell_non_members();
 }
 
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
@@ -135,8 +172,8 @@ void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
         withdraw(now);
         if (started_) totem_.step_aside(now, *this);
     }
-    heartbeats_.on_quorum_state(state);
-    ask_witness_soon();
+    take_quorum_state(state);
+    witness_.ask_soon(now);
     after_step(now);
 }
 

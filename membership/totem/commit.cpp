@@ -42,6 +42,7 @@ void Core::enter_commit(wire::CommitToken& token) {
         return send_leave(token.ring.seq);
     }
     ++counters_.commit_entered;
+    ++changes_;
     if (!saved_) {
         saved_ = true;
         old_ring_ = ring_;

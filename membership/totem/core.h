@@ -59,6 +59,8 @@ public:
     std::span<const NodeId> members() const { return memb_; }
     std::vector<NodeId> live_members() const;
     std::vector<NodeId> considered() const;
+    std::uint64_t changes() const { return changes_; }
+    std::uint64_t stalls() const { return stalls_; }
     bool waiting_for_sync() const { return wta_receive_; }
     const Counters& counters() const { return counters_; }
     bool motet_ring() const { return motet_ring_; }
@@ -226,6 +228,7 @@ private:
     State state_ = State::operational;  // with no members: before start()
     Timers timers_;
     Counters counters_;
+    std::uint64_t changes_ = 0, stalls_ = 0;
     Instant pause_stamp_{};
     Instant joins_dropped_until_{};     // after a pause of the process
     Instant store_retry_at_{};          // after a ring sequence could not be stored

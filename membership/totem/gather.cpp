@@ -21,6 +21,7 @@ bool to_set(const List& list, NodeSet& set) {
 void Core::enter_gather() {
     if (state_ == State::recovery) restore_snapshot();
     ++counters_.gather_entered;
+    ++changes_;
     state_ = State::gather;
     discard_token_ = true;
     originated_ = held_ = holding_ = false;
@@ -211,9 +212,9 @@ void Core::on_join(ByteView frame) {
         return;
     }
     const State before = state_;
-    const std::uint64_t entered = counters_.gather_entered;
+    const std::uint64_t changes = changes_;
     process_join(from, join->leave(), proc, failed);
-    if ((before == State::commit || before == State::recovery) && counters_.gather_entered == entered) enter_gather();
+    if ((before == State::commit || before == State::recovery) && changes_ == changes) enter_gather();
 }
 
 void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed) {

@@ -144,6 +144,7 @@ void Core::track_recovery(wire::Token& token) {
 
 void Core::enter_operational() {
     ++counters_.operational_entered;
+    ++changes_;
     originated_ = false;
     consensus_.clear();
     merge_recovered();

@@ -202,7 +202,7 @@ void Core::set_aru(wire::Token& token) const {
 // alone decide nothing. One that rests would need minutes for them, so they are counted as if it did not.
 bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) {
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
-    if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++counters_.stalls;
+    if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++stalls_;
     if (aru_count_ == 0) aru_moved_at_ = now_;
     const bool rested = held_ && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
     if ((aru_count_ <= config_.fail_recv_const && !rested) || token.aru_addr != config_.self) return false;

@@ -45,7 +45,6 @@ struct Counters {
     std::uint64_t gather_entered = 0, commit_entered = 0, recovery_entered = 0, operational_entered = 0;
     std::uint64_t consensus_timeouts = 0, messages_delivered = 0, messages_submitted = 0, fragments_dropped = 0;
     std::uint64_t fail_to_receive = 0;
-    std::uint64_t stalls = 0;                // runs of kStallVisits visits in which a frame was asked for in vain
     std::uint64_t tokens_sent = 0, commits_sent = 0, merge_detects_sent = 0, hold_cancels_received = 0;
     std::uint64_t token_losses_in[4] = {};   // by State
     Instant token_received_at{};             // the last one that counted
@@ -113,6 +112,10 @@ public:
     std::vector<NodeId> live_members() const;
     // The nodes with which this one has a ring, or tries to form one; ascending.
     std::vector<NodeId> considered() const;
+    // Grows whenever those two may have changed.
+    std::uint64_t changes() const;
+    // Runs of kStallVisits visits in which a frame was asked for in vain.
+    std::uint64_t stalls() const;
     bool waiting_for_sync() const;
     // The token is on its way and will come by itself: a submission can wait for it. False on an idle or forming ring.
     bool token_rotates() const;

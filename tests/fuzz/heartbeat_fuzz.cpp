@@ -3,8 +3,8 @@
 #include <deque>
 #include <optional>
 
-#include "membership/detector/heartbeats.h"
 #include "tests/fuzz/driver.h"
+#include "tests/unit/membership/detector/parts.h"
 
 namespace {
 
@@ -41,7 +41,7 @@ wire::FileRule draw_file(Draw& draw) {
 
 // One part changes, so that sessions and numbers mostly still fit.
 void forge(wire::Heartbeat& beat, Draw& draw) {
-    switch (draw.below(8)) {
+    switch (draw.below(9)) {
         case 0: beat.header.nodeid = draw.below(kNodes + 3); break;
         case 1: beat.session = draw.number(); break;
         case 2: beat.probe.number = draw.number(); break;
@@ -56,11 +56,18 @@ void forge(wire::Heartbeat& beat, Draw& draw) {
                 *flag ^= draw.one_in(4);
             beat.departure = static_cast<wire::Departure>(draw.u8());
             break;
+        case 7:
+            beat.ended = draw.one_in(2);
+            beat.wait = {draw.below(kNodes + 2), static_cast<std::uint32_t>(draw.number())};
+            beat.ended_sessions.assign(draw.below(wire::Heartbeat::kEndedMax + 2),
+                                       {draw.below(kNodes + 2), draw.below(kNodes + 2)});
+            beat.may_be_quorate = draw_nodes(draw);
+            break;
         default: beat.quorate_ring = {draw_file(draw), static_cast<std::uint32_t>(draw.number())};
     }
 }
 
-class Network final : public detector::Output {
+class Network final : public detector::Outputs {
 public:
     explicit Network(Draw& draw) : draw_(draw) {
         for (NodeId id = 1; id <= kNodes; ++id) {
@@ -70,15 +77,14 @@ public:
                                           .timeout = kTimeout,
                                           .join = milliseconds(50),
                                           .merge = milliseconds(200),
-                                          .file = draw_file(draw),
                                           .needed = 2};
-            nodes_.emplace_back(config, id, 1, *this);
+            nodes_.emplace_back(config, id, *this, draw_file(draw));
         }
     }
 
     void step() {
         const NodeId id = 1 + draw_.below(kNodes);
-        detector::Heartbeats& node = nodes_.at(id - 1);
+        detector::Parts& node = nodes_.at(id - 1);
         switch (draw_.below(8)) {
             case 0:
             case 1:
@@ -88,16 +94,15 @@ public:
             case 3: now_ = now_ + milliseconds(draw_.u8()) * 16; break;
             case 4: {
                 const std::vector<NodeId> members = draw_nodes(draw_);
-                node.set_considered(members, now_);
                 node.set_members(members, now_);
-                node.ring_begins(now_);
+                node.leases.ring_begins(1, now_);
                 break;
             }
             case 5:
-                node.set_counted(!draw_.one_in(4));
-                node.on_quorum_state({.epoch = node.epoch(), .quorate = !draw_.one_in(2)});
+                node.leases.set_counted(!draw_.one_in(4));
+                node.on_quorum_state({.epoch = node.leases.epoch(), .quorate = !draw_.one_in(2)});
                 break;
-            case 6: node.publish(now_, draw_.one_in(2)); break;
+            case 6: node.leases.publish(now_, draw_.one_in(2)); break;
             default: deliver(id, draw_.bytes(255));
         }
         ask(node);
@@ -119,17 +124,17 @@ private:
     }
 
     // What the membership process asks of the peers' reports.
-    void ask(const detector::Heartbeats& node) const {
-        (void)node.needs_new_ring(now_);
-        MOTET_ASSERT(node.granted_to_others_until(true) <= now_ + kTimeout * 2);
-        const detector::FailureDetector failures = node.detector(now_);
+    void ask(const detector::Parts& node) const {
+        (void)node.leases.needs_new_ring(now_);
+        MOTET_ASSERT(node.leases.wait(true).until <= now_ + kTimeout * 2);
+        const detector::FailureDetector failures = node.beats.detector(now_);
         if (const std::vector<NodeId> suspects = failures.lossy(); !suspects.empty()) (void)failures.at_fault(suspects);
         (void)failures.dead();
         (void)failures.dispensable();
         for (NodeId other = 1; other <= kNodes + 1; ++other) {
             (void)failures.believes(other, other % kNodes + 1);
-            (void)node.merge_policy().may_merge(other);
-            (void)node.merge_policy().postpones(other);
+            (void)node.beats.merge_policy().may_merge(other);
+            (void)node.beats.merge_policy().postpones(other);
         }
     }
 
@@ -139,12 +144,12 @@ private:
         const Bytes again = encoded(*beat);
         const auto second = wire::decode_heartbeat(again);
         MOTET_ASSERT(wire::is_heartbeat(frame) && second && encoded(*second) == again);
-        (void)nodes_.at(to - 1).on_heartbeat(*beat, now_);
+        (void)nodes_.at(to - 1).beats.on_heartbeat(*beat, now_);
     }
 
     void round(bool hostile) {
         now_ = now_ + milliseconds(20);
-        for (detector::Heartbeats& node : nodes_) node.on_time(now_);
+        for (detector::Parts& node : nodes_) node.on_time(now_);
         for (auto& [to, frame] : std::exchange(under_way_, {})) {
             if (hostile && draw_.one_in(4)) continue;
             if (hostile && draw_.one_in(2)) {
@@ -159,7 +164,7 @@ private:
     Draw& draw_;
     Instant now_{1'000'000'000'000};
     std::vector<std::pair<NodeId, Bytes>> under_way_;
-    std::deque<detector::Heartbeats> nodes_;
+    std::deque<detector::Parts> nodes_;
 };
 
 }  // namespace

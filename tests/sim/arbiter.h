@@ -1,21 +1,28 @@
-// The server of a quorum device, which every node reaches. It prefers the largest ring, then that with the lowest node. It
-// gives its vote to a ring only when every other node has been told that it has none, and counts on no member of that
-// ring. So Order has no exception here.
+// The server of a quorum device, which gives up a node that it does not hear. It prefers the largest ring, then that with
+// the lowest node. It gives its vote to a ring only when every other node has been told that it has none, and counts on no
+// member of that ring. So Order has no exception here.
 #pragma once
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <vector>
 
 #include "libs/base/ids.h"
+#include "libs/base/time.h"
 
 namespace motet::sim {
 
 class Arbiter {
 public:
+    // For a client that hangs in a call: a fifth more than the vote lasts at its node.
+    static constexpr Duration kPatience = seconds(12);
+
     // Nothing: the device has to ask again.
-    std::optional<bool> ask(NodeId node, RingId ring, const std::vector<NodeId>& members) {
+    std::optional<bool> ask(NodeId node, RingId ring, const std::vector<NodeId>& members, Instant now) {
+        if (unheard_.contains(node)) return false;
+        std::erase_if(clients_, [now](const auto& each) { return each.second.given_up <= now; });
         Client& asking = clients_[node];
         asking.ring = ring;
         asking.members = members;
@@ -31,12 +38,21 @@ public:
     }
     // The node has ended or stands still.
     void forget(NodeId node) { clients_.erase(node); }
+    void lose(NodeId node) { forget(node), unheard_.insert(node); }
+    bool hears(NodeId node) const { return !unheard_.contains(node); }
+    void heal() { unheard_.clear(); }
+    // Its client has made a call that is not answered, or has the answer.
+    void blocked(NodeId node, bool is, Instant now) {
+        if (const auto found = clients_.find(node); found != clients_.end())
+            found->second.given_up = is ? now + kPatience : kNever;
+    }
 
 private:
     struct Client {
         RingId ring;
         std::vector<NodeId> members;
         bool has_vote = false;
+        Instant given_up = kNever;
     };
 
     // A ring that one of its members has left is over.
@@ -47,6 +63,7 @@ private:
     }
 
     std::map<NodeId, Client> clients_;
+    std::set<NodeId> unheard_;
 };
 
 }  // namespace motet::sim

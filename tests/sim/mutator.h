@@ -40,6 +40,10 @@ public:
     virtual void heartbeat(wire::Heartbeat&) {}
     // A new membership process that does not wait out what its predecessors have granted.
     virtual bool forgets_grants() { return false; }
+    // One that takes the leases from before a boot for no longer than its own.
+    virtual bool forgets_length() { return false; }
+    // A quorum worker whose device is never kept waiting.
+    virtual bool answers_every_poll() { return false; }
     // A witness that confirms rings at once after its start.
     virtual bool witness_skips_wait() { return false; }
     // A node that uses a new key, and only that, before the others have it.

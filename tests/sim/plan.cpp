@@ -18,7 +18,7 @@ constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop",
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
                           {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
-                          {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
+                          {"device-loss", Act::device_loss}, {"token", Act::token}, {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted", "reading", "trying", "applying", "switching"};
 
 const char* name(Act act) {
@@ -63,7 +63,7 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
                                  {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
                                  {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
-                                 {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}};
+                                 {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -129,10 +129,13 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::limit_network:
         if (!next(node) || !next(other) || !next(s.a) || !next(s.b)) return false;
         break;
+    case Act::token:
+        if (!next(node) || !next(s.a) || !next(s.b) || s.a < 100 || s.a > 1'000'000 || s.b > 2) return false;
+        break;
     case Act::give:
         if (!next(node) || !next(s.a)) return false;
         break;
-    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works:
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::device_loss:
         if (!next(node)) return false;
         break;
     case Act::join:
@@ -201,6 +204,14 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
         }
         return words.size() > 2 && millis(words[1], plan.keep_from_us);
     }
+    if (words[0] == "costs") {
+        Cost& cost = plan.costs.emplace_back();
+        for (std::size_t i = 3; i < words.size(); ++i) {
+            if (!number(words[i], value) || value < 1 || value > plan.nodes) return false;
+            cost.nodes.push_back(static_cast<std::uint32_t>(value));
+        }
+        return words.size() > 3 && millis(words[1], cost.from_us) && millis(words[2], cost.most_us);
+    }
     if (words[0] == "file") return parse_file({words.begin() + 1, words.end()}, plan.files.emplace_back());
     if (words[0] == "reuse-pids") return plan.reuse_pids = true;
     if (words[0] == "cancel-hold") return plan.cancel_hold = true;
@@ -241,6 +252,13 @@ File Plan::file(std::size_t number) const {
     return first;
 }
 
+Duration Plan::longest_token() const {
+    Duration longest = token();
+    for (const Step& step : steps)
+        if (step.act == Act::token) longest = std::max(longest, milliseconds(static_cast<std::int64_t>(step.a)));
+    return longest;
+}
+
 std::uint32_t Plan::votes_of(const std::vector<std::uint32_t>& some) const {
     return static_cast<std::uint32_t>(some.size() + std::count(some.begin(), some.end(), heavy));
 }
@@ -264,8 +282,9 @@ std::string to_text(const Step& s) {
     case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::edit: out << ' ' << s.node << ' ' << s.a << ' ' << s.b << ' ' << s.c; break;
     case Act::limit_network: out << ' ' << s.node << ' ' << s.other << ' ' << s.a << ' ' << s.b; break;
+    case Act::token: out << ' ' << s.node << ' ' << s.a << ' ' << s.b; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
-    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: out << ' ' << s.node; break;
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::device_loss: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;
     case Act::leave: case Act::finalize: case Act::disconnect: out << ' ' << s.node << '.' << s.client; break;
     case Act::multicast: case Act::parts:
@@ -296,6 +315,11 @@ std::string to_text(const Plan& plan) {
     if (!plan.keep.empty()) {
         out << "keep " << millis(plan.keep_from_us);
         for (const std::uint32_t n : plan.keep) out << ' ' << n;
+        out << '\n';
+    }
+    for (const Cost& cost : plan.costs) {
+        out << "costs " << millis(cost.from_us) << ' ' << millis(cost.most_us);
+        for (const std::uint32_t n : cost.nodes) out << ' ' << n;
         out << '\n';
     }
     for (const File& file : plan.files) out << "file " << to_text(file) << '\n';

@@ -32,6 +32,8 @@ enum class Act : std::uint8_t {
     jitter,          // node -> other (0: all), a: each frame takes up to so many microseconds more, and may be overtaken
     witness_loss,    // node (0: all), other: 1 its requests, 2 the answers, 0 both; a: per million
     witness_stop, witness_start, witness_wipe, witness_restore,   // the last two start it with an empty or an older disk
+    device_loss,     // node: it no longer reaches the server of the quorum device
+    token,           // node, a: milliseconds, b: a TokenChange
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
     replace_membership,  // node, a: the membership process dies; so many microseconds later another serves the worker
     new_key,         // node: all nodes have a new key in their files, and this one reloads
@@ -44,6 +46,7 @@ enum class Act : std::uint8_t {
     multicast,       // node.client: a bytes, b times, c flags
     parts,           // node.client: a bytes in all, b bytes per part, c flags
 };
+enum class TokenChange : std::uint8_t { file, cmap, reload };   // from the next start on; until the next start; both
 inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2;   // SAFE; with a reply (zero-copy send)
 
 // A step may wait for a situation of a node once its time has come.
@@ -74,6 +77,12 @@ struct Expectation {
     std::uint64_t value = 0;
 };
 
+// These nodes have counted a new, quorate ring so long after a failure.
+struct Cost {
+    std::int64_t from_us = 0, most_us = 0;
+    std::vector<std::uint32_t> nodes;
+};
+
 struct Plan {
     std::uint64_t seed = 1;
     std::string name;
@@ -85,6 +94,7 @@ struct Plan {
     std::uint32_t two_node = 0, wait_for_all = 0, last_man = 0, device = 0;   // as in File
     std::uint32_t witness_us = 0, prefer = 0;   // the longest way to the witness, 0: there is none; the preferred node
     std::uint32_t first_seq = 0;             // of the messages and tokens of each ring
+    std::uint32_t boots = 0, cold = 0;       // 1: every crash is one of the machine; the first start follows a boot
     std::uint32_t disk_ms = 0;               // that a write takes; 0: each sequence is stored at once
     std::uint32_t netmtu = 1500, window = 50, max_messages = 17, miss_count = 5, fail_recv = 2500;
     bool cancel_hold = false;
@@ -101,6 +111,7 @@ struct Plan {
     std::int64_t end_us = 0;                 // then everything is healed
     std::vector<Step> steps;                 // ascending at_us
     std::vector<Expectation> expect;
+    std::vector<Cost> costs;
     // Patience: from then on these nodes stay together and quorate.
     std::vector<std::uint32_t> keep;
     std::int64_t keep_from_us = 0, keep_until_us = 0;   // 0: to the end
@@ -112,6 +123,8 @@ struct Plan {
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
     Duration timeout() const { return token() + consensus(); }
+    Duration longest_token() const;          // that any node has at any time
+    Duration longest_timeout() const { return longest_token() + milliseconds(longest_token().ms() * 12 / 10); }
     Duration stay_alone() const { return stay_alone_ms != 0 ? milliseconds(stay_alone_ms) : timeout(); }
     File file(std::size_t number) const;
     std::uint32_t votes_of(const std::vector<std::uint32_t>& some) const;
@@ -126,6 +139,8 @@ Plan draw_witness(std::uint64_t seed);         // in place of every fourth of th
 inline constexpr std::uint64_t kWitnessSeeds = 1'000'000'000'000;
 Plan draw_reloads(std::uint64_t seed);         // for every sixteenth, and for all from kReloadSeeds up to kWitnessSeeds
 inline constexpr std::uint64_t kReloadSeeds = 500'000'000'000;
+Plan draw_leases(std::uint64_t seed);          // for another sixteenth, and for all from kLeaseSeeds up to kReloadSeeds
+inline constexpr std::uint64_t kLeaseSeeds = 400'000'000'000;
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

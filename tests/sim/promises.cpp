@@ -143,9 +143,22 @@ void Promises::find_steady_ring() {
         history_.violate("Progress", "no quorate ring of all nodes but one stands at %lld ms", ms(steady_from_));
 }
 
+void Promises::judge_costs(Instant now) {
+    for (; costs_judged_ < plan_.costs.size(); ++costs_judged_) {
+        const Cost& cost = plan_.costs[costs_judged_];
+        const Instant from = Instant{} + microseconds(cost.from_us);
+        if (now <= from + microseconds(cost.most_us)) return;
+        for (const NodeId node : cost.nodes)
+            if (nodes_[node].synchronised <= from || !nodes_[node].notice.quorate)
+                history_.violate("Cost", "node %u has no new quorate ring %lld ms after the failure at %lld ms", node,
+                                 static_cast<long long>(cost.most_us / 1000), ms(from));
+    }
+}
+
 void Promises::judge(Instant now) {
     judge_order(now);
     if (healed_) return;
+    judge_costs(now);
     if (!began_ && !plan_.keep.empty() && kept(plan_.keep.front(), now)) {
         began_ = true;
         for (const NodeId node : plan_.keep)

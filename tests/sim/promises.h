@@ -1,9 +1,10 @@
-// The four promises on which fencing rests (docs/guide/fencing.md), judged by what one quorum client on each node can read.
+// The promises on which fencing rests (docs/guide/fencing.md), judged by what one quorum client on each node can read.
 //
 //   Order         holds in every run; where files differ, from the moment that a plan names with `met`.
 //   Patience      holds for the nodes that a plan names with `keep`.
 //   Progress      holds from the moment that a plan names with `steady`.
 //   Availability  holds in every run, for the nodes that the world names whenever nothing has happened for 2 T.
+//   Cost          holds for the failures that a plan names with `costs`.
 #pragma once
 #include <vector>
 
@@ -33,6 +34,8 @@ public:
     void ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now);
     void ring_left(NodeId node, Instant now);
     void stepped_aside(NodeId node, Instant now);
+    // The node has synchronised a ring, so that messages flow again.
+    void synchronised(NodeId node, Instant now) { nodes_[node].synchronised = now; }
     // A client gets a message of this ring.
     void delivered(NodeId node, RingId ring, const std::vector<NodeId>& members);
     // To be called before time moves on to `now`.
@@ -44,6 +47,7 @@ private:
     struct Node {
         Notice notice;
         bool still = false;
+        Instant synchronised;  // last
         RingId left_by_choice;
         RingId excluded_by;  // the last quorate ring without this node
     };
@@ -51,6 +55,7 @@ private:
     void judge_order(Instant now);
     void judge_overlap(Instant now);
     void judge_parts(Instant now);
+    void judge_costs(Instant now);
     void find_steady_ring();
     bool kept(NodeId node, Instant now) const;
 
@@ -59,6 +64,7 @@ private:
     std::vector<Node> nodes_;     // by id
     std::vector<NodeId> steady_;  // the members of the ring that has to last
     std::vector<NodeId> available_;
+    std::size_t costs_judged_ = 0;
     bool disordered_ = false;  // said once
     Instant steady_from_ = Instant{} + microseconds(plan_.steady_from_us);
     bool began_ = false, suffered_ = false, due_ = false, healed_ = false;

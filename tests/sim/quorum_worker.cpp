@@ -11,11 +11,12 @@ namespace {
 
 namespace client = wire::quorum_client;
 constexpr quorum::ConnId kClient = 1, kDeviceClient = 2;
+constexpr std::uint64_t kPoll = 4;  // the number of that request
 constexpr client::DeviceName kDeviceName{"Qdevice"};
 
-config::Snapshot with_times(const File& file, const Plan& plan) {
+config::Snapshot with_times(const File& file, Duration token) {
     config::Snapshot snapshot = file.snapshot();
-    snapshot.set("totem.token", std::to_string(plan.token().ms()));
+    snapshot.set("totem.token", std::to_string(token.ms()));
     snapshot.set("totem.token_coefficient", "0");
     return snapshot;
 }
@@ -32,18 +33,18 @@ ByteView bytes_of(const T& value) {
 
 }  // namespace
 
-QuorumWorker::QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Arbiter& arbiter,
-                           Mutator* mutator)
+QuorumWorker::QuorumWorker(NodeId self, const File& file, Duration token, const Plan& plan, Promises& promises,
+                           Arbiter& arbiter, Mutator* mutator)
     : self_(self),
       plan_(plan),
       promises_(promises),
       arbiter_(arbiter),
       mutator_(mutator),
-      core_(settings_of(self, file), quorum::own_file(with_times(file, plan))) {}
+      core_(settings_of(self, file), quorum::own_file(with_times(file, token))) {}
 
-void QuorumWorker::reload(const File& file) {
-    inputs_.emplace_back([this, file] {
-        core_.on_file(quorum::own_file(with_times(file, plan_)));
+void QuorumWorker::reload(const File& file, Duration token) {
+    inputs_.emplace_back([this, file, token] {
+        core_.on_file(quorum::own_file(with_times(file, token)));
         core_.on_settings(settings_of(self_, file), *this);
     });
 }
@@ -78,19 +79,31 @@ void QuorumWorker::subscribe() {
 
 void QuorumWorker::poll_device() {
     poll_due_ = now_ + milliseconds(100);
-    if (!core_.votes().device_registered() || device_ring_ != core_.votes().ring()) return;
-    const std::optional<bool> vote = arbiter_.ask(self_, device_ring_, device_members_);
+    if (polls_ || !core_.votes().device_registered() || device_ring_ != core_.votes().ring()) return;
+    const std::optional<bool> vote = arbiter_.ask(self_, device_ring_, device_members_, now_);
     if (!vote) return;
     client::PollRequest poll;
     poll.name = kDeviceName;
     poll.vote = *vote ? 1 : 0;
     poll.ring_rep = device_ring_.rep;
     poll.ring_seq = device_ring_.seq;
-    core_.on_request(kDeviceClient, client::Request::device_poll, 4, bytes_of(poll), *this);
+    polls_ = true;
+    if (mutator_ == nullptr || !mutator_->answers_every_poll()) arbiter_.blocked(self_, true, now_);
+    core_.on_request(kDeviceClient, client::Request::device_poll, kPoll, bytes_of(poll), *this);
+}
+
+void QuorumWorker::reply(quorum::ConnId conn, std::uint64_t request, std::span<const ByteView>) {
+    if (conn != kDeviceClient || request != kPoll) return;
+    polls_ = false;
+    arbiter_.blocked(self_, false, now_);
 }
 
 void QuorumWorker::submit_to(node::Node& node, Instant now) {
     for (; !outputs_.empty(); outputs_.pop_front()) outputs_.front()(node, now);
+    tell_state(node, now);
+}
+
+void QuorumWorker::tell_state(node::Node& node, Instant now) {
     node.on_votes_needed(core_.votes_needed());
     wire::QuorumState heard = state_;
     heard.stalled = heard.stalled && self_ % 2 == 1;  // these nodes run sbd

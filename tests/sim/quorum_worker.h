@@ -15,7 +15,8 @@ class QuorumWorker final : public node::Service, private quorum::Output {
 public:
     static constexpr ServiceSet kServices = service_set(sync::kQuorum) | service_set(sync::kVotequorum);
 
-    QuorumWorker(NodeId self, const File& file, const Plan& plan, Promises& promises, Arbiter& arbiter, Mutator* mutator);
+    QuorumWorker(NodeId self, const File& file, Duration token, const Plan& plan, Promises& promises, Arbiter& arbiter,
+                 Mutator* mutator);
 
     // When work() has something to do.
     Instant due(Instant now) const { return inputs_.empty() ? std::max(now, std::min(core_.deadline(), poll_due_)) : now; }
@@ -23,9 +24,10 @@ public:
     void work(unsigned deliveries, Instant now);
     // What the worker has to say reaches the membership process.
     void submit_to(node::Node& node, Instant now);
+    void tell_state(node::Node& node, Instant now);
     // The membership process has been replaced: what the one before had not taken belongs to rounds that are over.
     void take_over() { outputs_.clear(); }
-    void reload(const File& file);
+    void reload(const File& file, Duration token);
     std::size_t members() const { return members_; }  // of the ring that the client has heard of last
     bool quorate() const { return core_.quorate(); }
     wire::QuorumState state() const { return state_; }
@@ -44,7 +46,7 @@ private:
     void submit(ByteView message) override;
     void submit_sync(quorum::Round round, ByteView message) override;
     void sync_done(std::uint32_t service, quorum::Round round) override;
-    void reply(quorum::ConnId, std::uint64_t, std::span<const ByteView>) override {}
+    void reply(quorum::ConnId, std::uint64_t, std::span<const ByteView>) override;
     void event(quorum::ConnId conn, wire::quorum_client::Event type, std::span<const ByteView> pieces) override;
     void close(quorum::ConnId, Close) override {}
     void store_expected_votes(std::uint32_t) override {}
@@ -72,7 +74,7 @@ private:
     RingId device_ring_;  // as the quorum device has heard of it
     std::vector<NodeId> device_members_;
     std::size_t members_ = 0;
-    bool subscribed_ = false;
+    bool subscribed_ = false, polls_ = false;  // the device waits for the answer to a poll
 };
 
 }  // namespace motet::sim

@@ -15,6 +15,8 @@ World::World(const Plan& plan, History& history, Mutator* mutator, int trace)
     for (NodeId id = 1; id <= plan.nodes; ++id) {
         nodes_.push_back(std::make_unique<SimNode>(*this, id, plan.seed));
         nodes_.back()->worker_delay_us_ = plan.worker_delay_us;
+        nodes_.back()->token_ = nodes_.back()->token_on_disk_ = plan.token();
+        nodes_.back()->grants_lost_ = plan.cold != 0;
         nodes_.back()->on_disk_ = nodes_.back()->in_force_ = plan.file(0);
         for (std::uint32_t slot = 1; slot <= plan.clients_per_node; ++slot) {
             clients_.emplace_back(id, slot);
@@ -136,7 +138,7 @@ void World::dispatch(Event event) {
     case Event::Kind::boot: {
         SimNode& n = at(event.node);
         if (!n.alive() || !n.booting() || event.generation != n.generation_) return;
-        n.lifecycle_->start(queue_.now(), plan_.timeout());
+        n.lifecycle_->start(queue_.now(), n.timeout());
         settle(n);
         return;
     }

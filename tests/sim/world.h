@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "membership/leases/lifecycle.h"
+#include "membership/node/lifecycle.h"
 #include "membership/totem/pieces.h"
 #include "tests/sim/client.h"
 #include "tests/sim/disk.h"
@@ -49,6 +49,7 @@ private:
     void read_quorum_state() override;
     void before_start() override {}
     bool all_submitted() override { return worker_->drained(); }
+    Duration timeout() const { return token_ + milliseconds(token_.ms() * 12 / 10); }
     bool booting() const { return alive() && lifecycle_->phase() < node::Lifecycle::Phase::running; }
     void sync_started() override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
@@ -78,6 +79,7 @@ private:
     bool hangs_ = false;        // paused, but the quorum worker runs
     std::map<NodeId, Instant> granted_;
     bool grants_lost_ = false;
+    Duration token_, token_on_disk_, stored_lease_;
     std::optional<SlowDisk> slow_disk_;
     File on_disk_, in_force_;
     Edit edit_, readable_edit_;     // on its disk, and the last one that was not broken
@@ -132,6 +134,7 @@ private:
     // world_files.cpp
     static bool list_each_other(const SimNode& a, const SimNode& b);
     void take_file(SimNode& n);
+    void change_token(SimNode& n, Duration token, TokenChange how);
     void reload(SimNode& asked);
     void reload_alone(SimNode& n);
     void disturb(Duration lasting = {});   // the time of Availability begins anew when this is over
@@ -166,6 +169,7 @@ private:
     [[gnu::format(printf, 2, 3)]] void trace(const char* format, ...);
 
     const Plan& plan_;
+    const Duration longest_timeout_ = plan_.longest_timeout();
     History& history_;
     Mutator* mutator_;
     int trace_;

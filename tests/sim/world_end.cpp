@@ -13,6 +13,7 @@ void World::finish() {
     waiting_steps_.clear();
     network_.heal();
     addresses_.heal();
+    arbiter_.heal();
     // Where the nodes are in one network, they stay there.
     Edit last;
     for (const auto& n : nodes_)
@@ -36,7 +37,7 @@ void World::finish() {
         }
     }
     // D of the properties: ten token times and five seconds.
-    const Duration bound = plan_.token() * 10 + seconds(5);
+    const Duration bound = plan_.longest_token() * 10 + seconds(5);
     const std::uint64_t gave_up_before = gave_up();
     const auto wait = [&](auto&& reached, const char* property, Duration most) {
         const Instant limit = queue_.now() + most;
@@ -137,7 +138,7 @@ bool World::converged(std::string* why) {
         } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {
                        const detector::LinkMonitor& link = each.second.link;
                        const bool good = link.good() && link.troubled_since() >= healed_at_;
-                       return !each.second.member || (good && each.second.held.unbroken(queue_.now()));
+                       return !each.second.member || (good && core.leases().held(each.first).unbroken(queue_.now()));
                    })) {
             *why = name + " lacks a good link or a lease";
         } else if (n->in_force_.is_quorum(live) && (!n->in_force_.waits_for_all() || live.size() == plan_.nodes) && !n->quorum_->quorate()) {

@@ -25,13 +25,20 @@ void World::reload_alone(SimNode& n) {
     if (!n.alive() || !n.quorum_ || !n.on_disk_.lists(n.id_)) return;
     take_file(n);
     n.node_->reconfigure(node_config(n));
-    n.quorum_->reload(n.in_force_);
+    n.quorum_->reload(n.in_force_, n.token_);
     if (!n.paused_) settle(n);
+}
+
+void World::change_token(SimNode& n, Duration token, TokenChange how) {
+    if (how != TokenChange::cmap) n.token_on_disk_ = token;
+    if (how == TokenChange::file || !n.alive() || !n.quorum_) return;
+    n.token_ = token;
+    reload_alone(n);
 }
 
 void World::disturb(Duration lasting) {
     calm_from_ = std::max(calm_from_, queue_.now() + lasting);
-    availability_due_ = calm_from_ + plan_.timeout() * 2;
+    availability_due_ = calm_from_ + longest_timeout_ * 2;
     promises_.available({}, queue_.now());
 }
 
@@ -68,7 +75,8 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
 bool World::is_owed_quorum(const std::vector<NodeId>& nodes) {
     const auto met = [&](NodeId id) {
         const File& file = at(id).in_force_;
-        return file.is_quorum(nodes) && (!file.waits_for_all() || file.votes_of(nodes) == file.votes_of(file.nodes));
+        return file.is_quorum(nodes) && arbiter_.hears(id) &&
+               (!file.waits_for_all() || file.votes_of(nodes) == file.votes_of(file.nodes));
     };
     const auto rival = [&](const File& file) {
         const std::uint32_t here = file.votes_of(nodes), all = file.votes_of(file.nodes);

@@ -138,6 +138,7 @@ void World::collect_events(SimNode& n) {
     for (const node::Event& e : n.node_->take_events()) {
         observer_.node_event(n.id_, e);
         if (e.kind == node::Event::Kind::regular) promises_.ring_entered(n.id_, e.members, queue_.now());
+        if (e.kind == node::Event::Kind::synchronised) promises_.synchronised(n.id_, queue_.now());
         if (e.kind != node::Event::Kind::synchronised) n.transitional_ = e.kind == node::Event::Kind::transitional;
         if (!trace_) continue;
         std::string members;
@@ -154,7 +155,7 @@ std::string World::describe_frame(ByteView bytes) {
     static const char* const names[] = {"token", "mcast", "merge detect", "join", "commit token", "hold cancel"};
     std::string s = names[static_cast<int>(header->type)];
     if (const auto b = wire::decode_heartbeat(bytes))
-        s = (b->answer ? "answer " : "probe ") + std::to_string(b->probe.number) + (b->lease_ms != 0 ? " granting" : "") + (b->released ? " released" : "");
+        s = (b->answer ? "answer " : "probe ") + std::to_string(b->probe.number) + (b->answer && b->lease_ms != 0 ? " granting" : "") + (b->released ? " released" : "");
     if (const auto m = wire::decode_mcast(bytes); m && header->type == wire::FrameType::mcast)
         s += " " + std::to_string(m->seq) + " of ring " + text(m->ring) + (m->encapsulated() ? " (recovery)" : "");
     if (const auto j = wire::decode_join(bytes); j && header->type == wire::FrameType::join) {
@@ -173,6 +174,10 @@ void World::settle(SimNode& n) {
         n.keys_->submit_all(queue_.now());
     }
     if (n.slow_disk_) n.slow_disk_->at(queue_.now());
+    if (n.stored_lease_ != n.timeout() && !n.disk_fails_) {
+        n.stored_lease_ = n.node_->leases().length_to_store(queue_.now());
+        n.node_->on_stored_length(n.stored_lease_);
+    }
     using Phase = node::Lifecycle::Phase;
     if (n.quorum_ && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
     n.lifecycle_->advance(queue_.now());
@@ -269,10 +274,11 @@ node::Config World::node_config(const SimNode& n) const {
     totem::Config& t = config.totem;
     t.self = n.id_;
     t.nodes = file.nodes;
-    t.token = plan_.token();
-    t.token_retransmit = milliseconds(t.token.ms() * 10 / 42);
+    t.token = n.token_;
+    // A node that rested the token for longer than another waits for it would break every ring, as with Corosync.
+    t.token_retransmit = milliseconds(plan_.token().ms() * 10 / 42);
     t.hold = milliseconds(std::max<std::int64_t>(14, t.token_retransmit.ms() * 8 / 10 - 10));
-    t.consensus = plan_.consensus();
+    t.consensus = n.timeout() - n.token_;
     t.join = milliseconds(50);
     t.merge = milliseconds(200);
     t.fail_recv_const = plan_.fail_recv;
@@ -304,8 +310,9 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     config.session = n.lives_;
     if (n.slow_disk_ && !n.grants_lost_) n.slow_disk_->flush();
     if (n.slow_disk_ && n.grants_lost_) history_.nodes[n.id_].highest_seq = history_.nodes[n.id_].highest_client_seq = 0;
+    n.stored_lease_ = mutator_ != nullptr && mutator_->forgets_length() ? n.timeout() : std::max(n.stored_lease_, n.timeout());
     if (std::exchange(n.grants_lost_, false))
-        for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + detector::GrantedLease::longest(plan_.timeout());
+        for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + leases::GrantedLease::longest(n.stored_lease_);
     if (mutator_ == nullptr || !mutator_->forgets_grants()) config.granted = n.granted_;
     ++n.generation_;
     ++n.timer_generation_;
@@ -314,6 +321,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     n.inbox_.clear();
     if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));
     auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
+    made->on_stored_length(n.stored_lease_);
     made->limit_frames(plan_.netmtu, Network::kPacket);
     n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, n);
     return made;
@@ -332,10 +340,11 @@ void World::start(SimNode& n) {
     ++n.worker_generation_;
     n.paused_ = n.stopping_ = n.worker_scheduled_ = n.keys_scheduled_ = n.ready_ = n.transitional_ = false;
     take_file(n);
+    n.token_ = n.token_on_disk_;
     n.node_ = make_node(n);
     observer_.node_reset(n.id_);
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
-    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, plan_, promises_, arbiter_, mutator_);
+    n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, n.token_, plan_, promises_, arbiter_, mutator_);
     n.quorum_at_ = kNever;
     n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_, Keys::Around{addresses_, network_, n.edit_, n.readable_edit_});
     attach(n);
@@ -367,6 +376,7 @@ void World::stop(SimNode& n) {
 void World::resume(SimNode& n) {
     if (!n.alive() || !n.paused_) return;
     trace("node %u runs on with %zu frames waiting", n.id_, n.inbox_.size());
+    if (n.hangs_ && n.quorum_) n.quorum_->tell_state(*n.node_, queue_.now());    // each round of the process begins with that
     n.paused_ = n.hangs_ = false;
     // Whether the timers or the sockets are looked at first after a pause is anybody's guess.
     const bool timers_first = chance_.percent(50);
@@ -455,7 +465,7 @@ void World::take_step(const Step& step) {
     case Act::start: start(at(step.node)); break;
     case Act::crash:
         stop(at(step.node));
-        at(step.node).grants_lost_ = plan_.seed / 4 % 2 == 0;   // the machine boots, or else just the processes were killed
+        at(step.node).grants_lost_ = plan_.boots != 0 || plan_.seed / 4 % 2 == 0;   // the machine boots, or else just the processes were killed
         break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
@@ -504,6 +514,8 @@ void World::take_step(const Step& step) {
     case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::witness_loss: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: witness_.take_step(step); break;
+    case Act::device_loss: arbiter_.lose(step.node); break;
+    case Act::token: change_token(at(step.node), milliseconds(static_cast<std::int64_t>(step.a)), static_cast<TokenChange>(step.b)); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;
     case Act::replace_membership: replace_membership(at(step.node), microseconds(static_cast<std::int64_t>(step.a))); break;

@@ -287,6 +287,30 @@ struct ShorterLeases : Mutator {
     explicit ShorterLeases(std::uint64_t) {}
     void heartbeat(wire::Heartbeat& beat) override { beat.lease_ms /= 3; }
 };
+struct ForgetLength : Mutator {
+    explicit ForgetLength(std::uint64_t) {}
+    bool forgets_length() override { return true; }
+};
+struct AnswerEveryPoll : Mutator {
+    explicit AnswerEveryPoll(std::uint64_t) {}
+    bool answers_every_poll() override { return true; }
+};
+struct HastyDevice : Mutator {
+    explicit HastyDevice(std::uint64_t) {}
+    void leases(wire::LeaseTable& table) override {
+        if (table.device == wire::LeaseTable::Device::not_yet) table.device = wire::LeaseTable::Device::counts;
+    }
+};
+// Heartbeats without one of the things that end a wait.
+template <void (*strip)(wire::Heartbeat&)>
+struct Without : Mutator {
+    explicit Without(std::uint64_t) {}
+    void heartbeat(wire::Heartbeat& beat) override { strip(beat); }
+};
+void length(wire::Heartbeat& beat) { beat.lease_ms = beat.answer ? beat.lease_ms : 0; }
+void release(wire::Heartbeat& beat) { beat.released = beat.ended = false; }
+void farewells(wire::Heartbeat& beat) { beat.ended_sessions.clear(); }
+void vouching(wire::Heartbeat& beat) { beat.may_be_quorate.clear(); }
 // Every node says that its links are good.
 struct HideBadLinks : Mutator {
     explicit HideBadLinks(std::uint64_t) {}
@@ -352,6 +376,13 @@ int main(int argc, char** argv) {
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
         mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kRare),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
+        mutant<ForgetLength>("a node that boots has forgotten its longer token", {"Order"}, kRare),
+        mutant<HastyDevice>("a node that boots takes its device's vote at once", {"Order"}, kRare),
+        mutant<AnswerEveryPoll>("the device of a sick node goes on polling", {"Cost"}, kRare),
+        mutant<Without<length>>("a probe does not name the length of a lease", {"Cost"}, kRare),
+        mutant<Without<release>>("no lease is given back", {"Cost"}, kRare),
+        mutant<Without<farewells>>("a farewell is not passed on", {"Cost"}, kRare),
+        mutant<Without<vouching>>("nobody tells a node that boots who cannot be quorate", {"Cost"}, kRare),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
         mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),

@@ -9,6 +9,7 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <functional>
 
 namespace motet {
@@ -22,6 +23,7 @@ struct TemporaryDirectory {
     }
     ~TemporaryDirectory() {
         unlink((path + "/ringid_7").c_str());
+        unlink((path + "/lease_7").c_str());
         rmdir(path.c_str());
     }
 };
@@ -29,6 +31,27 @@ struct TemporaryDirectory {
 bool soon(const std::function<bool()>& condition) {
     for (int i = 0; i < 30000 && !condition(); ++i) usleep(1000);
     return condition();
+}
+
+TEST(RingFile, KeepsTheLongestLeaseUntilItIsToldAShorterOne) {
+    TemporaryDirectory dir;
+    const auto at_start = [&](Duration own) {
+        auto file = RingFile::open(dir.path, 7);
+        file->open_lease(dir.path, 7, own);
+        return file;
+    };
+    EXPECT_EQ(at_start(seconds(33))->stored_lease(), seconds(33));
+    auto file = at_start(seconds(6));
+    EXPECT_EQ(file->stored_lease(), seconds(33));
+    file->store_lease(seconds(6));
+    EXPECT_EQ(file->stored_lease(), seconds(6)) << "the write may be under way";
+    file->store_lease(seconds(20));
+    EXPECT_EQ(file->stored_lease(), seconds(6)) << "not written yet";
+    file->start_writer();
+    EXPECT_TRUE(soon([&] { return file->stored_lease() == seconds(20); }));
+    EXPECT_EQ(at_start(seconds(6))->stored_lease(), seconds(20));
+    std::ofstream(dir.path + "/lease_7") << "not a length";
+    EXPECT_EQ(at_start(seconds(6))->stored_lease(), seconds(6));
 }
 
 TEST(RingFile, StartsAtZeroAndKeepsWhatWasStored) {

@@ -68,7 +68,7 @@ void take_view(Json& event, std::string_view text) {
 }  // namespace
 
 void add_fields(Json& event) {
-    for (const char* field : {"ring", "left", "stepped_aside", "quorate", "node", "exit_code"})
+    for (const char* field : {"ring", "left", "stepped_aside", "waits_for", "quorate", "node", "exit_code"})
         if (event.contains(field)) return;
     const std::string kind = text_of(event, "kind"), text = text_of(event, "text");
     if (kind == "view") take_view(event, text);

@@ -144,6 +144,9 @@ std::string explain_ring(const std::vector<History>& all, const Names& names) {
     for (const std::int64_t node : change->joined)
         if (node != all.front().node && change->left.empty() && history_of(all, node) != nullptr)
             out += "  " + capital(called(node, names)) + ":\n" + about_node(all, node, change->time_ms);
+    for (const Json& event : all.front().events)
+        if (event.contains("waits_for") && number_of(event, "time_ms") >= change->time_ms)
+            out += "  At " + when(number_of(event, "time_ms")) + ": " + text_of(event, "text") + ".\n";
     if (const std::string here = causes(all.front(), change->time_ms, kOwnBeforeMs); !here.empty())
         out += "  This node recorded around that time:\n" + here;
     return out;

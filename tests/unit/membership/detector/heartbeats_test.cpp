@@ -7,19 +7,21 @@
 #include <optional>
 #include <utility>
 
+#include "tests/unit/membership/detector/parts.h"
+
 namespace motet::detector {
 namespace {
 
 constexpr Duration kTimeout = seconds(8);
 constexpr NodeId kBoth[] = {1, 2};
 
-struct End final : Output {
+struct End final : Outputs, Parts {
     End(NodeId id, std::uint64_t session, Duration timeout = kTimeout)
-        : self(id),
-          beats({id, {{1, 1}, {2, 1}}, true, 1, timeout, milliseconds(50), milliseconds(200), {}}, session, 1, *this) {}
+        : Parts({id, {{1, 1}, {2, 1}}, true, 1, timeout, milliseconds(50), milliseconds(200)}, session, *this, {}),
+          self(id) {}
     void unicast(NodeId, ByteView frame) override { sent.push_back(*wire::decode_heartbeat(frame)); }
     void lease_table(const wire::LeaseTable& told) override { table = told; }
-    void confirm() { beats.on_quorum_state({.epoch = table.epoch}); }
+    void confirm() { on_quorum_state({.epoch = table.epoch}); }
     Instant counts_peer_until() const {
         for (const wire::LeaseTable::Entry& entry : table.entries)
             if (entry.node != self) return entry.until;
@@ -29,7 +31,6 @@ struct End final : Output {
     NodeId self;
     std::vector<wire::Heartbeat> sent;
     wire::LeaseTable table;
-    Heartbeats beats;
 };
 
 class Pair : public testing::Test {
@@ -37,18 +38,17 @@ protected:
     void SetUp() override { form(); }
     void form() {
         for (End* end : {&*a_, &*b_}) {
-            end->beats.set_members(kBoth, now_);
-            end->beats.set_considered(kBoth, now_);
+            end->set_members(kBoth, now_);
         }
         pass(milliseconds(100));
-        for (End* end : {&*a_, &*b_}) end->beats.ring_begins(now_);
+        for (End* end : {&*a_, &*b_}) end->leases.ring_begins(1, now_);
         pass(seconds(2));
     }
     void pass(Duration time, bool connected = true) {
         for (const Instant end = now_ + time; now_ < end;) {
             now_ = now_ + milliseconds(1);
-            a_->beats.on_time(now_);
-            b_->beats.on_time(now_);
+            a_->on_time(now_);
+            b_->on_time(now_);
             if (connected) exchange();
         }
     }
@@ -58,7 +58,7 @@ protected:
             for (const wire::Heartbeat& beat : std::exchange(b_->sent, {})) a_->beats.on_heartbeat(beat, now_);
         }
     }
-    void go_alone(End& end) { end.beats.set_members({&end.self, 1}, now_); }
+    void go_alone(End& end) { end.set_members({&end.self, 1}, now_); }
 
     Instant now_{seconds(1000).ns};
     std::optional<End> a_{std::in_place, 1, 11}, b_{std::in_place, 2, 21};
@@ -67,7 +67,7 @@ protected:
 TEST_F(Pair, ALeaseEndsAtItsHolderBeforeItEndsAtThePeer) {
     go_alone(*a_);
     EXPECT_GT(b_->counts_peer_until(), now_ + kTimeout * 7 / 8);
-    EXPECT_GE(a_->beats.granted_to_others_until(), b_->counts_peer_until() + milliseconds(250));
+    EXPECT_GE(a_->leases.wait(false).until, b_->counts_peer_until() + milliseconds(250));
     const Instant until = b_->counts_peer_until();
     pass(seconds(2));
     EXPECT_EQ(b_->counts_peer_until(), until) << "a non-member gets no more";
@@ -77,10 +77,10 @@ TEST_F(Pair, ItIsGivenBackOnlyWhenTheWorkerHasConfirmed) {
     go_alone(*a_);
     go_alone(*b_);
     pass(seconds(2));
-    EXPECT_GT(a_->beats.granted_to_others_until(), now_);
+    EXPECT_GT(a_->leases.wait(false).until, now_);
     b_->confirm();
     pass(milliseconds(5));
-    EXPECT_EQ(a_->beats.granted_to_others_until(), Instant{});
+    EXPECT_EQ(a_->leases.wait(false).until, Instant{});
 }
 
 TEST_F(Pair, AnOldReleaseDoesNotEndALaterLease) {
@@ -92,11 +92,11 @@ TEST_F(Pair, AnOldReleaseDoesNotEndALaterLease) {
     form();
     go_alone(*a_);
     for (const wire::Heartbeat& beat : old) a_->beats.on_heartbeat(beat, now_);
-    EXPECT_GT(a_->beats.granted_to_others_until(), now_);
+    EXPECT_GT(a_->leases.wait(false).until, now_);
 }
 
 TEST_F(Pair, NorDoesTheReleaseOfAnEarlierProcess) {
-    b_->beats.withdraw(now_);
+    b_->set_members({}, now_);
     b_->confirm();
     b_->beats.farewell(now_);
     const std::vector<wire::Heartbeat> old = b_->sent;
@@ -104,29 +104,29 @@ TEST_F(Pair, NorDoesTheReleaseOfAnEarlierProcess) {
     form();
     go_alone(*a_);
     for (const wire::Heartbeat& beat : old) a_->beats.on_heartbeat(beat, now_);
-    EXPECT_GT(a_->beats.granted_to_others_until(), now_);
+    EXPECT_GT(a_->leases.wait(false).until, now_);
 }
 
 TEST_F(Pair, ASuccessorGivesBackWhatItsPredecessorHeld) {
     go_alone(*a_);
     b_.emplace(2, 22);
-    b_->beats.withdraw(now_);
+    b_->set_members({}, now_);
     b_->confirm();
     pass(milliseconds(10));
-    EXPECT_EQ(a_->beats.granted_to_others_until(), Instant{});
+    EXPECT_EQ(a_->leases.wait(false).until, Instant{});
 }
 
 TEST_F(Pair, WhatASuccessorGrantsCountsFromTheNextRingOn) {
     const Instant until = a_->counts_peer_until();
     b_.emplace(2, 22);
-    b_->beats.set_members(kBoth, now_);
+    b_->set_members(kBoth, now_);
     a_->confirm();
     pass(seconds(2));
     EXPECT_EQ(a_->counts_peer_until(), until);
-    EXPECT_TRUE(a_->beats.needs_new_ring(now_));
-    a_->beats.ring_begins(now_);
+    EXPECT_TRUE(a_->leases.needs_new_ring(now_));
+    a_->leases.ring_begins(1, now_);
     EXPECT_GT(a_->counts_peer_until(), until);
-    EXPECT_FALSE(a_->beats.needs_new_ring(now_));
+    EXPECT_FALSE(a_->leases.needs_new_ring(now_));
 }
 
 TEST_F(Pair, ALateAnswerCountsFromWhenItsProbeLeft) {
@@ -136,7 +136,7 @@ TEST_F(Pair, ALateAnswerCountsFromWhenItsProbeLeft) {
     b_->sent.clear();
     a_->sent = {first};
     exchange();
-    a_->beats.publish(now_, false);
+    a_->leases.publish(now_, false);
     EXPECT_LE(a_->counts_peer_until(), began + kTimeout / 16 + kTimeout);
 }
 
@@ -144,7 +144,7 @@ TEST_F(Pair, ShorterLeasesOfAPeerAreRenewedInTime) {
     b_.emplace(2, 22, kTimeout / 20);
     form();
     pass(kTimeout);
-    a_->beats.ring_begins(now_);
+    a_->leases.ring_begins(1, now_);
     pass(kTimeout);
     EXPECT_GT(a_->counts_peer_until(), now_);
     EXPECT_LE(a_->counts_peer_until(), now_ + kTimeout / 20);
@@ -160,7 +160,7 @@ TEST_F(Pair, AnAnswerFromTheFutureGrantsNothing) {
     answer.probe.sent = kNever;
     const Instant until = a_->counts_peer_until();
     a_->beats.on_heartbeat(answer, now_);
-    a_->beats.publish(now_, false);
+    a_->leases.publish(now_, false);
     EXPECT_EQ(a_->counts_peer_until(), until);
 }
 

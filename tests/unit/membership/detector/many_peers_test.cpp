@@ -5,7 +5,7 @@
 #include <memory>
 #include <numeric>
 
-#include "membership/detector/heartbeats.h"
+#include "tests/unit/membership/detector/parts.h"
 
 namespace motet::detector {
 namespace {
@@ -14,7 +14,7 @@ constexpr Duration kTimeout = seconds(8), kRound = kTimeout / 16;
 constexpr NodeId kCount = 32;
 
 // Node 1 is watched.
-class ManyPeers : public testing::Test, public Output {
+class ManyPeers : public testing::Test, public Outputs {
 public:
     void unicast(NodeId, ByteView frame) override {
         const wire::Heartbeat beat = *wire::decode_heartbeat(frame);
@@ -28,12 +28,11 @@ public:
     void form(std::uint64_t needed) {
         std::vector<NodeId> all(kCount);
         std::iota(all.begin(), all.end(), 1);
-        Config config{0, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), {}, needed};
+        Config config{0, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), needed};
         for (const NodeId id : all) config.nodes[id] = 1;
         for (const NodeId id : all) {
             config.self = id;
-            nodes.emplace_back(config, id, 1, *this).set_members(all, now);
-            nodes.back().set_considered(all, now);
+            nodes.emplace_back(config, id, *this, wire::FileRule{}).set_members(all, now);
         }
         pass(kTimeout / 2);
         probes.clear();
@@ -43,23 +42,24 @@ public:
     void pass(Duration time) {
         for (const Instant end = now + time; now < end;) {
             now = now + milliseconds(1);
-            for (Heartbeats& node : nodes) node.on_time(now);
+            for (Parts& node : nodes) node.on_time(now);
             for (; !under_way.empty() && under_way.front().first <= now; under_way.pop_front())
                 if (const wire::Heartbeat& beat = under_way.front().second; beat.header.nodeid != silent)
-                    nodes[beat.header.target - 1].on_heartbeat(beat, now);
+                    nodes[beat.header.target - 1].beats.on_heartbeat(beat, now);
         }
     }
 
     // With its own.
     std::ptrdiff_t votes_for_longer_than(Duration time) const {
-        return 1 + std::ranges::count_if(nodes[0].peers(),
-                                         [&](const auto& each) { return each.second.held.until() > now + time; });
+        return 1 + std::ranges::count_if(nodes[0].beats.peers(), [&](const auto& each) {
+                   return nodes[0].leases.held(each.first).until() > now + time;
+               });
     }
 
     Instant now{seconds(1000).ns};
     Duration delay;
     NodeId silent = 0;
-    std::deque<Heartbeats> nodes;
+    std::deque<Parts> nodes;
     std::deque<std::pair<Instant, wire::Heartbeat>> under_way;
     std::map<NodeId, int> probes;
     std::size_t longest = 0;
@@ -71,7 +71,7 @@ TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
     ASSERT_EQ(probes.size(), kCount - 1);
     for (const auto& [node, count] : probes) EXPECT_TRUE(count == 8 || count == 9) << node << ": " << count;
     EXPECT_LT(longest, 80U);
-    EXPECT_EQ(nodes[1].peers().at(1).report.reachable.size(), kCount - 1);
+    EXPECT_EQ(nodes[1].beats.peers().at(1).report.reachable.size(), kCount - 1);
 }
 
 TEST_F(ManyPeers, TheLeasesOfAQuorumAreNeverOlderThanOneRound) {
@@ -87,7 +87,7 @@ TEST_F(ManyPeers, AChangedListReachesAllWithinAQuarterOfTheTimeout) {
     form(kCount / 2 + 1);
     silent = 7;
     pass(kTimeout / 4);
-    for (NodeId id = 2; id <= kCount; ++id) EXPECT_EQ(nodes[id - 1].peers().at(1).report.reaches(7), false) << id;
+    for (NodeId id = 2; id <= kCount; ++id) EXPECT_EQ(nodes[id - 1].beats.peers().at(1).report.reaches(7), false) << id;
 }
 
 TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
@@ -133,7 +133,7 @@ TEST_F(ManyPeers, WhatAPeerHasLostWhileItWasCutOffRaisesNoSuspicion) {
     form(kCount / 2 + 1);
     silent = 7;
     pass(kTimeout / 2);
-    ASSERT_FALSE(nodes[6].peers().at(8).link.good());
+    ASSERT_FALSE(nodes[6].beats.peers().at(8).link.good());
     silent = 0;
     probes.clear();
     pass(kRound * 4);
@@ -142,10 +142,10 @@ TEST_F(ManyPeers, WhatAPeerHasLostWhileItWasCutOffRaisesNoSuspicion) {
 
 TEST_F(ManyPeers, NorDoesTheEmptyListOfANewProcess) {
     form(kCount / 2 + 1);
-    Config config{7, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), {}, kCount / 2 + 1};
+    Config config{7, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), kCount / 2 + 1};
     for (NodeId id = 1; id <= kCount; ++id) config.nodes[id] = 1;
     std::destroy_at(&nodes[6]);
-    std::construct_at(&nodes[6], config, 107, 1, *this);
+    std::construct_at(&nodes[6], config, 107, *this, wire::FileRule{});
     pass(kRound * 4);
     EXPECT_LE(probes[8], 3);
 }
@@ -172,7 +172,7 @@ public:
         pass(kTimeout / 2);
         silent = 0;
         const Instant began = now;
-        while (!nodes[0].peers().at(7).link.good() && now < began + kTimeout) pass(milliseconds(1));
+        while (!nodes[0].beats.peers().at(7).link.good() && now < began + kTimeout) pass(milliseconds(1));
         return now - began;
     }
 };

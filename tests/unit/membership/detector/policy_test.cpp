@@ -25,7 +25,7 @@ struct Ring {
         Peers peers;
         for (NodeId id = 1; id <= nodes; ++id) {
             if (id == self) continue;
-            Peer& peer = peers.emplace(id, Peer(1)).first->second;
+            Peer& peer = peers.emplace(id, Peer()).first->second;
             peer.member = true;
             peer.considered_since = {};
             peer.heartbeats = true;

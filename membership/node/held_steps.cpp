@@ -17,43 +17,61 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     held_ = {service, round};
     held_since_ = now_;
     if (service == sync::kQuorum) return;
-    if (service == sync::kMotet) return heartbeats_.publish(now_, true);
+    if (service == sync::kMotet) return leases_.publish(now_, true);
     for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
-    ask_witness_soon();
+    witness_.ask_soon(now_);
 }
 
-// A new process gives quorum only to a majority. Its first ring, of itself alone, must not wait: its start would.
-Instant Node::granted_until() const {
-    return heartbeats_.granted_to_others_until(sync_.all_have(sync::kInheritedLeases) && heartbeats_.is_majority());
+leases::Wait Node::granted() const {
+    return leases_.wait(sync_.all_have(sync::kInheritedLeases) && leases_.minds_inherited());
 }
 
 // A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
 bool Node::waits_for_non_members() {
     if (held_.service != sync::kCmap) return false;
     if (heartbeats_.needs_outsiders(now_)) return true;
-    if (heartbeats_.is_majority()) return false;
-    return std::max(granted_until(), awaits_witness_until()) > now_;
+    if (leases_.is_majority()) return false;
+    return std::max(granted().until, witness_.awaited_until(ring_for_witness())) > now_;
 }
 
 // The count would find no quorum without the leases of new members. One that grants none has a bad link, and will go.
 // A count without the nodes that are about to be taken back would start wait_for_all again.
-Instant Node::held_until() const {
-    if (held_.service != sync::kCmap) return {};
-    const bool complete = heartbeats_.holds_all_leases(now_) && !heartbeats_.needs_outsiders(now_);
-    const Instant leases = complete ? Instant{} : held_since_ + config_.totem.token;
-    return std::max({leases, granted_until(), awaits_witness_until()});
+Node::Wait Node::held_for() const {
+    Wait last;
+    if (held_.service != sync::kCmap) return last;
+    const auto consider = [&](Wait::For reason, NodeId node, Instant until) {
+        if (until > last.until) last = {reason, config_.totem.self, node, until};
+    };
+    if (const NodeId node = leases_.lacks_lease_of(now_); node != 0)
+        consider(Wait::For::member, node, held_since_ + config_.totem.token);
+    else if (heartbeats_.needs_outsiders(now_))
+        consider(Wait::For::outsiders, 0, held_since_ + config_.totem.token);
+    const leases::Wait lease = granted();
+    consider(lease.inherited ? Wait::For::inherited_lease : Wait::For::lease, lease.node, lease.until);
+    consider(Wait::For::witness, 0, witness_.awaited_until(ring_for_witness()));
+    return last;
+}
+
+Node::Wait Node::wait(Instant now) const {
+    if (totem_.state() != totem::State::operational) return {};
+    Wait last = held_for();
+    for (const auto& [id, peer] : heartbeats_.peers())
+        if (!sync_.complete() && peer.member && peer.report.waits_until > last.until)
+            last = {Wait::For::lease, id, peer.report.waits_for, peer.report.waits_until};
+    if (const leases::Wait lease = leases_.device_wait(); last.until <= now)
+        last = {Wait::For::device, config_.totem.self, lease.node, lease.until};
+    return last.until > now ? last : Wait{};
 }
 
 // The service whose worker the held step waits for.
 std::uint32_t Node::held_by() const {
-    if (held_.service != sync::kQuorum)
-        return held_.service == kNobody || heartbeats_.confirmed() ? kNobody : sync::kQuorum;
+    if (held_.service != sync::kQuorum) return held_.service == kNobody || leases_.confirmed() ? kNobody : sync::kQuorum;
     return attached(sync::kCpg, held_.round) && !services_[sync::kCpg]->activated() ? sync::kCpg : kNobody;
 }
 
 void Node::release_step() {
     if (held_.service == kNobody || totem_.state() != totem::State::operational) return;
-    if (held_by() != kNobody || held_until() > now_) return;
+    if (held_by() != kNobody || held_for().until > now_) return;
     const Awaited step = std::exchange(held_, {});
     begin_step(step.service, step.round);
 }

@@ -1,4 +1,4 @@
-#include "membership/leases/lifecycle.h"
+#include "membership/node/lifecycle.h"
 
 #include "libs/base/assert.h"
 

@@ -1,0 +1,72 @@
+#include "membership/leases/witness_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libs/quorum/decide.h"
+
+namespace motet::leases {
+namespace {
+
+using witness::kRequestsPerLease;
+
+// For the quorum worker to tell its clients that the lease has ended.
+constexpr Duration kTelling = milliseconds(250);
+// A witness must not be able to use up the ring sequences.
+constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 40;
+
+bool is_quorum(const VotingRule& rule, std::span<const NodeId> nodes, bool with_witness) {
+    return quorum::decide({.needed = rule.needed}, {}, quorum::votes_under(rule, nodes, with_witness)).quorate();
+}
+
+bool is_half(const VotingRule& rule, std::span<const NodeId> nodes) {
+    return !is_quorum(rule, nodes, false) && is_quorum(rule, nodes, true);
+}
+
+}  // namespace
+
+// A node without a lease has no quorum to keep, and does not wait.
+Instant WitnessClient::awaited_until(const Ring& ring) const {
+    const WitnessLease& lease = leases_.witness();
+    if (ring.held_since == kNever || lease.until() == Instant{} || lease.confirms(ring.seq)) return {};
+    return is_half(config_.rule, ring.members) ? lease.until() + kTelling : Instant{};
+}
+
+witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reached, Instant now) {
+    const bool ringless = leases_.ringless(), stands = !ringless && ring.operational, awaited = awaited_until(ring) > now;
+    const Duration usual = config_.timeout / kRequestsPerLease;
+    due_ = now + (awaited ? std::min(config_.join, usual) : usual);
+
+    witness::Request request;
+    request.node = config_.self;
+    request.lease = config_.timeout;
+    request.ring_seq = ring.seq;
+    request.ring = leases_.members();
+    request.reached = std::move(reached);
+    request.released = ringless && leases_.confirmed();
+    request.quorate = !ringless && leases_.quorate();
+    // A ring that is never confirmed, as when a member does not reach the witness, has to give its quorum up.
+    const bool in_vain = awaited && now - ring.held_since > config_.timeout * 2;
+    request.renews = request.quorate && (leases_.witness().counts(now) || leases_.holds_majority(now)) && !in_vain;
+    request.majority = is_quorum(config_.rule, request.reached, false);
+    request.half = !ringless && is_half(config_.rule, request.reached);
+    request.preferred = std::ranges::binary_search(request.reached, config_.preferred);
+    request.asks = stands && is_half(config_.rule, request.ring) && leases_.confirmed() && leases_.wait(true).until <= now;
+    request.counted = stands && ring.synchronised;
+    request.whole = request.ring.size() == config_.rule.nodes.size();
+    leases_.stamp(request, now);
+    return request;
+}
+
+bool WitnessClient::on_answer(const witness::Answer& answer, const Ring& ring, Instant now) {
+    if (!leases_.on_witness(answer, now)) return false;
+    if (answer.verdict == witness::Verdict::stale) due_ = std::min(due_, now + config_.join);
+    const bool behind =
+        answer.verdict == witness::Verdict::behind && answer.ring_seq < kSequenceMax && answer.ring_seq >= least_ring_seq_;
+    if (behind) least_ring_seq_ = answer.ring_seq + 1;
+    const WitnessLease& lease = leases_.witness();
+    const bool uncounted = ring.synchronised && lease.confirms(ring.seq) && lease.until() > now && !lease.counts(now);
+    return (behind || uncounted) && !leases_.ringless() && ring.operational;
+}
+
+}  // namespace motet::leases

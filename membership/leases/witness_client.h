@@ -1,0 +1,49 @@
+// What a node tells its witness, when it does so, and what follows from the answers. Pure.
+#pragma once
+#include <span>
+#include <vector>
+
+#include "membership/leases/leases.h"
+
+namespace motet::leases {
+
+class WitnessClient {
+public:
+    struct Config {
+        NodeId self = 0;
+        VotingRule rule;
+        NodeId preferred = 0;
+        Duration timeout, join;
+    };
+    // Totem's, as far as the witness hears of it.
+    struct Ring {
+        std::uint64_t seq = 0;
+        std::span<const NodeId> members;
+        bool operational = false, synchronised = false;
+        Instant held_since = kNever;  // the first step of its synchronisation is held
+    };
+
+    explicit WitnessClient(Leases& leases) : leases_(leases) {}
+    void reconfigure(Config config, bool asks) { config_ = std::move(config), asks_ = asks; }
+
+    void ask_soon(Instant now) { due_ = asks_ ? now : kNever; }
+    Instant deadline() const { return due_; }
+    // `reached`: the members with a usable link, ascending and with this node.
+    witness::Request ask(const Ring& ring, std::vector<NodeId> reached, Instant now);
+    // Returns whether a new ring has to be formed.
+    bool on_answer(const witness::Answer& answer, const Ring& ring, Instant now);
+
+    // So long the held step waits for the witness.
+    Instant awaited_until(const Ring& ring) const;
+    // The tokens of locks follow the sequence, and must be above those of the last quorate ring.
+    std::uint64_t least_ring_seq() const { return least_ring_seq_; }
+
+private:
+    Leases& leases_;
+    Config config_;
+    bool asks_ = false;
+    Instant due_ = kNever;
+    std::uint64_t least_ring_seq_ = 0;
+};
+
+}  // namespace motet::leases
