@@ -162,6 +162,7 @@ void Leases::set_members(std::span<const NodeId> members, Instant now) {
 void Leases::ring_formed(std::span<const NodeId> joined) {
     renewed_until_ = {};
     token_seen_ = kNever;
+    passed_on_ms_ = 0;
     for (const NodeId node : joined)
         if (const auto found = peers_.find(node); found != peers_.end())
             found->second.held.peer_joined(found->second.probes_sent + 1);
@@ -174,7 +175,8 @@ void Leases::token_visits(std::span<const NodeId> ring, bool counts, wire::Short
     // of what this node has passed on and gets back.
     const std::uint32_t own_ms = in_ms(length());
     const std::uint32_t held_ms = std::min({passed_on_ms_, shortest.ms, own_ms});
-    const std::uint32_t granted_ms = shortest.ms == 0 ? own_ms : std::min(shortest.ms, own_ms);
+    // At the first visit the token has not seen all members, and none of them counts on it yet.
+    const std::uint32_t granted_ms = passed_on_ms_ == 0 ? 0 : std::min(shortest.ms, own_ms);
     if (shortest.ms == 0 || own_ms < shortest.ms || shortest.of == config_.self) shortest = {own_ms, config_.self};
     passed_on_ms_ = shortest.ms;
     const bool grants_other = std::exchange(granted_ms_, granted_ms) != granted_ms;

@@ -1,5 +1,7 @@
 // Timers that differ or change, quick boots beside nodes that are off, and a quorum device beside a sick node. Each story
 // of one failure names what it may cost the others; docs/guide/fencing.md has the same table.
+#include <utility>
+
 #include "tests/sim/arbiter.h"
 #include "tests/sim/story.h"
 
@@ -53,10 +55,12 @@ private:
 
     // Any node may have a longer token than the others, be it the one that fails.
     void one_failure() {
-        if (chance_.percent(60)) {
-            set_token(number(1, plan_.nodes), long_token(), chance_.percent(50) ? TokenChange::cmap : TokenChange::reload);
-            pass(number(0, 2'000'000));
-        }
+        std::vector<std::uint32_t> tokens(plan_.nodes + 1, plan_.token_ms);
+        // One with the short token is left, to notice the failure.
+        for (const NodeId node : some(plan_.nodes, number(0, plan_.nodes - 2)))
+            set_token(node, tokens[node] = long_token(), chance_.percent(50) ? TokenChange::cmap : TokenChange::reload);
+        if (chance_.percent(50)) add(Act::replace_worker, number(1, plan_.nodes));  // a new ring
+        pass(number(500'000, 2'000'000));
         const NodeId node = number(1, plan_.nodes);
         const Ids others = without(up_to(plan_.nodes), {node});
         switch (chance_.below(5)) {
@@ -71,7 +75,10 @@ private:
             case 3: cut_off(node); break;
             default: add(Act::hang, node).a = static_cast<std::uint64_t>(2 * timeout_us_);
         }
-        costs(others, lease_us());
+        const std::uint32_t own = std::exchange(tokens[node], 0), both = std::min(own, std::ranges::max(tokens));
+        const std::int64_t both_us = timeout_us_ * both / plan_.token_ms;
+        costs(others, both_us + kMarginUs + both_us / 500);
+        pass(both_us);
     }
 
     // The node is back before the others have given it up, and they are a quorum without it.
