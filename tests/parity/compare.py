@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from history import IDLE_T, Pause, names
+from history import IDLE_T, T, Crash, Cut, Kill, Pause, Stop, names
 
 # What a client can suffer. It is charged with only the first of these that applies.
 SERVICE = "is not served"
@@ -13,9 +13,12 @@ MEMBERS = "lacks members"
 MESSAGES = "gets no messages of members"
 LAPSE = "lost quorum in between"
 LEFT = "lost members in between"
+STILL = "stood still for longer"
 
 # With the algorithm lms, corosync-qnetd may withhold its vote until all members have reported a new ring, whichever engine formed it.
 DEVICE_BLINK_SECONDS = 0.1
+# The margin of a lease, where the token was when the fault came, and a moment for the test's machine.
+STILL_SECONDS = 0.25 + (T - IDLE_T) + 0.3
 
 
 @dataclass(frozen=True)
@@ -60,4 +63,17 @@ def _in_between(step, worlds, node, ours, theirs):
     kept = (our_before.members & their_before.members & their.heard) - their.left - step.restarts()
     if isinstance(step, Pause) and step.seconds >= IDLE_T:  # whether it is given up first depends on where the token was
         kept = kept & step.nodes if node in step.nodes else kept - step.nodes
-    return [Difference(node, LEFT, lost)] if (lost := kept & our.left) else []
+    if lost := kept & our.left:
+        return [Difference(node, LEFT, lost)]
+    return [Difference(node, STILL)] if _is_timed(step, worlds, node) and _stood_longer(our, their) else []
+
+
+def _is_timed(step, worlds, node):
+    """One failure, after which neither lost packets nor a device or a window of last_man_standing decide the time."""
+    file = worlds[1].loaded[node]
+    foreseeable = worlds[0].is_plain() and worlds[1].is_plain()
+    return isinstance(step, (Stop, Kill, Crash, Cut)) and foreseeable and not file.device and "last_man_standing" not in file.options
+
+
+def _stood_longer(our, their):
+    return our.quorate and our.members == their.members and our.stood > their.stood + STILL_SECONDS

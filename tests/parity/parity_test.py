@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from draw import SETUPS, draw
 from harness import TOP, Checks
 from harness.witness import Word
-from history import Both, Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
+from history import T, Both, Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
 from listed import RULES
 from order import breaches
 from seen import Run, Scene, View, view
@@ -114,6 +114,9 @@ def comparing():
     for seconds, wanted in ((1.4, UNLISTED), (2.2, EQUAL)):
         story = history(file("123"), Pause(nodes("3"), seconds))
         expect(f"a member lost in its pause of {seconds} s", wanted, story, "123+", rings("123+", on="12", left=nodes("3")))
+    for seconds, wanted in ((T + 0.4, EQUAL), (1.5 * T, UNLISTED)):
+        story = history(file("123"), Kill(nodes("3")))
+        expect(f"a death that takes {seconds:.1f} s", wanted, story, rings("12+", stood=T), rings("12+", stood=seconds))
     against, stalled = Verdict(UNLISTED), Verdict(STALLED)
     words = [confirm(*plays).word for plays in ((against, against), (against, Verdict(EQUAL)), (against, stalled), (stalled, against))]
     checks.that("a difference counts only if it comes twice without a stall", words == [UNLISTED, ONCE, STALLED, STALLED], words)

@@ -235,7 +235,7 @@ class _Player:
         self.wait(2 * T, all_heard)
         serving, scene = self.words(), self.scene
         scene.end = time.monotonic()
-        scene.views = {number: view(self.witnesses[number].words, scene.begin, scene.end, heard(number)) for number in serving}
+        scene.views = {n: view(self.witnesses[n].words, scene.begin, scene.end, heard(n), scene.acted) for n in serving}
 
     def note_stalls(self, step):
         for node in self.cluster.nodes:

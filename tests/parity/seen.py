@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 
 from harness.witness import Word
@@ -17,10 +18,12 @@ class View:
     heard: frozenset[int]  # the nodes whose messages it got then
     lapse: float | None = None  # for how many seconds it read "not quorate", if it ever did
     left: frozenset[int] = frozenset()  # who was a member and then was none
+    stood: float = 0.0  # seconds from the step to its last notification: so long the ring carried no messages at most
 
     def __str__(self):
         notes = [f"no messages of {names(self.silent)}"] if self.silent else []
         notes += [f"after {self.lapse:.1f} s without quorum"] if self.quorate and self.lapse is not None else []
+        notes += [f"after {self.stood:.1f} s"] if self.stood else []
         notes += [f"{names(back)} left and came back"] if (back := self.left & self.members) else []
         return ", ".join([f"{'quorate' if self.quorate else 'not quorate'} {names(self.members)}", *notes])
 
@@ -33,13 +36,14 @@ class View:
         return self.quorate and not self.silent
 
 
-def view(words, since, until, heard):
+def view(words, since, until, heard, acted=math.inf):
     """Of a client that has read these notifications, at least one, by `until`."""
     words = [word for word in words if word.read < since][-1:] + [word for word in words if word.read >= since]
     ends = [word.read for word in words[1:]] + [until]
     dark = [end - max(word.read, since) for word, end in zip(words, ends) if not word.quorate]
     left = frozenset(node for old, new in zip(words, words[1:]) for node in old.members if node not in new.members)
-    return View(words[-1].quorate, frozenset(words[-1].members), frozenset(heard), sum(dark) if dark else None, left)
+    stood = max(0.0, words[-1].read - acted)
+    return View(words[-1].quorate, frozenset(words[-1].members), frozenset(heard), sum(dark) if dark else None, left, stood)
 
 
 @dataclass
