@@ -54,6 +54,7 @@ cluster_scripts = \
 	tests/integration/pacemaker/fencing.py \
 	tests/integration/pacemaker/pacemaker.py \
 	tests/integration/quorum/pair_with_witness.py \
+	tests/integration/quorum/lease_waits.py \
 	tests/integration/quorum/promises.py \
 	tests/integration/quorum/quorum_conformance.py \
 	tests/integration/quorum/quorum_device.py \

@@ -92,6 +92,18 @@ def last_of_a_pair(checks):
         checks.that("the last node of a pair keeps its quorum and its DLM", client.poll() is None)
 
 
+def beside_a_device(checks):
+    """With lms one node and the device are a quorum. The device need not run for that."""
+    quorum = "quorum: {provider: corosync_votequorum, device: {model: net, net: {host: 127.0.0.200, algorithm: lms}}}\n"
+    with Cluster(3, extra=quorum) as cluster:
+        cluster.record.crashes_expected = True
+        watch(cluster)
+        join(cluster, PACEMAKER)
+        node = cluster.node(3)
+        kill(node, None)
+        checks.that("a node that could act alone ends under Pacemaker", node.process.wait(timeout=30) == 4, node.log()[-800:])
+
+
 def groups_before_quorum(checks):
     """The lockspace's member never reads, so quorum comes when the wait for it has run out."""
     with cluster_of(3) as cluster:
@@ -152,6 +164,7 @@ def main():
     under(checks, DLM, 2, kill_with_cpg, True)
     under(checks, SBD, 3, hang, False)
     last_of_a_pair(checks)
+    beside_a_device(checks)
     groups_before_quorum(checks)
     if shutil.which("strace") and os.geteuid() == 0:
         slow_disks(checks)

@@ -160,7 +160,8 @@ struct Worker {
             if (!good) wrong += std::string(what) + "; ";
         };
         switch (type) {
-            case feed::Delivery::leases: break;
+            case feed::Delivery::leases:
+            case feed::Delivery::verdict: break;
             case feed::Delivery::message: {
                 const auto message = feed::decode_message(payload);
                 log.message(message->from, number_of(message->body));
