@@ -19,22 +19,28 @@ void set(int socket, int level, int option, int value) { (void)setsockopt(socket
 
 bool is_ipv6(const Address& address) { return address.family() == AF_INET6; }
 
+constexpr std::uint16_t kAnyPort = 0;  // NAT may change it
+
+Address at_port(Address address, std::uint16_t port) {
+    address.set_port(port);
+    return address;
+}
+
 UniqueFd udp_socket(const Address& own) {
     UniqueFd socket(::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     set(socket.get(), IPPROTO_IP, IP_FREEBIND, 1);  // a link may be added before its address is there
     return socket;
 }
 
-// Binds the socket to an address that others of this process have, and gives it what comes from one host. The kernel
+// Binds the socket to an address that others of this process have, and gives it what comes from one peer. The kernel
 // allows that only while all of them permit it, and then it allows any process: so they do for this moment only.
-bool bind_beside(int socket, const std::vector<int>& holders, const Address& own, Address peer) {
+bool bind_beside(int socket, const std::vector<int>& holders, const Address& own, const Address& peer) {
     std::vector<int> permitted{socket};
     for (const int holder : holders) {
         int permits = 0;
         socklen_t size = sizeof permits;
         if (getsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &permits, &size) == 0 && permits == 0) permitted.push_back(holder);
     }
-    peer.set_port(0);  // any: NAT may change it
     for (const int each : permitted) set(each, SOL_SOCKET, SO_REUSEADDR, 1);
     const bool done = ::bind(socket, own.get(), own.length) == 0 && ::connect(socket, peer.get(), peer.length) == 0;
     const int why = errno;
@@ -65,14 +71,18 @@ Status Sockets::open(const Plan& plan) {
         const Result<Address> address = transport::parse_address(route.address, route.port);
         if (!own || !address) return own ? address.error() : own.error();
         End end{route.peer, route.link, *own, *address};
+        if (route.stays) {
+            ends_.push_back(beside_own_link(end, route.port));
+            continue;
+        }
         const auto same = std::ranges::find(whole, route.link, &End::link);
         const std::vector<int> holders = same == whole.end() ? transport::sockets_at(*own) : std::vector<int>();
         if (same != whole.end()) {
-            end.socket = same->socket;
-        } else if (UniqueFd socket = udp_socket(*own); holders.empty()
-                                                           ? ::bind(socket.get(), own->get(), own->length) == 0
-                                                           : bind_beside(socket.get(), holders, *own, *address)) {
-            end.socket = keep(std::move(socket), *own);
+            end.socket = end.sender = same->socket;
+        } else if (UniqueFd socket = udp_socket(*own);
+                   holders.empty() ? ::bind(socket.get(), own->get(), own->length) == 0
+                                   : bind_beside(socket.get(), holders, *own, at_port(*address, kAnyPort))) {
+            end.socket = end.sender = keep(std::move(socket), *own);
             if (holders.empty()) whole.push_back(end);
         } else if (holders.empty()) {
             // The transport could not open it either, and would then keep all of its old links.
@@ -84,6 +94,25 @@ Status Sockets::open(const Plan& plan) {
         ends_.push_back(end);
     }
     return Done{};
+}
+
+// Both ends of the link are the transport's. So the probes leave from another port, by which the peer's kernel tells them
+// from frames; they still go to the link's port.
+Sockets::End Sockets::beside_own_link(End end, std::uint16_t port) {
+    const auto other = static_cast<std::uint16_t>(port ^ 0x4000U);
+    if (other == kAnyPort) return end;
+    const auto shares = [&](const End& each) {
+        return each.link == end.link && each.sender != each.socket && each.sender >= 0;
+    };
+    const Address from = at_port(end.own, other);
+    if (const auto found = std::ranges::find_if(ends_, shares); found != ends_.end())
+        end.sender = found->sender;
+    else if (UniqueFd sender = udp_socket(from); ::bind(sender.get(), from.get(), from.length) == 0)
+        end.sender = keep(std::move(sender), from);
+    if (UniqueFd socket = udp_socket(end.own);
+        bind_beside(socket.get(), transport::sockets_at(end.own), end.own, at_port(end.address, other)))
+        end.socket = keep(std::move(socket), end.own);
+    return end;
 }
 
 int Sockets::keep(UniqueFd socket, const Address& own) {
@@ -126,13 +155,13 @@ std::uint32_t Sockets::datagram_size(const Route& route) {
 
 std::string Sockets::send(const Route& route, const Probe& probe) {
     const End* const end = find(route.peer, route.link);
-    if (end == nullptr || end->socket < 0) return std::strerror(end == nullptr ? EBADF : end->failure);
+    if (end == nullptr || end->sender < 0) return std::strerror(end == nullptr ? EBADF : end->failure);
     const auto front = encode(probe);
     const std::optional<Tag> tag = tag_of(front);
     if (!tag) return "libcrypto offers no HMAC with SHA-256";
     Bytes datagram(std::max(probe.answer ? 0 : probe.size, kSmallest));
     std::ranges::copy(*tag, std::ranges::copy(front, datagram.begin()).out);
-    if (::sendto(end->socket, datagram.data(), datagram.size(), 0, end->address.get(), end->address.length) >= 0) return {};
+    if (::sendto(end->sender, datagram.data(), datagram.size(), 0, end->address.get(), end->address.length) >= 0) return {};
     return errno == EMSGSIZE ? std::to_string(datagram.size()) + " bytes are more than the path's MTU allows"
                              : std::strerror(errno);
 }

@@ -45,11 +45,12 @@ private:
         NodeId peer = 0;
         std::uint8_t link = 0;
         transport::Address own, address;
-        int socket = -1;
+        int socket = -1, sender = -1;
         int failure = 0;  // the errno of a socket that could not be had
     };
     using Tag = std::array<std::uint8_t, 32>;
 
+    End beside_own_link(End end, std::uint16_t port);
     int keep(UniqueFd socket, const transport::Address& own);
     const End* find(NodeId peer, std::uint8_t link) const;
     std::optional<Tag> tag_of(ByteView probe) const;

@@ -45,6 +45,7 @@ Plan plan_trial(NodeId self, const LinkTable& now, const LinkTable& next, std::s
             if (has_link(now, self, peer, link) && !route.stays && !unreached.contains(peer)) plan.to_show.insert(peer);
             if (!has_link(next, self, peer, link)) continue;
             if (!route.stays) route.obstacle = obstacle_of(route, now, self, members);
+            route.unmeasured = route.stays && next.fixed_packet != 0;
             plan.routes.push_back(std::move(route));
         }
     }
@@ -66,18 +67,20 @@ void Trial::on_time(Instant now, Network& network) {
     if (now < deadline()) return;
     due_ = now + kProbeEvery;
     for (std::size_t i = 0; i < progress_.size(); ++i)
-        if (open_.contains(plan_.routes[i].peer)) try_route(plan_.routes[i], progress_[i], network);
+        if (open_.contains(plan_.routes[i].peer)) try_route(plan_.routes[i], progress_[i], now >= end_, network);
     if (open_.empty())
         verdict_.emplace();
     else if (now >= end_)
         verdict_ = failure();
 }
 
-void Trial::try_route(const Route& route, Progress& progress, Network& network) {
+void Trial::try_route(const Route& route, Progress& progress, bool last, Network& network) {
     if (route.stays) {
         const std::uint64_t pongs = network.ping(route);
-        if (pongs > progress.pongs.value_or(pongs)) open_.erase(route.peer);
+        progress.pinged |= pongs > progress.pongs.value_or(pongs);
         progress.pongs = pongs;
+        // Its probes come from another port, which NAT or a firewall may not let through. That says nothing of their size.
+        if (progress.pinged && (!route.unmeasured || (last && !progress.passes_small()))) open_.erase(route.peer);
     }
     if (!route.is_probed()) return;
     const std::uint32_t size = progress.passes_small() ? network.datagram_size(route) : 0;
@@ -113,7 +116,7 @@ void Trial::on_probe(const Probe& probe, Network& network) {
 
 std::string Trial::cause(const Route& route, const Progress& progress) {
     if (!route.obstacle.empty()) return route.obstacle;
-    if (route.stays) return "that link is down";
+    if (route.stays && progress.large == 0) return "that link is down";
     if (!progress.send_error.empty()) return "sending fails: " + progress.send_error;
     if (progress.large != 0)
         return "small packets pass, and those of " + std::to_string(progress.large) + " bytes do not; check the MTU";

@@ -3,7 +3,8 @@
 //
 // A member is tried if a link to it changes or goes, and is shown by one link of the new table. A new link shows it by
 // answers to probes: more than half of the small ones, and then a large one. A link that stays is the transport's, and
-// shows it by an answer to the transport's own ping. The members try at the same time, and answer each other's probes.
+// shows it by an answer to the transport's own ping; if nothing measures its path, it is probed as well. The members try at
+// the same time, and answer each other's probes.
 #pragma once
 #include <optional>
 #include <set>
@@ -22,10 +23,11 @@ struct Route {
     std::uint8_t link = 0;
     std::string own, address;
     std::uint16_t port = 0;
-    bool stays = false;    // the transport has it already
-    std::string obstacle;  // why it cannot be tried
+    bool stays = false;       // the transport has it already
+    std::string obstacle;     // why it cannot be tried
+    bool unmeasured = false;  // it stays, and the transport sends packets of a fixed size
 
-    bool is_probed() const { return !stays && obstacle.empty(); }
+    bool is_probed() const { return (!stays || unmeasured) && obstacle.empty(); }
 };
 
 struct Plan {
@@ -72,12 +74,13 @@ private:
         std::uint32_t sent = 0, answers = 0, first_answered = 0, last_answered = 0;
         std::uint32_t large = 0;             // the size of the last large probe
         std::optional<std::uint64_t> pongs;  // of a link that stays, at the beginning
+        bool pinged = false;                 // and they have become more
         std::string send_error;
 
         bool passes_small() const { return answers >= kAnswersNeeded && 2 * answers > last_answered - first_answered + 1; }
     };
 
-    void try_route(const Route& route, Progress& progress, Network& network);
+    void try_route(const Route& route, Progress& progress, bool last, Network& network);
     std::string failure() const;
     static std::string cause(const Route& route, const Progress& progress);
 

@@ -86,6 +86,22 @@ def second_link(checks, cluster):
     done(checks, cluster, "the dead link gets another address, though it stays dead")
 
 
+def fixed_size():
+    """Nothing measures the link that stays."""
+    checks = Checks()
+    with Cluster(3, "knet", namespaces=True, links=2, start=False) as cluster:
+        edit(cluster, r"totem \{\n", "totem {\n  knet_mtu: 1400\n")
+        for node in cluster.nodes:
+            node.start()
+        cluster.wait_members(3)
+        firewall(cluster, 2, 'iifname "eth1" meta length > 1300 drop')
+        edit(cluster, LINK_0, "")
+        refused(checks, cluster, "with knet_mtu, leaving a link that drops large packets", r"on link 1 .*small packets pass")
+        firewall(cluster, 2, "accept")
+        done(checks, cluster, "and is done when they pass")
+    checks.end()
+
+
 def case(transport):
     checks = Checks()
     with Cluster(3, transport, namespaces=True, links=2, start=False) as cluster:
@@ -108,7 +124,9 @@ def case(transport):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1:
+    if sys.argv[1:] == ["knet_mtu"]:
+        fixed_size()
+    elif len(sys.argv) > 1:
         case(sys.argv[1])
     else:
-        sys.exit(side_by_side([["knet"], ["udps"], ["udpu"]], 3)[0])
+        sys.exit(side_by_side([["knet"], ["udps"], ["udpu"], ["knet_mtu"]], 4)[0])

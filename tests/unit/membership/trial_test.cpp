@@ -66,6 +66,20 @@ TEST_F(LinkTrial, ARefusalNamesNodesAddressAndPort) {
     EXPECT_EQ(verdict(table({"10.0.0."}), table({"10.0.1."}), {3}), "") << "it is not reached now either";
 }
 
+TEST_F(LinkTrial, ALinkThatStaysAndIsNotMeasuredHasToPassLargePackets) {
+    const LinkTable both = table({"10.0.0.", "10.0.1."});
+    LinkTable second = table({"", "10.0.1."});
+    second.fixed_packet = 1500;
+    EXPECT_EQ(verdict(both, second), "");
+    EXPECT_LT(took_, milliseconds(500));
+    answered_ = [](Probe& probe) { return probe.size == 0; };
+    EXPECT_NE(verdict(both, second).find("small packets pass"), std::string::npos);
+    answered_ = [](Probe&) { return false; };
+    EXPECT_EQ(verdict(both, second), "") << "only the port of the probes is closed";
+    pinged_ = false;
+    EXPECT_NE(verdict(both, second).find("that link is down"), std::string::npos);
+}
+
 TEST_F(LinkTrial, LargePacketsAndMostOfTheSmallOnesHaveToPass) {
     answered_ = [](Probe& probe) { return probe.size == 0; };
     EXPECT_NE(verdict(table({"10.0.0."}), table({"10.0.1."})).find("those of 1472 bytes do not"), std::string::npos);
