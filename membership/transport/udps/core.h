@@ -28,6 +28,7 @@ struct CoreConfig {
     struct Node {
         NodeId id = 0;
         unsigned links = 0;  // bit n: it has link n, and so have we
+        unsigned moved = 0;  // and an end of it has another address than before
         bool operator==(const Node&) const = default;
     };
     NodeId self = 0;

@@ -51,6 +51,7 @@ void Core::reconfigure(CoreConfig config, Instant now) {
                 link = std::make_unique<OneLink>(OneLink{Path(settings), {}});
                 if (peer.knows_us && peer.opener.session().incarnation != 0) link->path.begin(now_);
             }
+            if (link && (node.moved >> n & 1) != 0) link->path.measure_anew();
         }
     }
     peers_ = std::move(peers);

@@ -57,6 +57,8 @@ public:
     explicit Path(const Settings& settings, std::uint32_t pinged = 0)
         : settings_(settings), mtu_(settings.most), number_(pinged), answered_(pinged) {}
     void set(const Settings& settings);
+    // It leads elsewhere now.
+    void measure_anew() { mtu_ = PathMtu(settings_.most), probe_size_ = 0; }
 
     struct Due {
         std::uint32_t number = 0;

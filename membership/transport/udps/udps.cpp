@@ -28,6 +28,16 @@ const UdpsConfig::Node* own_node(const UdpsConfig& config) {
 }
 
 // Both lists of peers have the same order: by id.
+// The links on which a node has another address now, one bit for each.
+unsigned moved(const UdpsConfig& before, const UdpsConfig& after, NodeId id) {
+    const auto was = std::ranges::find(before.nodes, id, &UdpsConfig::Node::id);
+    const auto is = std::ranges::find(after.nodes, id, &UdpsConfig::Node::id);
+    unsigned links = 0;
+    for (std::size_t n = 0; n < udps::kLinksMax && was != before.nodes.end() && is != after.nodes.end(); ++n)
+        links |= static_cast<unsigned>(was->addresses.at(n) != is->addresses.at(n)) << n;
+    return links;
+}
+
 udps::CoreConfig core_config(const UdpsConfig& config, const UdpsConfig::Node& own) {
     udps::CoreConfig c;
     c.self = config.self;
@@ -172,8 +182,11 @@ public:
             if (key >= 0) (void)forget_old_key();
             return opened;
         }
+        udps::CoreConfig next = core_config(wanted, *own);
+        for (udps::CoreConfig::Node& peer : next.peers)
+            peer.moved = moved(config_, wanted, peer.id) | moved(config_, wanted, wanted.self);
         config_ = wanted;
-        core_->reconfigure(core_config(config_, *own), loop::monotonic_now());
+        core_->reconfigure(std::move(next), loop::monotonic_now());
         look_at_sockets();
         watch_links();
         arm();
