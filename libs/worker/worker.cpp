@@ -293,6 +293,7 @@ void Worker::handle(std::span<const loop::Ready> ready) {
             if (n == 0 || (n < 0 && one.hung_up)) poller_.remove(started_.link);
         } else if (one.tag == kControlTag) {
             on_control();
+            status_dirty_ = true;
         }
     }
 }
