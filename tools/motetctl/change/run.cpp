@@ -278,7 +278,8 @@ void Run::try_links() {
     if (links_carry_)
         console_.say(List::quorum, "Links: tried, and every member would still reach the others.");
     else
-        plan_.dangers.push_back({Risk::lose_quorum, failed->names[0]});
+        plan_.dangers.push_back(
+            {Risk::lose_quorum, failed->names[0] + ". Mend that link or the file, and run the same command again"});
 }
 
 // Once in each ring, the quorate one first: a node that has missed a change may be in one of its own.

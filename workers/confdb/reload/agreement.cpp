@@ -90,7 +90,9 @@ std::string Agreement::difference_of_files() const {
     for (const auto& [node, vote] : votes_) {
         const auto& file = std::get<Accepts>(vote);
         if (const std::string found = difference(first, expected, node, compared(file)); !found.empty())
-            return found + "; make the files agree";
+            return found + "; make the files agree" +
+                   (found.find("_addr") == std::string::npos ? ""
+                                                             : ", or, for a node behind NAT, restart the nodes one by one");
         if (file.new_key != reference.new_key)
             return "only some nodes have a new key or new encryption; put the same key on every node first";
     }
