@@ -59,6 +59,8 @@ private:
         // One with the short token is left, to notice the failure.
         for (const NodeId node : some(plan_.nodes, number(0, plan_.nodes - 2)))
             set_token(node, tokens[node] = long_token(), chance_.percent(50) ? TokenChange::cmap : TokenChange::reload);
+        // The token learns of a longer T one rotation before it learns that others still have the short one.
+        if (plan_.steps.size() > 1) pass(plan_.longest_timeout().us());
         if (chance_.percent(50)) add(Act::replace_worker, number(1, plan_.nodes));  // a new ring
         pass(number(500'000, 2'000'000));
         const NodeId node = number(1, plan_.nodes);

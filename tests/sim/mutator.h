@@ -42,6 +42,8 @@ public:
     virtual bool forgets_grants() { return false; }
     // One that takes the leases from before a boot for no longer than its own.
     virtual bool forgets_length() { return false; }
+    // One that waits for so much longer.
+    virtual Duration longer_inherited() { return {}; }
     // A quorum worker whose device is never kept waiting.
     virtual bool answers_every_poll() { return false; }
     // A witness that confirms rings at once after its start.

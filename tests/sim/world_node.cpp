@@ -314,6 +314,8 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     if (std::exchange(n.grants_lost_, false))
         for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + leases::GrantedLease::longest(n.stored_lease_);
     if (mutator_ == nullptr || !mutator_->forgets_grants()) config.granted = n.granted_;
+    if (mutator_ != nullptr)
+        for (auto& [id, until] : config.granted) until = until + mutator_->longer_inherited();
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;

@@ -301,7 +301,11 @@ struct HastyDevice : Mutator {
         if (table.device == wire::LeaseTable::Device::not_yet) table.device = wire::LeaseTable::Device::counts;
     }
 };
-// Heartbeats without one of the things that end a wait.
+struct LateCount : Mutator {
+    explicit LateCount(std::uint64_t) {}
+    Duration longer_inherited() override { return seconds(1); }
+};
+// Heartbeats without one of the things that end a wait, or keep it up.
 template <void (*strip)(wire::Heartbeat&)>
 struct Without : Mutator {
     explicit Without(std::uint64_t) {}
@@ -310,6 +314,7 @@ struct Without : Mutator {
 void length(wire::Heartbeat& beat) { beat.lease_ms = beat.answer ? beat.lease_ms : 0; }
 void release(wire::Heartbeat& beat) { beat.released = beat.ended = false; }
 void farewells(wire::Heartbeat& beat) { beat.ended_sessions.clear(); }
+void doubt(wire::Heartbeat& beat) { beat.may_be_quorate.assign(beat.answer ? 1 : 0, beat.header.nodeid); }
 void vouching(wire::Heartbeat& beat) { beat.may_be_quorate.clear(); }
 // Every node says that its links are good.
 struct HideBadLinks : Mutator {
@@ -333,12 +338,21 @@ struct Mutant {
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
     std::set<std::string> fitting;   // properties of which at least one must be reported
     bool rare;                       // few seeds reach it
+    std::uint64_t first = 1;         // seed
 };
 constexpr bool kRare = true;
+constexpr std::uint64_t kLeaseSeedsInCi = 200;   // as in more_seeds.sh
 
 template <class T>
 Mutant mutant(const char* name, std::set<std::string> fitting, bool rare = false) {
     return {name, [](std::uint64_t seed) -> std::unique_ptr<Mutator> { return std::make_unique<T>(seed); }, std::move(fitting), rare};
+}
+
+template <class T>
+Mutant lease_mutant(const char* name, const char* property) {
+    Mutant made = mutant<T>(name, {property});
+    made.first = kLeaseSeeds;
+    return made;
 }
 
 }  // namespace
@@ -376,13 +390,15 @@ int main(int argc, char** argv) {
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
         mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kRare),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
-        mutant<ForgetLength>("a node that boots has forgotten its longer token", {"Order"}, kRare),
-        mutant<HastyDevice>("a node that boots takes its device's vote at once", {"Order"}, kRare),
-        mutant<AnswerEveryPoll>("the device of a sick node goes on polling", {"Cost"}, kRare),
-        mutant<Without<length>>("a probe does not name the length of a lease", {"Cost"}, kRare),
-        mutant<Without<release>>("no lease is given back", {"Cost"}, kRare),
-        mutant<Without<farewells>>("a farewell is not passed on", {"Cost"}, kRare),
-        mutant<Without<vouching>>("nobody tells a node that boots who cannot be quorate", {"Cost"}, kRare),
+        lease_mutant<ForgetLength>("a node that boots has forgotten its longer token", "Order"),
+        lease_mutant<Without<doubt>>("a node that boots is told that nobody else can be quorate", "Order"),
+        lease_mutant<LateCount>("a node that boots waits a second too long", "Cost"),
+        lease_mutant<HastyDevice>("a node that boots takes its device's vote at once", "Order"),
+        lease_mutant<AnswerEveryPoll>("the device of a sick node goes on polling", "Cost"),
+        lease_mutant<Without<length>>("a probe does not name the length of a lease", "Cost"),
+        lease_mutant<Without<release>>("no lease is given back", "Cost"),
+        lease_mutant<Without<farewells>>("a farewell is not passed on", "Cost"),
+        lease_mutant<Without<vouching>>("nobody tells a node that boots who cannot be quorate", "Cost"),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
         mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),
@@ -390,9 +406,9 @@ int main(int argc, char** argv) {
     int missed = 0;
     for (const Mutant& m : all) {
         if (m.rare && std::getenv("MOTET_SIM_SEEDS") != nullptr) continue;
-        std::uint64_t seed = 1;
+        std::uint64_t seed = m.first;
         std::string property, evidence;
-        for (; seed <= seeds_max && property.empty(); ++seed) {
+        for (; seed < m.first + (m.first == 1 ? seeds_max : kLeaseSeedsInCi) && property.empty(); ++seed) {
             const auto mutator = m.make(seed);
             const Verdict v = run_plan(draw_plan(seed), mutator.get());
             for (const Violation& x : v.violations)

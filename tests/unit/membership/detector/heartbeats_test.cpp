@@ -150,6 +150,50 @@ TEST_F(Pair, ShorterLeasesOfAPeerAreRenewedInTime) {
     EXPECT_LE(a_->counts_peer_until(), now_ + kTimeout / 20);
 }
 
+TEST_F(Pair, BothEndsTakeTheShorterLength) {
+    a_.emplace(1, 12, kTimeout * 10);
+    form();
+    go_alone(*a_);
+    EXPECT_LE(a_->leases.wait(false).until, now_ + leases::GrantedLease::longest(kTimeout));
+    EXPECT_GT(a_->leases.wait(false).until, b_->counts_peer_until());
+}
+
+TEST_F(Pair, AProbeThatNamesNoLengthGetsThatOfTheGranter) {
+    a_.emplace(1, 12, kTimeout * 10);
+    form();
+    now_ = now_ + kTimeout / 8;
+    b_->on_time(now_);
+    wire::Heartbeat probe = b_->sent.back();
+    probe.lease_ms = 0;
+    a_->beats.on_heartbeat(probe, now_);
+    EXPECT_EQ(a_->sent.back().lease_ms, kTimeout.ms() * 10);
+}
+
+TEST_F(Pair, NoLeaseIsLongerThanTheDiskSays) {
+    a_->leases.on_stored_length(kTimeout / 4);
+    pass(kTimeout * 2);
+    EXPECT_LE(b_->counts_peer_until(), now_ + kTimeout / 4);
+    EXPECT_EQ(a_->leases.length_to_store(now_), kTimeout);
+}
+
+TEST_F(Pair, TheDiskKeepsALongerLengthWhileSuchALeaseMayLast) {
+    a_->leases.on_stored_length(kTimeout * 3);
+    a_->leases.inherit(2, now_ + kTimeout * 3);
+    EXPECT_EQ(a_->leases.length_to_store(now_), kTimeout * 3);
+    EXPECT_EQ(a_->leases.length_to_store(now_ + kTimeout * 2), kTimeout);
+}
+
+TEST_F(Pair, AFarewellSaysEndedOnlyWhenTheWorkerHasConfirmed) {
+    b_->set_members({}, now_);
+    b_->beats.stay_alone(kNever);
+    b_->beats.depart(wire::Departure::stop, now_);
+    b_->beats.farewell(now_);
+    EXPECT_FALSE(b_->sent.back().ended);
+    b_->confirm();
+    b_->beats.farewell(now_);
+    EXPECT_TRUE(b_->sent.back().ended);
+}
+
 TEST_F(Pair, AnAnswerFromTheFutureGrantsNothing) {
     pass(kTimeout / 16, false);
     wire::Heartbeat answer = a_->sent.back();
