@@ -102,13 +102,21 @@ bool RingFile::store(std::uint64_t seq) {
     return covered;
 }
 
-void RingFile::open_lease(const std::string& state_dir, NodeId self, Duration length) {
+Status RingFile::open_lease(const std::string& state_dir, NodeId self, Duration length) {
     Writer& writer = *writer_;
-    writer.lease_file = UniqueFd(::open((state_dir + "/lease_" + std::to_string(self)).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
+    const std::string path = state_dir + "/lease_" + std::to_string(self);
+    const auto failed = [&] {
+        return error("%s: cannot be written: %s; mend that before you lower the token, or the node may boot and wait too short a time", path.c_str(), std::strerror(errno));
+    };
+    writer.lease_file = UniqueFd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
+    if (!writer.lease_file) return failed();
     std::uint64_t ms = 0;
     if (::pread(writer.lease_file.get(), &ms, sizeof ms, 0) != sizeof ms || ms > static_cast<std::uint64_t>(kLeaseMax.ms())) ms = 0;
-    if (const auto least = static_cast<std::uint64_t>(length.ms()); ms < least && Writer::put(writer.lease_file, least)) ms = least;
-    writer.wanted_lease_ms = writer.stored_lease_ms = ms;
+    writer.wanted_lease_ms = std::max(ms, static_cast<std::uint64_t>(length.ms()));
+    writer.lease_due = ms < writer.wanted_lease_ms && !Writer::put(writer.lease_file, writer.wanted_lease_ms);
+    writer.stored_lease_ms = writer.lease_due ? ms : writer.wanted_lease_ms;
+    if (writer.lease_due) return failed();
+    return Done{};
 }
 
 void RingFile::store_lease(Duration length) {

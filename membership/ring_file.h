@@ -34,8 +34,8 @@ public:
     // Never waits. False: the disk is too far behind for such a ring.
     bool store(std::uint64_t seq);
     std::uint64_t stored() { return reserve().stored(); }
-    // Once, before start_writer(): makes sure that the disk has `length` at least, and waits for it. If that fails, the next process goes by its own T.
-    void open_lease(const std::string& state_dir, NodeId self, Duration length);
+    // Once, before start_writer(): makes sure that the disk has `length` at least, and waits for it. After an error the writer goes on trying.
+    Status open_lease(const std::string& state_dir, NodeId self, Duration length);
     // Never waits.
     void store_lease(Duration length);
     // The disk has no less than this, also while it is written. Zero: it has nothing.

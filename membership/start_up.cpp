@@ -80,7 +80,13 @@ Process::Ended Process::start(control::Message& message) {
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
-    ring_file_->open_lease(options_.state_dir, settings_.self().id, settings_.token + settings_.consensus);
+    const Duration timeout = settings_.token + settings_.consensus;
+    if (const Status kept = ring_file_->open_lease(options_.state_dir, settings_.self().id, timeout); !kept)
+        MOTET_LOG(error, "%s", kept.error().text.c_str());
+    if (ring_file_->stored_lease() > timeout)
+        MOTET_LOG(notice,
+                  "%s/lease_%u: this node has granted leases of up to %lld ms, so it may wait that long for a missing node",
+                  options_.state_dir.c_str(), settings_.self().id, static_cast<long long>(ring_file_->stored_lease().ms()));
     if (!options_.runtime_dir.empty()) {
         Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, loop::monotonic_now());
         if (!grants) return {3, grants.error().text};
@@ -117,8 +123,7 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
-    const Duration longest =
-        leases::GrantedLease::longest(std::max(settings_.token + settings_.consensus, ring_file_->stored_lease()));
+    const Duration longest = leases::GrantedLease::longest(std::max(timeout, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)
         if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
     config.rounds_from = message.as<control::Start>().incarnation

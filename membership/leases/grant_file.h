@@ -12,6 +12,9 @@ namespace motet {
 
 class GrantFile {
 public:
+    // No content of the file holds the node up for longer.
+    static constexpr Duration kLongestNoted = seconds(3600);
+
     // Opens or creates the file. A new one takes all nodes to have got a lease at `last_grant`.
     static Result<GrantFile> open(const std::string& runtime_dir, Instant last_grant);
     GrantFile(GrantFile&& other) noexcept;

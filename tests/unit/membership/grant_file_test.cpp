@@ -30,7 +30,7 @@ TEST_F(GrantFileTest, TheNextProcessKnowsWhatWasGrantedAndGivenBack) {
     }
     EXPECT_EQ(granted(2), kStart + seconds(3));
     EXPECT_EQ(granted(3), Instant{});
-    EXPECT_EQ(granted(4), kStart + kLongest);
+    EXPECT_EQ(granted(4), kStart + GrantFile::kLongestNoted);
     EXPECT_EQ(granted(5), kMade + kLongest);
 }
 

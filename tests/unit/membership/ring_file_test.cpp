@@ -37,7 +37,7 @@ TEST(RingFile, KeepsTheLongestLeaseUntilItIsToldAShorterOne) {
     TemporaryDirectory dir;
     const auto at_start = [&](Duration own) {
         auto file = RingFile::open(dir.path, 7);
-        file->open_lease(dir.path, 7, own);
+        EXPECT_TRUE(file->open_lease(dir.path, 7, own));
         return file;
     };
     EXPECT_EQ(at_start(seconds(33))->stored_lease(), seconds(33));
