@@ -33,6 +33,13 @@ void Leases::reconfigure(Config config) {
     majority_ = are_majority(config_.rule, members());
 }
 
+template <class Change>
+void Leases::revise(NodeId node, Peer& peer, Change change) {
+    const Instant before = peer.granted.until();
+    change(peer.granted);
+    if (peer.granted.until() != before) out_.granted(node, peer.granted.until());
+}
+
 bool Leases::forget(NodeId node, Instant now) {
     const Peer& peer = peers_.at(node);
     return !peer.member() && !peer.shared && peer.granted.until() <= now && peers_.erase(node) != 0;
@@ -43,7 +50,8 @@ void Leases::takes_part(NodeId node, bool does) {
 }
 
 void Leases::inherit(NodeId node, Instant until) {
-    if (const auto found = peers_.find(node); found != peers_.end()) found->second.granted.inherit(until);
+    if (const auto found = peers_.find(node); found != peers_.end())
+        revise(node, found->second, [until](GrantedLease& granted) { granted.inherit(until); });
 }
 
 Duration Leases::length() const {
@@ -55,13 +63,6 @@ Duration Leases::length_to_store(Instant now) const {
         return each.second.granted.until() > now + GrantedLease::longest(config_.timeout);
     };
     return stored_length_ > config_.timeout && std::ranges::any_of(peers_, outlasts) ? stored_length_ : config_.timeout;
-}
-
-template <class Change>
-void Leases::revise(NodeId node, Peer& peer, Change change) {
-    const Instant before = peer.granted.until();
-    change(peer.granted);
-    if (peer.granted.until() != before) out_.granted(node, peer.granted.until());
 }
 
 // --- heartbeats
@@ -258,7 +259,7 @@ bool Leases::holds_majority(Instant now) const {
     std::erase_if(nodes, [&](NodeId node) {
         return node != config_.self && peers_.at(node).takes_part && peers_.at(node).held.counts_until() <= now;
     });
-    return !ringless_ && are_majority(config_.rule, nodes) && are_quorum(config_.rule, nodes, false);
+    return !ringless_ && are_majority(config_.rule, nodes) && (has_device() || are_quorum(config_.rule, nodes, false));
 }
 
 bool Leases::needs_new_ring(Instant now) const {

@@ -112,7 +112,7 @@ public:
     // The first member that grants no lease at present, or 0.
     NodeId lacks_lease_of(Instant now) const;
     bool has_broken_lease(Instant now) const;
-    // Whether the leases that count are a quorum without a device or the witness.
+    // Whether the leases that count are more than half of the nodes' votes.
     bool holds_majority(Instant now) const;
     // All members grant leases again, but one of them has had a gap, here or for the worker.
     bool needs_new_ring(Instant now) const;

@@ -18,7 +18,11 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
     held_since_ = now_;
     if (service == sync::kQuorum) return;
     if (service == sync::kMotet) return leases_.publish(now_, true);
-    for (const NodeId member : totem_.members()) heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
+    for (const NodeId member : totem_.members()) {
+        heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
+        // What runs there now holds no lease, and would never give one back.
+        if (!sync_.has(member, sync::kLeases)) leases_.inherit(member, {});
+    }
     witness_.ask_soon(now_);
 }
 
