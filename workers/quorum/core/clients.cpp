@@ -210,6 +210,7 @@ std::vector<std::uint32_t> Core::states() const {
 }
 
 void Core::tell_vote_quorum(ConnId conn, const Client& c) {
+    if (c.device && late_since_ != kNever) return;  // it would pass that on, and its server would wait for it anew
     client::VoteEvent event;
     event.context = c.context;
     event.seq = decided_.ring.seq;

@@ -145,13 +145,15 @@ void Core::on_message(NodeId from, ByteView body, bool foreign_order, Output& ou
 }
 
 Instant Core::deadline() const {
-    return std::min({settings_.provider == Provider::votequorum ? votes_.deadline() : kNever, expires(), look_due(), late_from()});
+    return std::min({settings_.provider == Provider::votequorum ? votes_.deadline() : kNever, expires(), look_due(), late_from(), held_until_});
 }
 
 void Core::on_time(Instant now, Output& out) {
     if (now < deadline()) return;
     with(out, [&] {
         expire_leases(now);
+        if (held_until_ <= now) held_until_ = kNever;
+        if (!holds_polls()) release_poll();
         const bool had_vote = present({}).device;
         if (settings_.provider == Provider::votequorum) votes_.on_time(now, all_motet_, *this);
         if (had_vote && !present({}).device) check_leases();
@@ -163,10 +165,14 @@ void Core::on_leases(const wire::LeaseTable& table, Output& out) {
     leases_ = table;
     leases_.outside.reset();
     look_ = Look::due;
-    late_ = false;
+    // After a hung Corosync nothing runs until the server has given the node up: its client polls at half of the time-out,
+    // and is missed after 1.2 times that. A successor that came sooner could win the tie against a healthy node.
+    if (table.ringless && stalled_ && late_since_ != kNever && held_poll_.conn != 0)
+        held_until_ = late_since_ + settings_.device.timeout * 17 / 10 + seconds(1);
+    late_since_ = kNever;
     with(out, [&] {
         check_leases();
-        if (table.device == wire::LeaseTable::Device::withheld) held_poll_.poll.vote = 0;
+        if (table.device == wire::LeaseTable::Device::withheld || held_until_ != kNever) held_poll_.poll.vote = 0;
         if (!holds_polls()) release_poll();
         if (!table.outside || !synchronised_ || counting()) return;
         comparison_.on_outside(*table.outside, quorate_members(), present(members_));

@@ -196,7 +196,8 @@ private:
     wire::LeaseTable leases_;             // those that have not run out
     bool lapsed_ = false;                 // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
     bool stalled_ = false;                // and the node's own has run out while this worker ran
-    bool late_ = false;                   // membership owes a table
+    Instant late_since_ = kNever;         // membership owes a table
+    Instant held_until_ = kNever;         // it was replaced after a hang, and the poll stays held
     // The worker's look at the clock when half of the node's own lease has passed.
     enum class Look : std::uint8_t { due, late, in_time } look_ = Look::due;
     bool list_quorate_ = false;           // of the providers without votes

@@ -24,22 +24,26 @@ Instant Core::look_due() const {
     return look_ != Look::due || ends == kNever ? kNever : std::max(ends, Instant{} + timeout_) - timeout_ / 2;
 }
 
-// A table comes sixteen times in a lease.
+// A table comes sixteen times in a lease. The vote lasts for half of the device's time-out after a poll is held, and a hang
+// that is shorter than half a lease must not cost it.
 Instant Core::late_from() const {
     const Instant ends = own_lease_ends();
-    if (late_ || ends == kNever || !votes_.device_registered()) return kNever;
-    return std::max(ends, Instant{} + timeout_) - timeout_ * 7 / 8;
+    if (late_since_ != kNever || ends == kNever || !votes_.device_registered()) return kNever;
+    const Instant told = std::max(ends, Instant{} + timeout_) - timeout_;
+    return told + std::max(timeout_ / 8, timeout_ * 9 / 16 - settings_.device.timeout / 2);
 }
 
 // The server of a quorum device gives up a node only when its client falls silent, as it does in a call to a Corosync that
 // hangs. Otherwise the server would wait for this node, and might give it the vote that a healthy one needs.
-bool Core::holds_polls() const { return late_ || leases_.device == wire::LeaseTable::Device::withheld; }
+bool Core::holds_polls() const {
+    return late_since_ != kNever || held_until_ != kNever || leases_.device == wire::LeaseTable::Device::withheld;
+}
 
 // A pause of the whole machine covers the middle of the lease. Only a worker that ran then can tell that membership alone
 // stood still.
 void Core::expire_leases(Instant now) {
     const Instant own_ends = own_lease_ends();
-    late_ = late_ || late_from() <= now;
+    if (late_from() <= now) late_since_ = late_from();
     if (look_due() <= now) look_ = now + timeout_ / 4 < own_ends ? Look::in_time : Look::late;
     const auto ended = [now](const wire::LeaseTable::Entry& entry) { return entry.until <= now; };
     if (std::erase_if(leases_.entries, ended) + std::erase_if(leases_.pending, ended) != 0) check_leases();

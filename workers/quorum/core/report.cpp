@@ -131,7 +131,7 @@ std::vector<std::string> Core::troubles() const {
     if (device_is_silent())
         out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
     else if (settings_.provider == Provider::votequorum && votes_.settings().device.configured && (votes_.us().flags & wire_vq::kQdeviceCastVote) == 0)
-        out.emplace_back("the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server");
+        out.emplace_back(leases_.device != wire::LeaseTable::Device::counts ? "the vote of the quorum device does not count yet" : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server");
     const Settings& s = votes_.settings();
     const bool even = s.expected_votes == 2 * s.votes && !s.two_node && !s.breaks_ties() && !s.device.configured;
     if (settings_.provider == Provider::votequorum && s.listed == 2 && even)

@@ -50,7 +50,7 @@ void Core::save(Bytes& out) const {
     w.u8(look_ != Look::due ? 1 : 0);
     w.u8(look_ == Look::in_time ? 1 : 0);
     comparison_.save(out);
-    w.u8(late_ ? 1 : 0);
+    for (const Instant at : {late_since_, held_until_}) w.u64(static_cast<std::uint64_t>(at.ns));
     w.u64(held_poll_.conn);
     w.u64(held_poll_.request);
     w.bytes({reinterpret_cast<const std::uint8_t*>(&held_poll_.poll), sizeof held_poll_.poll});
@@ -112,7 +112,8 @@ bool Core::restore(ByteView bytes) {
         if (!next.comparison_.restore(in)) return false;
     }
     if (format == kFormat) {
-        next.late_ = in.u8() != 0;
+        for (Instant* at : {&next.late_since_, &next.held_until_})
+            if (const std::uint64_t ns = in.u64(); ns < std::uint64_t{1} << 62) at->ns = static_cast<std::int64_t>(ns);
         next.held_poll_.conn = in.u64();
         next.held_poll_.request = in.u64();
         const ByteView poll = in.bytes(sizeof next.held_poll_.poll);

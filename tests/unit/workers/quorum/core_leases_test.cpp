@@ -221,6 +221,34 @@ TEST_F(DevicePolls, WaitWhileMembershipIsLateAlsoForTheNextWorker) {
     EXPECT_TRUE(c.quorate(1));
 }
 
+TEST_F(DevicePolls, DoNotWaitSoEarlyThatAShortHangCostsTheVote) {
+    node.core.on_file({{}, {}, seconds(66)});
+    table(Device::counts);
+    node.core.on_time(kUntil - seconds(66) + seconds(28), node.notes);
+    EXPECT_EQ(poll(), kOk);
+}
+
+TEST_F(DevicePolls, WaitAfterAHangUntilTheServerHasGivenTheNodeUp) {
+    ASSERT_EQ(poll(), kOk);
+    node.core.on_disconnect(8);
+    node.open(8, client::Interface::votequorum);
+    node.ask(8, Request::device_unregister, record(device_name("Qdevice")));
+    c.deliver({1});
+    ring = c.ring({1, 2});
+    node.ask(8, Request::device_register, record(device_name("Qdevice")));
+    c.deliver({1, 2});
+    node.core.on_leases({1, false, {{1, kUntil}, {2, kUntil}}, {}, {}}, node.notes);
+    for (const Instant at : {kUntil - kLease / 2, kUntil}) node.core.on_time(at, node.notes);
+    ASSERT_TRUE(node.core.state().stalled);
+    EXPECT_EQ(poll(), 0U);
+    node.core.on_leases({2, true, {}, {}, {}}, node.notes);
+    replace_worker(node, c.settings(1));
+    node.core.on_time(kUntil + seconds(5), node.notes);
+    EXPECT_FALSE(answered());
+    node.core.on_time(kUntil + seconds(12), node.notes);
+    EXPECT_TRUE(answered());
+}
+
 TEST_F(DevicePolls, OfASickNodeWaitAndBringNoVote) {
     table(Device::withheld);
     EXPECT_EQ(poll(), 0U);
