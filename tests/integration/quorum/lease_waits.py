@@ -82,7 +82,7 @@ def shorter_token_after_a_boot(checks):
         wait_for("the other member to know of it", lambda: (wait_of(second) or {}).get("at") == 1, 30, lambda: wait_of(second))
         for node in (first, second):
             node.wait_log(WAITS)
-            for command in ("why", "status"):
+            for command in ("why", "status", "quorum"):
                 said = node.ctl(command).stdout
                 checks.that(f"motetctl {command} of node {node.number} names the wait", WAITS in said and "s for node 3" in said, said)
         third.start()
