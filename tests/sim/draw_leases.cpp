@@ -75,7 +75,7 @@ private:
             }
             case 2: add(Act::crash, node); break;
             case 3: cut_off(node); break;
-            default: add(Act::hang, node).a = static_cast<std::uint64_t>(2 * timeout_us_);
+            default: add(Act::hang, node).a = static_cast<std::uint64_t>(2 * plan_.longest_timeout().us());
         }
         const std::uint32_t own = std::exchange(tokens[node], 0), both = std::min(own, std::ranges::max(tokens));
         const std::int64_t both_us = timeout_us_ * both / plan_.token_ms;

@@ -62,7 +62,9 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
             if (other->id_ == id || !runs(*other)) continue;
             const bool listed = list_each_other(n, *other);
             if (std::ranges::count(nodes, other->id_) != 0) {
-                if (!listed || !network_.carries(id, other->id_, light_loss)) return false;
+                // Nodes that are alone pass any trial, and may each have moved to a network that does not carry.
+                const bool addressed = addresses_.carries(n.keys_->network(), id, other->id_, plan_.netmtu);
+                if (!listed || !addressed || !network_.carries(id, other->id_, light_loss)) return false;
             } else if (listed && !(network_.is_dead(id, other->id_) && network_.is_dead(other->id_, id))) {
                 return false;
             }
