@@ -20,7 +20,7 @@ namespace motet::wire::cfg {
 
 enum class ReloadStep : std::uint32_t { prepare = 0x40, vote = 0x41, applied = 0x42, switched = 0x43, cancel = 0x44, tried = 0x45, decided = 0x46 };
 
-inline constexpr std::size_t kReloadTextMax = 64 * 1024;
+inline constexpr std::size_t kReloadTextMax = std::size_t{64} * 1024;
 inline constexpr std::size_t kReloadStepSize = 40;   // without the text
 
 // Of a vote; earlier releases send none of them.

@@ -70,9 +70,10 @@ def _in_between(step, worlds, node, ours, theirs):
 
 def _is_timed(step, worlds, node):
     """One failure, after which neither lost packets nor a device or a window of last_man_standing decide the time."""
-    file = worlds[1].loaded[node]
-    foreseeable = worlds[0].is_plain() and worlds[1].is_plain()
-    return isinstance(step, (Stop, Kill, Crash, Cut)) and foreseeable and not file.device and "last_man_standing" not in file.options
+    if not isinstance(step, (Stop, Kill, Crash, Cut)) or not all(world.is_plain() for world in worlds):
+        return False
+    file = worlds[1].loaded.get(node)
+    return file is not None and not file.device and "last_man_standing" not in file.options
 
 
 def _stood_longer(our, their):

@@ -52,7 +52,8 @@ def moves(checks, cluster):
         done(checks, cluster, "one of two links goes")
     cable(cluster, 3, False)
     edit(cluster, r"10\.77\.0\.", "10.78.0.")
-    refused(checks, cluster, "a network that lacks a node", r"node (3 would not reach node .|. would not reach node 3) .*10.78.0.. port 5405")
+    said = r"node (3 would not reach node .|. would not reach node 3) .*10.78.0.. port 5405"
+    refused(checks, cluster, "a network that lacks a node", said)
     warned = wait_for("Health", lambda: all("restarts with it may be cut off" in troubles(node) for node in cluster.nodes), 30)
     checks.that("Health names the file that stays on the disk", warned)
     cable(cluster, 3, True)
