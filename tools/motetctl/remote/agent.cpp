@@ -179,7 +179,7 @@ Status Agent::check(const Order& order, const Seen& seen) const {
     if (!files) return files.error();
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
     // A key that is missing or unfit is about to be replaced, and a look at the machine would fail over it.
-    struct stat file{};
+    struct stat file {};
     const bool mends_key = !files->key.empty() && !key.empty() &&
                            (stat(key.c_str(), &file) != 0 || !config::key_file_fault(key, file, true).empty());
     if (const auto here = compile(files->text, files->path, order.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
