@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "libs/base/log.h"
+#include "libs/wire/service.h"
 #include "membership/process.h"
 #include "membership/transport/key.h"
 
