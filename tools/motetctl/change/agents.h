@@ -41,7 +41,7 @@ struct Fencers {
 };
 
 // What a machine says of itself.
-struct Seen {
+struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each machine, and ordered by subject
     std::string problem = "not asked";  // why it has said nothing, or not all
     std::string release, host_name;
     Words addresses;
