@@ -70,6 +70,9 @@ void Core::on_process(std::uint32_t service, Round round, Output& out) {
     vote_round_ = round;
     in_step_ = true;
     with(out, [&] {
+        // The hold keeps the vote from a node that is alone. In a ring with others it would stop them all.
+        if (votes_.members().size() > 1) held_until_ = kNever;
+        if (!holds_polls()) release_poll();
         if (votes_.process(*this)) step_done();
     });
 }
