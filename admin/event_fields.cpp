@@ -35,6 +35,7 @@ constexpr Field kFields[] = {
     {EventKind::view, "reason", Type::text},
     {EventKind::quorum, "quorate", Type::flag},
     {EventKind::quorum, "reason", Type::text},
+    {EventKind::quorum, "reason_name", Type::text},
     {EventKind::client, "client_pid", Type::number},
 };
 

@@ -133,7 +133,7 @@ void Process::await_quorum_worker() {
 
 void Process::read_quorum_state() {
     Link* const link = serving(sync::kQuorum);
-    node_->on_votes_needed(link != nullptr ? link->votes_needed() : wire::VotesNeeded{});
+    node_->on_votes_needed(link != nullptr ? link->votes_needed() : quorum::Threshold{});
     auto state = link != nullptr ? link->take_quorum_state() : std::nullopt;
     if (!state || (state->stalled && ends_for_fencer())) return;
     state->stalled = state->stalled && fencers().sbd;     // only its watchdog needs the node to stay alone

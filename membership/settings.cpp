@@ -49,7 +49,6 @@ node::Config node_config(const config::TotemSettings& s) {
     c.totem.random_seed = s.self().id;
     c.votequorum = s.votequorum;
     c.votes = s.votes;
-    for (const config::NodeSettings& n : s.nodes) c.votes_of[n.id] = n.votes;
     c.rule = s.rule;
     c.witness = s.witness.host.empty() ? "" : s.witness.id;
     c.preferred = s.witness.preferred;

@@ -4,10 +4,11 @@ workers_cpg_libcore_la_SOURCES = workers/cpg/core.cpp workers/cpg/core_groups.cp
 	workers/cpg/core_snapshot.cpp workers/cpg/core_sync.cpp workers/cpg/core.h workers/cpg/core_request.h workers/cpg/core_state.h
 
 noinst_LTLIBRARIES += workers/quorum/libcore.la
-workers_quorum_libcore_la_SOURCES = workers/quorum/core/core.cpp workers/quorum/core/clients.cpp workers/quorum/core/device.cpp workers/quorum/core/snapshot.cpp \
-	workers/quorum/core/leases.cpp workers/quorum/core/questions.cpp workers/quorum/core/report.cpp workers/quorum/core/votes_snapshot.cpp workers/quorum/core/votes.cpp workers/quorum/core/tally.cpp \
-	workers/quorum/core/compare.cpp workers/quorum/core/files.cpp workers/quorum/core/files.h workers/quorum/core/core.h workers/quorum/core/votes.h
-workers_quorum_libcore_la_LIBADD = libs/quorum/libdecide.la
+workers_quorum_libcore_la_SOURCES = workers/quorum/core/clients.cpp workers/quorum/core/compare.cpp workers/quorum/core/core.cpp \
+	workers/quorum/core/core.h workers/quorum/core/count.cpp workers/quorum/core/count.h workers/quorum/core/device.cpp \
+	workers/quorum/core/files.cpp workers/quorum/core/files.h workers/quorum/core/holding.cpp workers/quorum/core/leases.cpp \
+	workers/quorum/core/report.cpp workers/quorum/core/snapshot.cpp workers/quorum/core/tally.cpp workers/quorum/core/tally.h \
+	workers/quorum/core/voters.h workers/quorum/core/voting.cpp workers/quorum/core/voting.h workers/quorum/core/voting_snapshot.cpp
 
 # What every worker is made of besides its own service.
 WORKER_LIBS = libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \

@@ -329,7 +329,8 @@ TotemSettings derive(const Snapshot& in) {
         witness.port = static_cast<std::uint16_t>(in.number_or("quorum.witness.port", kWitnessPort));
         witness.preferred = set_or32(in, "quorum.witness.prefer", 0);
     }
-    out.rule = voting_rule(in, out);
+    std::vector<std::string> remarks;
+    out.rule = quorum_rule(in, out, remarks);
     return out;
 }
 

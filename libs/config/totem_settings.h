@@ -10,7 +10,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
-#include "libs/quorum/voting_rule.h"
+#include "libs/quorum/rule.h"
 #include "libs/config/key_file.h"
 #include "libs/config/snapshot.h"
 
@@ -130,7 +130,7 @@ struct TotemSettings {
     bool adaptive_window = true;          // neither of the two is set in the file
     std::uint32_t netmtu = 1500;          // bytes
     bool block_unlisted_ips = true;
-    VotingRule rule;
+    quorum::Rule rule;
     WitnessSettings witness;
     bool cancel_token_hold_on_retransmit = false;
 

@@ -2,38 +2,103 @@
 
 #include <charconv>
 
-#include "libs/config/quorum_settings.h"
-
 namespace motet::config {
 namespace {
 
-NodeId tie_breaker_of(std::string_view text, const VotingRule& rule) {
-    if (text == "lowest") return rule.nodes.front().id;
-    if (text == "highest") return rule.nodes.back().id;
+using quorum::Arbiter;
+using quorum::Preference;
+using quorum::Provider;
+using quorum::Rule;
+
+std::uint32_t number(const Snapshot& in, const char* key) {
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(in.number_or(key, 0), UINT32_MAX));
+}
+
+// Corosync takes 0 for "not set" in these.
+void read_time(const Snapshot& in, const char* key, Duration& time) {
+    if (number(in, key) != 0) time = milliseconds(number(in, key));
+}
+
+void read_tie_breaker(const Snapshot& in, Rule& rule) {
+    const std::string_view text = in.get_or("quorum.auto_tie_breaker_node", "lowest");
+    rule.preference = text == "lowest" ? Preference::lowest : text == "highest" ? Preference::highest : Preference::list;
     for (const char* at = text.data(); at < text.data() + text.size();) {
         NodeId id = 0;
         at = std::max(std::from_chars(at, text.data() + text.size(), id).ptr, at + 1);
-        if (rule.find(id) != nullptr) return id;
+        if (id != 0) rule.preferred_nodes.push_back(id);
     }
-    return 0;
+    if (!rule.auto_tie_breaker || rule.nodes.empty() || rule.node_votes() % 2 != 0) return;
+    const auto listed = std::ranges::find_if(rule.preferred_nodes, [&](NodeId id) { return rule.find(id) != nullptr; });
+    if (listed != rule.preferred_nodes.end()) rule.tie_breaker = *listed;
+    if (rule.preference == Preference::lowest) rule.tie_breaker = rule.nodes.front().id;
+    if (rule.preference == Preference::highest) rule.tie_breaker = rule.nodes.back().id;
+}
+
+// Returns why the device is not used, if it is not.
+const char* read_device(const Snapshot& in, Rule& rule) {
+    if (rule.two_node) return "two_node is set";
+    if (rule.last_man_standing) return "last_man_standing is set";
+    if (rule.breaks_ties()) return "auto_tie_breaker is set";
+    if (rule.allow_downscale) return "allow_downscale is set";
+    const bool votes_given = in.number("quorum.device.votes").has_value();
+    const bool expected_given = number(in, "quorum.expected_votes") != 0;
+    if (!votes_given &&
+        (expected_given || std::ranges::any_of(rule.nodes, [](Rule::Node node) { return node.votes != 1; })))
+        return "quorum.device.votes is missing, and nodes have other votes than 1 or quorum.expected_votes is set";
+    const auto votes = votes_given ? number(in, "quorum.device.votes") : static_cast<std::uint32_t>(rule.nodes.size() - 1);
+    if (expected_given && rule.expected_votes < std::uint64_t{votes} + 2)
+        return "quorum.device.votes is too high or quorum.expected_votes is too low";
+    rule.arbiter = Arbiter::device;
+    rule.device_votes = votes;
+    if (!expected_given) rule.expected_votes += votes;
+    read_time(in, "quorum.device.timeout", rule.device_timeout);
+    read_time(in, "quorum.device.sync_timeout", rule.device_sync_timeout);
+    rule.master_wins = in.flag("quorum.device.master_wins", false);
+    return nullptr;
+}
+
+void read_votequorum(const Snapshot& in, bool witness, Rule& rule, std::vector<std::string>& remarks) {
+    if (rule.nodes.empty()) rule.unlisted_votes = std::max(number(in, "quorum.votes"), 1U);
+    rule.last_man_standing = in.flag("quorum.last_man_standing", false);
+    read_time(in, "quorum.last_man_standing_window", rule.last_man_standing_window);
+    rule.two_node = in.flag("quorum.two_node", false) && !witness;
+    rule.allow_downscale = in.flag("quorum.allow_downscale", false);
+    rule.expected_votes_tracking = rule.allow_downscale || in.flag("quorum.expected_votes_tracking", false);
+    rule.wait_for_all = in.flag("quorum.wait_for_all", rule.two_node || rule.last_man_standing);
+    if (rule.last_man_standing && !rule.wait_for_all)
+        remarks.emplace_back(
+            "quorum.last_man_standing without wait_for_all: two parts of the cluster can become quorate after restarts");
+    rule.auto_tie_breaker = in.flag("quorum.auto_tie_breaker", false) && !witness;
+    if (rule.auto_tie_breaker && !rule.breaks_ties())
+        remarks.emplace_back(
+            "quorum.auto_tie_breaker has nothing to do as long as the expected votes are odd and wait_for_all is off");
+    read_tie_breaker(in, rule);
+    if (rule.two_node && (rule.breaks_ties() || (rule.auto_tie_breaker && rule.nodes.size() != 2))) {
+        rule.two_node = false;
+        remarks.emplace_back("quorum.two_node is not used: auto_tie_breaker is on");
+    }
+    if (!in.get_or("quorum.device.model", "").empty())
+        if (const char* why = read_device(in, rule)) remarks.push_back(std::string("quorum.device is not used: ") + why);
+    // Beside an odd number of votes, one more would only raise the votes that are needed.
+    if (!witness || rule.node_votes() % 2 != 0) return;
+    rule.arbiter = Arbiter::witness;
+    rule.device_votes = 1;
+    if (rule.expected_votes == rule.node_votes()) ++rule.expected_votes;
 }
 
 }  // namespace
 
-VotingRule voting_rule(const Snapshot& snapshot, const TotemSettings& totem) {
-    const std::string_view provider = snapshot.get_or("quorum.provider", "");
-    VotingRule rule;
-    if (provider.empty() || totem.nodes.empty()) return rule;
-    for (const NodeSettings& node : totem.nodes) rule.nodes.push_back({node.id, totem.votequorum ? node.votes : 1});
+Rule quorum_rule(const Snapshot& in, const TotemSettings& totem, std::vector<std::string>& remarks) {
+    Rule rule;
+    const std::string_view provider = in.get_or("quorum.provider", "");
+    if (totem.votequorum) rule.provider = Provider::votequorum;
+    if (provider == "majority") rule.provider = Provider::majority;
+    if (provider == "all") rule.provider = Provider::all;
+    for (const NodeSettings& node : totem.nodes) rule.nodes.push_back({node.id, rule.has_votes() ? node.votes : 1});
     std::ranges::sort(rule.nodes);
-
-    const quorum::Settings settings = quorum::settings_from(snapshot, totem);
-    rule.shrinks = totem.votequorum && settings.last_man_standing;
-    if (totem.votequorum && settings.auto_tie_breaker && rule.node_votes() % 2 == 0)
-        rule.tie_breaker = tie_breaker_of(snapshot.get_or("quorum.auto_tie_breaker_node", "lowest"), rule);
-    if (totem.votequorum && settings.device.configured) rule.device_votes = settings.device.votes;
-    if (settings.witness) rule.device_votes = 1;
-    rule.needed = static_cast<std::uint32_t>(settings.needed(rule.node_votes() + rule.device_votes));
+    rule.expected_votes = rule.has_votes() ? totem.expected_votes : static_cast<std::uint32_t>(rule.nodes.size());
+    if (rule.has_votes()) read_votequorum(in, totem.witness.configured(), rule, remarks);
+    if (!rule.nodes.empty()) rule.needed = rule.threshold(rule.node_votes() + rule.device_votes).votes;
     return rule;
 }
 

@@ -1,11 +1,13 @@
-// The voting rule of a configuration; others find it in TotemSettings::rule.
+// The quorum section of a configuration as a rule: defaults and combinations as Corosync has them.
 #pragma once
+#include <string>
+#include <vector>
+
 #include "libs/config/totem_settings.h"
-#include "libs/quorum/voting_rule.h"
 
 namespace motet::config {
 
-// quorum.expected_votes is no part of it: administrators set that on single nodes, and members agree on one number.
-VotingRule voting_rule(const Snapshot& snapshot, const TotemSettings& totem);
+// `remarks`: what was switched off or put in its place, one line each, for the log. What is impossible was refused before.
+quorum::Rule quorum_rule(const Snapshot& in, const TotemSettings& totem, std::vector<std::string>& remarks);
 
 }  // namespace motet::config

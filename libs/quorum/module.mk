@@ -1,2 +1,1 @@
-noinst_LTLIBRARIES += libs/quorum/libdecide.la
-libs_quorum_libdecide_la_SOURCES = libs/quorum/decide.cpp libs/quorum/decide.h libs/quorum/settings.h libs/quorum/voting_rule.h
+EXTRA_DIST += libs/quorum/reasons.h libs/quorum/rule.h

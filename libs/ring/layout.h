@@ -72,7 +72,7 @@ struct alignas(64) SegmentPage {
     Word quorum;
     // 0x240 membership, for a worker: bytes behind `numbered` beyond which it takes no request; 0: no bound
     Word admitted;
-    // 0x248 the quorum worker, for membership: wire::VotesNeeded; 0: it does not say
+    // 0x248 the quorum worker, for membership: quorum::Threshold; 0: it does not say
     Word votes_needed;
     // 0x250 the cpg worker, for membership: wire::Fencers
     Word fencers;

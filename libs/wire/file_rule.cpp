@@ -5,31 +5,31 @@
 namespace motet::wire {
 
 void write_file_rule(Writer& out, const FileRule& file) {
-    const VotingRule& rule = file.rule;
+    const quorum::Rule& rule = file.rule;
     out.u64(file.version);
     for (const std::uint32_t number : {file.holder, rule.device_votes, rule.needed, rule.tie_breaker}) out.u32(number);
-    out.u8(rule.shrinks ? 1 : 0);
+    out.u8(rule.last_man_standing ? 1 : 0);
     out.u32(static_cast<std::uint32_t>(rule.nodes.size()));
-    for (const VotingRule::Node& node : rule.nodes) {
+    for (const quorum::Rule::Node& node : rule.nodes) {
         out.u32(node.id);
         out.u32(node.votes);
     }
 }
 
 bool read_file_rule(Reader& in, FileRule& file) {
-    VotingRule& rule = file.rule;
+    quorum::Rule& rule = file.rule;
     file.version = in.u64();
     for (std::uint32_t* number : {&file.holder, &rule.device_votes, &rule.needed, &rule.tie_breaker}) *number = in.u32();
-    rule.shrinks = in.u8() != 0;
+    rule.last_man_standing = in.u8() != 0;
     const std::uint32_t count = in.u32();
     if (count > kNodesMax) return false;
     rule.nodes.resize(count);
-    for (VotingRule::Node& node : rule.nodes) {
+    for (quorum::Rule::Node& node : rule.nodes) {
         node.id = in.u32();
         node.votes = in.u32();
     }
     return in.ok() &&
-           std::ranges::adjacent_find(rule.nodes, std::greater_equal{}, &VotingRule::Node::id) == rule.nodes.end();
+           std::ranges::adjacent_find(rule.nodes, std::greater_equal{}, &quorum::Rule::Node::id) == rule.nodes.end();
 }
 
 void write_quorate_ring(Writer& out, const std::optional<QuorateRing>& ring) {

@@ -4,14 +4,14 @@
 #include <optional>
 
 #include "libs/base/bytes.h"
-#include "libs/quorum/voting_rule.h"
+#include "libs/quorum/rule.h"
 
 namespace motet::wire {
 
 struct FileRule {
     std::uint64_t version = 0;  // totem.config_version
     NodeId holder = 0;          // a node that has this file
-    VotingRule rule;
+    quorum::Rule rule;
     friend bool operator==(const FileRule&, const FileRule&) = default;
 };
 

@@ -32,6 +32,8 @@ void encode_lease_table(const LeaseTable& table, Bytes& out) {
     write_entries(w, table.pending);
     write_quorate_ring(w, table.outside);
     w.u8(static_cast<std::uint8_t>(table.device));
+    w.u32(static_cast<std::uint32_t>(table.bad_links.size()));
+    for (const NodeId node : table.bad_links) w.u32(node);
 }
 
 std::optional<LeaseTable> decode_lease_table_head(Reader& in) {
@@ -53,7 +55,11 @@ std::optional<LeaseTable> decode_lease_table(Reader& in) {
     std::optional<LeaseTable> table = decode_lease_table_without_device(in);
     if (!table || in.remaining() == 0) return table;
     table->device = static_cast<LeaseTable::Device>(in.u8());
-    return table->device <= LeaseTable::Device::withheld ? table : std::nullopt;
+    const std::uint32_t count = in.u32();
+    if (table->device > LeaseTable::Device::withheld || count > kNodesMax) return std::nullopt;
+    table->bad_links.resize(count);
+    for (NodeId& node : table->bad_links) node = in.u32();
+    return in.ok() ? table : std::nullopt;
 }
 
 }  // namespace motet::wire

@@ -25,6 +25,7 @@ struct LeaseTable {
     // The vote of a quorum device. not_yet: a node outside may hold a lease from an earlier process. withheld: this node
     // is sick, and the device's server has to give it up.
     enum class Device : std::uint8_t { counts, not_yet, withheld } device = Device::counts;
+    std::vector<NodeId> bad_links = {};  // a quorate ring is heard, and keeps this node out for its links to these
 };
 
 // Appends.
@@ -34,17 +35,6 @@ std::optional<LeaseTable> decode_lease_table(Reader& in);
 std::optional<LeaseTable> decode_lease_table_without_device(Reader& in);
 // Up to `entries`, where a table of release 0.3 ends.
 std::optional<LeaseTable> decode_lease_table_head(Reader& in);
-
-// The votes of nodes that keep the ring's quorum. It travels as one word of shared memory.
-struct VotesNeeded {
-    std::uint32_t votes = 0;  // 0: there is no quorum, or no votes are counted
-    NodeId tie_breaker = 0;   // with this node among them, one vote less will do
-
-    std::uint64_t word() const { return std::uint64_t{tie_breaker} << 32 | votes; }
-    static VotesNeeded of(std::uint64_t word) {
-        return {static_cast<std::uint32_t>(word), static_cast<NodeId>(word >> 32)};
-    }
-};
 
 // What the clients of the quorum worker can read by now. It travels as one word of shared memory.
 struct QuorumState {

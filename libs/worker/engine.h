@@ -100,7 +100,7 @@ public:
     virtual void on_leases(const wire::LeaseTable&) {}
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
-    virtual wire::VotesNeeded votes_needed() const { return {}; }
+    virtual quorum::Threshold votes_needed() const { return {}; }
     // Of the worker that serves cfg: what has become of feed::kOperationTryLinks.
     virtual void on_verdict(std::uint64_t /*number*/, std::string_view /*failure*/) {}
     // Of the worker that serves sam.

@@ -1,7 +1,6 @@
 #include "membership/detector/failure_detector.h"
 
 #include "libs/base/assert.h"
-#include "libs/quorum/decide.h"
 
 namespace motet::detector {
 
@@ -32,7 +31,7 @@ FailureDetector::Rank FailureDetector::rank(NodeId node) const {
         if (node == self_ ? peer.considered() && !peer.link.good()
                           : is_observer(peer, peers_.at(node)) && !peer.report.reaches(node))
             ++bad_links;
-    return {bad_links, -std::int64_t{node == self_ ? votes_ : peers_.at(node).votes}, node != tie_breaker_, node};
+    return {bad_links, -std::int64_t{node == self_ ? votes_ : peers_.at(node).votes}, node != needed_.tie_breaker, node};
 }
 
 bool FailureDetector::at_fault(std::span<const NodeId> suspects) const {
@@ -51,10 +50,9 @@ std::vector<NodeId> FailureDetector::living() const {
 }
 
 bool FailureDetector::is_quorum(std::span<const NodeId> nodes) const {
-    std::vector<quorum::Vote> votes;
-    for (const NodeId node : nodes) votes.push_back({node, node == self_ ? votes_ : peers_.at(node).votes});
-    return quorum::decide({.needed = needed_, .expected = (needed_ - 1) * 2, .tie_breaker = tie_breaker_}, {}, votes)
-        .quorate();
+    std::uint64_t votes = 0;
+    for (const NodeId node : nodes) votes += node == self_ ? votes_ : peers_.at(node).votes;
+    return needed_.met_by(votes, nodes);
 }
 
 std::vector<NodeId> FailureDetector::dead() const {

@@ -13,14 +13,13 @@ namespace motet::detector {
 
 class FailureDetector {
 public:
-    // `needed`: the votes of nodes that make a quorum, or one less with `tie_breaker`. `timeout`: token + consensus.
-    FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, std::uint64_t needed, Duration timeout,
-                    Instant now, NodeId tie_breaker = 0)
+    // `timeout`: token + consensus.
+    FailureDetector(const Peers& peers, NodeId self, std::uint32_t votes, quorum::Threshold needed, Duration timeout,
+                    Instant now)
         : peers_(peers),
           self_(self),
           votes_(votes),
           needed_(needed),
-          tie_breaker_(tie_breaker),
           timeout_(timeout),
           now_(now),
           usable_(all_members_report(peers)) {}
@@ -57,8 +56,7 @@ private:
     const Peers& peers_;
     NodeId self_;
     std::uint32_t votes_;
-    std::uint64_t needed_;
-    NodeId tie_breaker_;
+    quorum::Threshold needed_;
     Duration timeout_;
     Instant now_;
     bool usable_;

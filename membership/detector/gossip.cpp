@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "libs/quorum/decide.h"
-
 namespace motet::detector {
 
 void Gossip::stamp(wire::Heartbeat& beat, const Peers& peers, Instant now) const {
@@ -56,8 +54,7 @@ bool Gossip::is_stored(std::uint64_t ring_seq, const Peers& peers) const {
         return peers.at(node).heartbeats && peers.at(node).report.stored < ring_seq;
     };
     if (std::erase_if(nodes, behind) == 0) return true;
-    const VotingRule& rule = file_.rule;
-    return quorum::decide(quorum::majority_of(rule.node_votes()), {}, quorum::votes_under(rule, nodes)).quorate();
+    return file_.rule.is_majority(nodes);
 }
 
 }  // namespace motet::detector

@@ -195,7 +195,8 @@ void Heartbeats::probe_in_turn(Instant now) {
     round_due_ = next_multiple(now, round());
     std::uint64_t votes = config_.votes;
     auto at = peers_.upper_bound(turn_);
-    for (std::size_t i = 0; i < peers_.size() && (i * 2 < peers_.size() || votes < needed()); ++i, ++at) {
+    const std::uint32_t enough = needed().votes;
+    for (std::size_t i = 0; i < peers_.size() && (i * 2 < peers_.size() || votes < enough); ++i, ++at) {
         if (at == peers_.end()) at = peers_.begin();
         auto& [node, peer] = *at;
         turn_ = node;
@@ -317,6 +318,23 @@ bool Heartbeats::needs_outsiders(Instant now) const {
     for (const auto& [node, peer] : peers_)
         if (!peer.member && peer.link.good() && peer.report.admits && !peer.report.quorate) nodes.push_back(node);
     return judge.is_quorum(nodes);
+}
+
+std::vector<NodeId> Heartbeats::kept_out_by(Instant now) const {
+    const auto outside = std::ranges::find_if(peers_, [&](const auto& each) {
+        const auto& [node, peer] = each;
+        return !peer.member && peer.report.quorate && peer.report.at + config_.timeout / 2 > now &&
+               !merge_policy().may_merge(node);
+    });
+    if (outside == peers_.end() || leases_.quorate() || closed()) return {};
+    std::vector<NodeId> nodes = outside->second.report.reachable;
+    nodes.insert(std::ranges::lower_bound(nodes, outside->first), outside->first);
+    std::erase_if(nodes, [&](NodeId node) {
+        const auto found = peers_.find(node);
+        return node == config_.self ||
+               (found != peers_.end() && found->second.link.bad_since() > now - config_.timeout / 2);
+    });
+    return nodes;
 }
 
 }  // namespace motet::detector

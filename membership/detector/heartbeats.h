@@ -20,10 +20,10 @@ struct Config {
     std::map<NodeId, std::uint32_t> nodes;  // all configured nodes, with their votes
     bool block_unlisted = true;
     std::uint32_t votes = 1;
-    Duration timeout;          // token + consensus: the length of a lease
-    Duration join;             // a link in doubt is probed at least as often as Totem sends joins over it,
-    Duration merge;            // and a silent non-member as often as Totem looks for other rings
-    std::uint64_t needed = 0;  // the votes that make a quorum by the file
+    Duration timeout;  // token + consensus: the length of a lease
+    Duration join;     // a link in doubt is probed at least as often as Totem sends joins over it,
+    Duration merge;    // and a silent non-member as often as Totem looks for other rings
+    quorum::Rule rule = {};
 };
 
 class Output {
@@ -44,7 +44,7 @@ public:
     Instant deadline() const { return deadline_; }
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
     void takes_part(NodeId node, bool heartbeats);
-    void on_votes_needed(wire::VotesNeeded needed) { needed_ = needed; }
+    void on_votes_needed(quorum::Threshold needed) { needed_ = needed; }
 
     // Before the leases are told the same. Ascending.
     void set_members(std::span<const NodeId> members);
@@ -62,11 +62,13 @@ public:
 
     // The last count was quorate, and the next will be only with nodes outside that are ready to merge.
     bool needs_outsiders(Instant now) const;
+    // If a quorate ring is heard that does not merge with this one: its nodes that this one has long had no good link to.
+    std::vector<NodeId> kept_out_by(Instant now) const;
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
     FailureDetector detector(Instant now) const {
-        return {peers_, config_.self, config_.votes, needed(), config_.timeout, now, needed_.tie_breaker};
+        return {peers_, config_.self, config_.votes, needed(), config_.timeout, now};
     }
     // A majority that is not counted yet is about to have quorum, unless a node with bad links keeps it from counting.
     MergePolicy merge_policy() const {
@@ -83,7 +85,9 @@ private:
     static constexpr std::int64_t kAnswersToForget = 64;
 
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
-    std::uint64_t needed() const { return needed_.votes != 0 ? needed_.votes : config_.needed; }
+    quorum::Threshold needed() const {
+        return needed_.votes != 0 ? needed_ : config_.rule.threshold(config_.rule.expected_in_ring());
+    }
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
     void take_list(Peer& peer, const wire::Heartbeat& beat);
@@ -105,7 +109,7 @@ private:
     const Gossip& gossip_;
     Output& out_;
     Peers peers_;
-    wire::VotesNeeded needed_;  // in place of Config::needed while the worker says one
+    quorum::Threshold needed_;  // by the worker's last count, if that was quorate
     Instant closed_until_;      // to merges; zero: open
     Instant round_due_, deadline_;
     NodeId turn_;                    // the next round begins behind this peer

@@ -4,18 +4,9 @@
 #include <utility>
 
 #include "libs/base/assert.h"
-#include "libs/quorum/decide.h"
 
 namespace motet::leases {
 namespace {
-
-bool are_majority(const VotingRule& rule, std::span<const NodeId> nodes) {
-    return quorum::decide(quorum::majority_of(rule.node_votes()), {}, quorum::votes_under(rule, nodes)).quorate();
-}
-
-bool are_quorum(const VotingRule& rule, std::span<const NodeId> nodes, bool with_device) {
-    return quorum::decide({.needed = rule.needed}, {}, quorum::votes_under(rule, nodes, with_device)).quorate();
-}
 
 std::uint32_t in_ms(Duration time) { return static_cast<std::uint32_t>(std::min<std::int64_t>(time.ms(), UINT32_MAX)); }
 
@@ -30,7 +21,7 @@ Leases::Leases(Config config, std::uint64_t session, std::uint64_t epoch, Output
 void Leases::reconfigure(Config config) {
     config_ = std::move(config);
     renewed_until_ = {};
-    majority_ = are_majority(config_.rule, members());
+    majority_ = config_.rule.is_majority(members());
 }
 
 template <class Change>
@@ -156,7 +147,7 @@ void Leases::set_members(std::span<const NodeId> members, Instant now) {
         dropped |= !member;
     }
     ringless_ = members.empty();
-    majority_ = are_majority(config_.rule, members);
+    majority_ = config_.rule.is_majority(members);
     publish(now, dropped || ringless_);
 }
 
@@ -259,7 +250,7 @@ bool Leases::holds_majority(Instant now) const {
     std::erase_if(nodes, [&](NodeId node) {
         return node != config_.self && peers_.at(node).takes_part && peers_.at(node).held.counts_until() <= now;
     });
-    return !ringless_ && are_majority(config_.rule, nodes) && (has_device() || are_quorum(config_.rule, nodes, false));
+    return !ringless_ && config_.rule.is_majority(nodes) && (has_device() || config_.rule.is_quorum(nodes, false));
 }
 
 bool Leases::needs_new_ring(Instant now) const {
@@ -282,7 +273,7 @@ Wait Leases::wait(bool inherited) const {
 bool Leases::minds_inherited() const {
     if (majority_ || !has_device()) return majority_;
     const std::vector<NodeId> nodes = members();
-    return nodes.size() > 1 && are_quorum(config_.rule, nodes, true);
+    return nodes.size() > 1 && config_.rule.is_quorum(nodes, true);
 }
 
 Wait Leases::device_wait() const {
@@ -291,9 +282,7 @@ Wait Leases::device_wait() const {
     return last.inherited ? last : Wait{};
 }
 
-bool Leases::device_makes_quorum_alone() const {
-    return has_device() && are_quorum(config_.rule, {&config_.self, 1}, true);
-}
+bool Leases::device_makes_quorum_alone() const { return has_device() && config_.rule.is_quorum({&config_.self, 1}, true); }
 
 std::vector<NodeId> Leases::members() const {
     std::vector<NodeId> nodes;

@@ -31,8 +31,7 @@ inline Instant next_multiple(Instant after, Duration period) {
 struct Config {
     NodeId self = 0;
     Duration timeout;  // T: token + consensus
-    VotingRule rule;
-    bool witness = false;  // the rule's further votes are not those of a device
+    quorum::Rule rule;
 };
 
 class Output {
@@ -146,7 +145,7 @@ private:
 
     Duration round() const { return config_.timeout / kRoundsPerLease; }
     Duration length() const;
-    bool has_device() const { return config_.rule.device_votes != 0 && !config_.witness; }
+    bool has_device() const { return config_.rule.has_device() && config_.rule.device_votes != 0; }
     void take_news(const wire::Heartbeat& beat);
     // Applies `change` to what was granted, and has the outcome stored.
     template <class Change>

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "libs/quorum/decide.h"
-
 namespace motet::leases {
 namespace {
 
@@ -15,12 +13,8 @@ constexpr Duration kTelling = milliseconds(250);
 // A witness must not be able to use up the ring sequences.
 constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 40;
 
-bool is_quorum(const VotingRule& rule, std::span<const NodeId> nodes, bool with_witness) {
-    return quorum::decide({.needed = rule.needed}, {}, quorum::votes_under(rule, nodes, with_witness)).quorate();
-}
-
-bool is_half(const VotingRule& rule, std::span<const NodeId> nodes) {
-    return !is_quorum(rule, nodes, false) && is_quorum(rule, nodes, true);
+bool is_half(const quorum::Rule& rule, std::span<const NodeId> nodes) {
+    return !rule.is_quorum(nodes, false) && rule.is_quorum(nodes, true);
 }
 
 }  // namespace
@@ -48,7 +42,7 @@ witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reache
     // A ring that is never confirmed, as when a member does not reach the witness, has to give its quorum up.
     const bool in_vain = awaited && now - ring.held_since > config_.timeout * 2;
     request.renews = request.quorate && (leases_.witness().counts(now) || leases_.holds_majority(now)) && !in_vain;
-    request.majority = is_quorum(config_.rule, request.reached, false);
+    request.majority = config_.rule.is_quorum(request.reached, false);
     request.half = !ringless && is_half(config_.rule, request.reached);
     request.preferred = std::ranges::binary_search(request.reached, config_.preferred);
     request.asks = stands && is_half(config_.rule, request.ring) && leases_.confirmed() && leases_.wait(true).until <= now;

@@ -11,7 +11,7 @@ class WitnessClient {
 public:
     struct Config {
         NodeId self = 0;
-        VotingRule rule;
+        quorum::Rule rule;
         NodeId preferred = 0;
         Duration timeout, join;
     };

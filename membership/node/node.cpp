@@ -29,17 +29,14 @@ std::vector<std::uint32_t> ascending(ServiceSet set) {
 
 detector::Config detector_config(const Config& config) {
     const totem::Config& t = config.totem;
-    std::map<NodeId, std::uint32_t> nodes = config.votes_of;
+    std::map<NodeId, std::uint32_t> nodes;
+    for (const auto& [node, votes] : config.rule.nodes) nodes.emplace(node, votes);
     for (const NodeId node : t.nodes) nodes.emplace(node, 1);
-    // quorum.expected_votes may ask for more than the rule, and is all that is known without a node list.
-    const VotingRule& rule = config.rule;
-    const bool expects_more = config.votequorum && config.expected_votes > rule.node_votes() + rule.device_votes;
-    const std::uint32_t needed = expects_more ? config.expected_votes / 2 + 1 : rule.needed;
-    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge, needed};
+    return {t.self, nodes, t.block_unlisted, config.votes, t.token + t.consensus, t.join, t.merge, config.rule};
 }
 
 leases::Config lease_config(const Config& config) {
-    return {config.totem.self, config.totem.token + config.totem.consensus, config.rule, !config.witness.empty()};
+    return {config.totem.self, config.totem.token + config.totem.consensus, config.rule};
 }
 
 }  // namespace
@@ -66,7 +63,7 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
 
 void Node::configure_parts() {
     const totem::Config& t = config_.totem;
-    gossip_.set_file({config_.config_version, t.self, config_.rule});
+    gossip_.set_file({config_.config_version, t.self, config_.rule.told()});
     witness_.reconfigure({t.self, config_.rule, config_.preferred, t.token + t.consensus, t.join}, !config_.witness.empty());
 }
 
@@ -176,7 +173,6 @@ void Node::leave(Instant now) {
 void Node::reconfigure(const Config& config) {
     config_.totem = config.totem;
     config_.votes = config.votes;
-    config_.votes_of = config.votes_of;
     config_.expected_votes = config.expected_votes;
     config_.rule = config.rule;
     config_.config_version = config.config_version;

@@ -70,8 +70,7 @@ struct Config {
     totem::Config totem;
     bool votequorum = true;             // announce votes (service 5) although no worker serves it here
     std::uint32_t votes = 1, expected_votes = 1;
-    std::map<NodeId, std::uint32_t> votes_of;   // of the configured nodes; one that is missing has 1
-    VotingRule rule;
+    quorum::Rule rule;
     std::string witness;                // tells it from the one before; empty: none is asked
     NodeId preferred = 0;               // its half wins at the witness; 0: that with the lowest id
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
@@ -119,7 +118,7 @@ public:
     // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
-    void on_votes_needed(wire::VotesNeeded needed) { heartbeats_.on_votes_needed(needed); }
+    void on_votes_needed(quorum::Threshold needed) { heartbeats_.on_votes_needed(needed); }
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
     bool on_stored(std::uint64_t seq) {
         gossip_.on_stored(seq);

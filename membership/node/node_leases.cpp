@@ -155,6 +155,7 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     if (worker == nullptr) return take_quorum_state({.epoch = leases.epoch});
     wire::LeaseTable table = leases;
     table.outside = gossip_.ring_outside(heartbeats_.peers());
+    table.bad_links = heartbeats_.kept_out_by(now_);
     if (heartbeats_.closed()) table.device = wire::LeaseTable::Device::withheld;
     worker->lease_table(table);
 }

@@ -34,7 +34,7 @@ wire::FileRule draw_file(Draw& draw) {
     wire::FileRule file{.version = draw.number(), .holder = draw.below(kNodes + 2), .rule = {}};
     for (std::uint32_t* number : {&file.rule.device_votes, &file.rule.needed, &file.rule.tie_breaker})
         *number = static_cast<std::uint32_t>(draw.number());
-    file.rule.shrinks = draw.one_in(2);
+    file.rule.last_man_standing = draw.one_in(2);
     for (const NodeId node : draw_nodes(draw)) file.rule.nodes.push_back({node, static_cast<std::uint32_t>(draw.number())});
     return file;
 }
@@ -77,7 +77,7 @@ public:
                                           .timeout = kTimeout,
                                           .join = milliseconds(50),
                                           .merge = milliseconds(200),
-                                          .needed = 2};
+                                          .rule = {.provider = quorum::Provider::majority, .expected_votes = 3}};
             nodes_.emplace_back(config, id, *this, draw_file(draw));
         }
     }

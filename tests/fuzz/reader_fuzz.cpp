@@ -4,7 +4,6 @@
 #include <exception>
 
 #include "libs/config/changes.h"
-#include "libs/config/quorum_settings.h"
 #include "reader/compile.h"
 #include "reader/convert.h"
 #include "tests/fuzz/driver.h"
@@ -50,8 +49,6 @@ void use(const config::Snapshot& snapshot) {
     MOTET_ASSERT(again->entries() == snapshot.entries(), "another snapshot comes back");
     const auto settings = config::totem_settings(snapshot, "");
     MOTET_ASSERT(settings, "the reader called it good: %s", settings.error().text.c_str());
-    std::vector<std::string> remarks;
-    (void)quorum::settings_from(snapshot, settings->self().id, remarks);
     (void)config::shared_settings(snapshot);
     NoListener nobody;
     confdb::Store store(nobody);

@@ -5,7 +5,6 @@
 #include "libs/config/checks.h"
 #include "libs/config/listen.h"
 #include "libs/config/live.h"
-#include "libs/config/quorum_settings.h"
 #include "libs/config/services.h"
 #include "libs/config/totem_settings.h"
 #include "tests/fuzz/driver.h"
@@ -49,8 +48,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const config::Change& change : config::changes(base, *snapshot)) (void)config::describe(change);
     (void)config::merge(base, *snapshot);
     (void)config::with_changes(*snapshot, {{"totem.token", "4000"}});
-    std::vector<std::string> remarks;
-    (void)quorum::settings_from(*snapshot, settings ? settings->self().id : 1, remarks);
     (void)confdb::configuration_keys(*snapshot);
     (void)confdb::derived_keys(*snapshot);
     return 0;

@@ -11,7 +11,7 @@ FLAGS := -std=c++20 -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-
 
 # What an engine of a worker stands on.
 ENGINE := libs/base libs/wire libs/feed libs/config libs/control libs/metrics libs/ring libs/loop libs/ipc libs/worker
-QUORUM := libs/quorum workers/quorum workers/quorum/core
+QUORUM := workers/quorum workers/quorum/core
 CONFDB := workers/confdb workers/confdb/core workers/confdb/reload
 ROOMS_wire_fuzz := libs/base libs/wire tests/fuzz
 ROOMS_services_fuzz := libs/base libs/wire tests/fuzz
@@ -31,7 +31,7 @@ ROOMS_texts_fuzz := $(ENGINE) workers/sam membership/transport membership/transp
 ROOMS_http_fuzz := $(ENGINE) workers/metrics
 ROOMS_rdma_fuzz := libs/base libs/wire membership/transport/sealed membership/transport/rdma membership/transport/common
 ROOMS_udps_fuzz := libs/base libs/wire libs/loop membership/transport/sealed membership/transport/udps membership/transport/common
-ROOMS_heartbeat_fuzz := libs/base libs/wire libs/quorum libs/witness membership/transport/sealed membership/leases membership/detector
+ROOMS_heartbeat_fuzz := libs/base libs/wire libs/witness membership/transport/sealed membership/leases membership/detector
 ROOMS_trial_fuzz := libs/base libs/config membership/trial
 ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core

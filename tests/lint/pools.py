@@ -7,7 +7,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 PLACES = ("workers/cpg", "workers/confdb", "workers/quorum", "workers/sam", "libs/ipc", "libs/worker")
 NO_POOLS = {
-    "of one value, request, reply or line": "Shown Text Name Flat Type Notice Level Beat Reply Pid File Expected Narrow Value "
+    "of one value, request, reply or line": "Shown Text Name Flat Type Notice Level Beat Reply Pid File Votes Narrow Value "
     "Item Status StatusGroups StatusMembers DumpLines Event Unit Troubles Snapshot",
     "of one connection": "Iterations TokensOwed EmptyRounds",
     "more than there can be connections": "Connections Clients",

@@ -42,6 +42,8 @@ OwnFile file_of(const NodeVotes& votes, std::uint64_t version) {
     OwnFile file{{version, text(votes), {}}, {}, {}};
     for (NodeId id = 1; id <= votes.size(); ++id) file.rule.nodes.push_back({id, votes[id - 1]});
     file.rule.needed = static_cast<std::uint32_t>(file.rule.node_votes() / 2 + 1);
+    file.rule.provider = Provider::votequorum;
+    file.rule.expected_votes = static_cast<std::uint32_t>(file.rule.node_votes());
     return file;
 }
 
@@ -55,7 +57,7 @@ public:
     void close(ConnId, Close) override {}
     void store_expected_votes(std::uint32_t) override {}
     void note(const std::string&) override {}
-    void note_quorum(bool, const std::string&) override {}
+    void note_quorum(Reason, const std::string&) override {}
     std::vector<Bytes> messages;
 };
 
@@ -63,14 +65,8 @@ class World {
 public:
     explicit World(const std::vector<const OwnFile*>& files) {
         for (NodeId id = 1; id <= files.size(); ++id) {
-            const VotingRule& rule = files[id - 1]->rule;
-            Settings settings;
-            settings.self = id;
-            settings.provider = Provider::votequorum;
-            settings.listed = static_cast<std::uint32_t>(rule.nodes.size());
-            settings.votes = rule.find(id)->votes;
-            settings.expected_votes = static_cast<std::uint32_t>(rule.node_votes());
-            nodes_.push_back({Core(settings, *files[id - 1]), &rule});
+            const Rule& rule = files[id - 1]->rule;
+            nodes_.push_back({Core(id, *files[id - 1]), &rule});
         }
         for (const NodeId id : nodes_of(all())) count(1U << (id - 1));
     }
@@ -97,7 +93,7 @@ public:
             Bytes bytes;
             Writer out(bytes);
             for (const std::uint32_t number :
-                 {node.ring, node.at_work, node.core.votes().expected_votes(), node.core.votes().quorum()})
+                 {node.ring, node.at_work, node.core.votes().last().expected(), node.core.votes().last().needed})
                 out.u32(number);
             out.u8(node.core.quorate() ? 1 : 0);
             wire::write_files(out, node.core.binding_files());
@@ -109,7 +105,7 @@ public:
 private:
     struct Node {
         Core core;
-        const VotingRule* rule;
+        const Rule* rule;
         Mask ring = 0;
         Mask at_work =
             0;  // a ring of nodes with this file that was quorate, and has stayed together and met no quorate one since

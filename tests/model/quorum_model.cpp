@@ -18,7 +18,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "workers/quorum/core/votes.h"
+#include "workers/quorum/core/voting.h"
 
 namespace {
 
@@ -30,7 +30,7 @@ using Mask = unsigned;
 struct Combination {
     const char* name;
     bool two_node = false, wait_for_all = false, last_man = false, tie_breaker = false, downscale = false, device = false;
-    TieBreaker tie = TieBreaker::lowest;
+    Preference tie = Preference::lowest;
     std::vector<NodeId> list = {};
     const char* unsafe = nullptr;   // why two quorate parts are to be found here; null: there must be none
     std::vector<std::uint32_t> votes = {};
@@ -47,7 +47,6 @@ public:
     void device_registered(bool) override {}
     void store_expected_votes(std::uint32_t) override {}
     void note(const std::string&) override {}
-    void note_quorum(bool, const std::string&) override {}
     std::vector<Bytes> messages;
 };
 
@@ -59,7 +58,7 @@ struct Node {
     Mask leases_ended = 0;      // those that have since been in a quorate ring without this node
     bool partly = false;        // which not all of its members counted, or a ring was given up since
     bool breaking = false;      // its ring delivers nothing more
-    Votes votes;
+    Voting votes;
 };
 
 enum class Kind : std::uint8_t { start, crash, leave, form, announce, begin, count_some, window, window_for_some };
@@ -86,24 +85,22 @@ class World {
 public:
     World(const Combination& c, unsigned n) : c_(&c), nodes_(n) {}
 
-    static Settings settings(const Combination& c, unsigned n, unsigned i) {
-        Settings s;
-        s.self = i + 1;
+    static Rule rule(const Combination& c, unsigned n, unsigned i) {
+        Rule s;
         s.provider = Provider::votequorum;
-        s.listed = n;
         s.expected_votes = 0;
         for (unsigned k = 0; k < n; ++k) s.expected_votes += k < c.votes.size() ? c.votes[k] : 1;
-        s.votes = i < c.votes.size() ? c.votes[i] : 1;
+        s.unlisted_votes = i < c.votes.size() ? c.votes[i] : 1;
         s.two_node = c.two_node;
         s.wait_for_all = c.wait_for_all;
         s.last_man_standing = c.last_man;
         s.auto_tie_breaker = c.tie_breaker;
-        s.tie_breaker = c.tie;
-        s.tie_breaker_nodes = c.list;
+        s.preference = c.tie;
+        s.preferred_nodes = c.list;
         s.allow_downscale = s.expected_votes_tracking = c.downscale;
         if (c.device) {
-            s.device.configured = true;
-            s.device.votes = 1;
+            s.arbiter = Arbiter::device;
+            s.device_votes = 1;
             s.expected_votes += 1;
         }
         return s;
@@ -132,16 +129,16 @@ public:
             for (unsigned k = 0; k < i; ++k)
                 if ((nodes >> i & 1) != 0 && (nodes >> k & 1) != 0 && nodes_[i].ring == nodes_[k].ring && nodes_[i].ring != 0 &&
                     (nodes_[i].reported != nodes_[k].reported || nodes_[i].partly || nodes_[k].partly ||
-                     (c_->downscale && nodes_[i].votes.expected_votes() != nodes_[k].votes.expected_votes())))
+                     (c_->downscale && nodes_[i].votes.last().expected() != nodes_[k].votes.last().expected())))
                     return false;
         return true;
     }
     bool quorate(unsigned i) const { return nodes_[i].up && nodes_[i].votes.quorate(); }
     bool quorate_by_leases(unsigned i) const {
         if (!quorate(i) || nodes_[i].leases_ended == 0) return quorate(i);
-        std::vector<Vote> leases;
-        for_each(all() & ~nodes_[i].leases_ended, [&](unsigned k) { leases.push_back({k + 1, 1}); });
-        return nodes_[i].votes.by_leases(leases, {}).quorate();
+        wire::LeaseTable leases;
+        for_each(all() & ~nodes_[i].leases_ended, [&](unsigned k) { leases.entries.push_back({k + 1, kNever}); });
+        return nodes_[i].votes.holds(leases, {}) != Instant{};
     }
 
     std::vector<Action> actions(bool interruptions) const {
@@ -184,7 +181,7 @@ public:
                 for_each(a.nodes, [&](unsigned i) {
                     nodes_[i] = Node{};
                     nodes_[i].up = true;
-                    nodes_[i].votes = Votes(settings(*c_, size(), i));
+                    nodes_[i].votes = Voting(i + 1, rule(*c_, size(), i));
                 });
                 break;
             case Kind::crash: for_each(a.nodes, [&](unsigned i) { nodes_[i] = Node{}; }); break;
@@ -228,7 +225,7 @@ public:
         if (agree != 0 && agree != members && !c_->device && before.same_memory(a.nodes)) return "the members of " + text(a.nodes) + " decide differently";
         if (c_->wait_for_all && unseen) return "quorate without ever having seen all, or one who had";
         if (c_->tie_breaker && before.one_ring_of_all() && before.quorate(0) && members * 2 == size() && c_->votes.empty() &&
-            before.nodes_[0].votes.expected_votes() == size()) {
+            before.nodes_[0].votes.last().expected() == size()) {
             const bool wins = (a.nodes >> winner() & 1) != 0;
             if (wins != (agree != 0)) return "the tie of " + text(a.nodes) + " is decided against auto_tie_breaker_node";
         }
@@ -278,15 +275,15 @@ private:
         return m;
     }
     unsigned winner() const {
-        if (c_->tie == TieBreaker::lowest) return 0;
-        if (c_->tie == TieBreaker::highest) return size() - 1;
+        if (c_->tie == Preference::lowest) return 0;
+        if (c_->tie == Preference::highest) return size() - 1;
         return c_->list.front() - 1;
     }
     // The device takes its vote from everybody else, and waits until that was counted, before it gives it.
     bool may_grant(Mask s) const {
         for (unsigned i = 0; i < size(); ++i)
             if (nodes_[i].up && (s >> i & 1) == 0 &&
-                ((nodes_[i].votes.us().flags & wire::votequorum::kQdeviceCastVote) != 0 || (quorate(i) && (nodes_[i].reported & s) == 0)))
+                (nodes_[i].votes.local().device_casts() || (quorate(i) && (nodes_[i].reported & s) == 0)))
                 return false;
         return true;
     }
@@ -323,7 +320,7 @@ private:
         std::vector<Sent> sent(size());
         for_each(a.nodes, [&](unsigned i) {
             nodes_[i].votes.process(sent[i]);
-            if (c_->device && nodes_[i].votes.waiting_for_device()) poll(i, a.grant, sent[i]);
+            if (c_->device && nodes_[i].votes.device_lags()) poll(i, a.grant, sent[i]);
         });
         for_each(a.nodes, [&](unsigned i) {
             if (a.kind == Kind::begin && i % 2 != 0) return;  // half of the messages come through
@@ -504,10 +501,10 @@ const Combination kCombinations[] = {
     {.name = "unequal votes", .votes = {3, 1, 1, 2, 1}},
     {.name = "wait_for_all", .wait_for_all = true},
     {.name = "tie lowest", .tie_breaker = true},
-    {.name = "tie highest", .tie_breaker = true, .tie = TieBreaker::highest},
-    {.name = "tie list", .tie_breaker = true, .tie = TieBreaker::list, .list = {2, 1, 3}},
+    {.name = "tie highest", .tie_breaker = true, .tie = Preference::highest},
+    {.name = "tie list", .tie_breaker = true, .tie = Preference::list, .list = {2, 1, 3}},
     {.name = "tie lowest, wait_for_all", .wait_for_all = true, .tie_breaker = true},
-    {.name = "tie list, wait_for_all", .wait_for_all = true, .tie_breaker = true, .tie = TieBreaker::list, .list = {3, 2}},
+    {.name = "tie list, wait_for_all", .wait_for_all = true, .tie_breaker = true, .tie = Preference::list, .list = {3, 2}},
     {.name = "last_man_standing, wait_for_all", .wait_for_all = true, .last_man = true},
     {.name = "last_man_standing, wait_for_all, tie", .wait_for_all = true, .last_man = true, .tie_breaker = true},
     {.name = "downscale", .downscale = true},
@@ -547,7 +544,7 @@ int main(int argc, char** argv) {
             if (only_nodes != 0 && n != only_nodes) continue;
             // Corosync and the checks of the configuration refuse or ignore a tie breaker for an odd number without wait_for_all.
             if (c.tie_breaker && !c.wait_for_all && n % 2 == 1) continue;
-            if (c.tie == TieBreaker::list && n < 3) continue;
+            if (c.tie == Preference::list && n < 3) continue;
             const std::size_t most = deep ? 400'000 : 20'000;
             const Limits limits{deep ? 40u : 30u, most, n <= 4 || deep};
             const auto begin = std::chrono::steady_clock::now();

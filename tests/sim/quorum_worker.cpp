@@ -3,7 +3,6 @@
 #include <cstring>
 #include <utility>
 
-#include "libs/config/quorum_settings.h"
 #include "workers/quorum/terms.h"
 
 namespace motet::sim {
@@ -21,11 +20,6 @@ config::Snapshot with_times(const File& file, Duration token) {
     return snapshot;
 }
 
-quorum::Settings settings_of(NodeId self, const File& file) {
-    std::vector<std::string> remarks;
-    return quorum::settings_from(file.snapshot(), self, remarks);
-}
-
 template <class T>
 ByteView bytes_of(const T& value) {
     return {reinterpret_cast<const std::uint8_t*>(&value), sizeof value};
@@ -40,13 +34,10 @@ QuorumWorker::QuorumWorker(NodeId self, const File& file, Duration token, const 
       promises_(promises),
       arbiter_(arbiter),
       mutator_(mutator),
-      core_(settings_of(self, file), quorum::own_file(with_times(file, token))) {}
+      core_(self, quorum::own_file(with_times(file, token))) {}
 
 void QuorumWorker::reload(const File& file, Duration token) {
-    inputs_.emplace_back([this, file, token] {
-        core_.on_file(quorum::own_file(with_times(file, token)));
-        core_.on_settings(settings_of(self_, file), *this);
-    });
+    inputs_.emplace_back([this, file, token] { core_.on_config(quorum::own_file(with_times(file, token)), true, *this); });
 }
 
 void QuorumWorker::work(unsigned deliveries, Instant now) {

@@ -51,7 +51,7 @@ private:
     void close(quorum::ConnId, Close) override {}
     void store_expected_votes(std::uint32_t) override {}
     void note(const std::string&) override {}
-    void note_quorum(bool, const std::string&) override {}
+    void note_quorum(quorum::Reason, const std::string&) override {}
 
     void subscribe();
     void poll_device();

@@ -293,7 +293,6 @@ node::Config World::node_config(const SimNode& n) const {
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
     t.random_seed = plan_.seed * 64 + n.id_;
     config.expected_votes = file.votes_of(file.nodes) + file.device;
-    for (const NodeId id : file.nodes) config.votes_of[id] = file.votes_of({id});
     config.votequorum = file.by_list == 0;
     config.stay_alone = plan_.stay_alone();
     config.votes = file.votes_of({n.id_});

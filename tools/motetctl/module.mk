@@ -19,7 +19,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
 	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
-tools_libmotetctl_la_LIBADD = libs/health/libhealth.la libs/quorum/libdecide.la
+tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
 	tools/motetctl/view/why_run.cpp tools/motetctl/view/screen.cpp

@@ -6,17 +6,17 @@
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
 #include "libs/worker/start.h"
-#include "libs/config/quorum_settings.h"
+#include "libs/config/voting.h"
 #include "workers/quorum/terms.h"
 
 namespace motet::quorum {
 namespace {
 
-Settings read(const config::Snapshot& config, NodeId self) {
+OwnFile read(const config::Snapshot& config) {
     std::vector<std::string> remarks;
-    Settings out = settings_from(config, self, remarks);
+    config::quorum_rule(config, config::derive(config), remarks);
     for (const std::string& line : remarks) MOTET_LOG(warning, "quorum: %s", line.c_str());
-    return out;
+    return own_file(config);
 }
 
 // Inputs by way of on_outside(). The first three are in journals of older releases only.
@@ -24,7 +24,7 @@ enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_
 
 }  // namespace
 
-QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(read(settings.config, settings.self), own_file(settings.config)), born_with_(settings.config) {}
+QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(settings.self, read(settings.config)), born_with_(settings.config) {}
 
 void QuorumEngine::on_init(const feed::Init& init) {
     core_.on_init(init.service, init.round, init.ring, init.members, init.continuing);
@@ -74,10 +74,7 @@ void QuorumEngine::on_config(ByteView bytes, bool reload) {
         MOTET_LOG(error, "quorum: the new configuration cannot be read: %s", config.error().text.c_str());
         return;
     }
-    core_.on_file(own_file(*config));
-    if (reload) return core_.on_settings(read(*config, core_.self()), *this);
-    std::vector<std::string> said_before;
-    core_.on_settings_seen(settings_from(*config, core_.self(), said_before), *this);
+    core_.on_config(reload ? read(*config) : own_file(*config), reload, *this);
 }
 
 Bytes QuorumEngine::look_outside(Instant) {
@@ -105,26 +102,28 @@ std::string QuorumEngine::status_json() { return core_.status_json(loop::monoton
 void QuorumEngine::values(metrics::ValueWriter& out) const {
     out.u8("stats.worker.quorum.quorate", core_.quorate() ? 1 : 0);
     out.u32("stats.worker.quorum.members", static_cast<std::uint32_t>(core_.members().size()));
-    out.u32("stats.worker.quorum.nodes_listed", core_.listed());
+    const Rule& rule = core_.rule();
+    const Count& last = core_.votes().last();
+    out.text("stats.worker.quorum.reason", text_of(core_.reason()).name);
+    out.u32("stats.worker.quorum.nodes_listed", static_cast<std::uint32_t>(rule.nodes.size()));
     out.u32("stats.worker.quorum.troubles", static_cast<std::uint32_t>(core_.troubles().size()));
     out.u32("stats.worker.quorum.files_differing", static_cast<std::uint32_t>(core_.differences()));
-    if (core_.provider() != Provider::votequorum) return;
-    if (core_.votes().settings().device.configured) out.u8("stats.worker.quorum.device_alive", core_.device_is_silent() ? 0 : 1);
-    if (core_.votes().settings().witness) out.u8("stats.worker.quorum.witness_alive", core_.witness_answers() ? 1 : 0);
+    if (!rule.has_votes()) return;
+    if (rule.has_device()) out.u8("stats.worker.quorum.device_alive", core_.device_is_silent() ? 0 : 1);
+    if (rule.has_witness()) out.u8("stats.worker.quorum.witness_alive", core_.witness_answers() ? 1 : 0);
     out.u32("stats.worker.quorum.votes", core_.votes().total_votes());
-    out.u32("stats.worker.quorum.votes_expected", core_.votes().expected_votes());
-    out.u32("stats.worker.quorum.votes_needed", core_.votes().quorum());
-    const Votes& votes = core_.votes();
+    out.u32("stats.worker.quorum.votes_expected", last.expected());
+    out.u32("stats.worker.quorum.votes_needed", last.needed);
     out.u32("runtime.votequorum.this_node_id", core_.self());
-    out.u8("runtime.votequorum.two_node", votes.settings().two_node ? 1 : 0);
-    if (votes.settings().wait_for_all) out.u8("runtime.votequorum.wait_for_all_status", votes.waiting_for_all() ? 1 : 0);
-    out.u32("runtime.votequorum.ev_barrier", votes.expected_floor());
-    if (votes.settings().expected_votes_tracking) out.u32("runtime.votequorum.ev_tracking_barrier", votes.expected_tracked());
+    out.u8("runtime.votequorum.two_node", rule.two_node ? 1 : 0);
+    if (rule.wait_for_all) out.u8("runtime.votequorum.wait_for_all_status", core_.votes().waiting_for_all() ? 1 : 0);
+    out.u32("runtime.votequorum.ev_barrier", last.floor);
+    if (rule.expected_votes_tracking) out.u32("runtime.votequorum.ev_tracking_barrier", last.tracked);
     // Corosync's numbers: none, lowest, highest, list.
-    out.u32("runtime.votequorum.atb_type", votes.settings().breaks_ties() ? 1 + static_cast<std::uint32_t>(votes.settings().tie_breaker) : 0);
-    out.u8("runtime.votequorum.qdevice_can_operate", votes.settings().device.configured ? 1 : 0);
-    out.u32("runtime.votequorum.lowest_node_id", votes.lowest());
-    out.u32("runtime.votequorum.highest_node_id", votes.highest());
+    out.u32("runtime.votequorum.atb_type", rule.breaks_ties() ? 1 + static_cast<std::uint32_t>(rule.preference) : 0);
+    out.u8("runtime.votequorum.qdevice_can_operate", rule.has_device() ? 1 : 0);
+    out.u32("runtime.votequorum.lowest_node_id", last.lowest);
+    out.u32("runtime.votequorum.highest_node_id", last.highest);
 }
 
 bool QuorumEngine::snapshot(Bytes& out) const {
@@ -170,12 +169,12 @@ void QuorumEngine::store_expected_votes(std::uint32_t votes) {
 
 void QuorumEngine::note(const std::string& line) { MOTET_LOG(notice, "%s", line.c_str()); }
 
-void QuorumEngine::note_quorum(bool quorate, const std::string& reason) {
+void QuorumEngine::note_quorum(Reason reason, const std::string& why) {
     quorate_since_ = loop::monotonic_now();
-    MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", reason), "%s: %s",
-               quorate ? "quorate" : "not quorate", reason.c_str());
-    if (logged_quorate_ == quorate) return;
-    logged_quorate_ = quorate;
+    const bool quorate = reason == Reason::none;
+    const std::string name(text_of(reason).name);
+    MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", why).text("reason_name", name), "%s",
+                (quorate ? "quorate: " + why : "not quorate: " + why + " [" + name + "]").c_str());
     log::write(log::Level::notice, "[QUORUM] This node is within the %s",   // for watchers of Corosync's log
                quorate ? "primary component and will provide service." : "non-primary component and will NOT provide any services.");
 }

@@ -15,7 +15,7 @@ public:
     void on_leases(const wire::LeaseTable& table) override { core_.on_leases(table, *this); }
     Instant expires() const override { return core_.expires(); }
     wire::QuorumState quorum_state() const override { return core_.state(); }
-    wire::VotesNeeded votes_needed() const override { return core_.votes_needed(); }
+    Threshold votes_needed() const override { return core_.votes_needed(); }
     void on_init(const feed::Init& init) override;
     void on_process(feed::Step step) override { core_.on_process(step.service, step.round, *this); }
     void on_activate(feed::Step step) override { core_.on_activate(step.service, step.round, *this); }
@@ -57,14 +57,13 @@ private:
     void close(worker::ConnId conn, Close why) override;
     void store_expected_votes(std::uint32_t votes) override;
     void note(const std::string& line) override;
-    void note_quorum(bool quorate, const std::string& reason) override;
+    void note_quorum(Reason reason, const std::string& why) override;
 
     worker::Host& host_;
     Core core_;
     bool synchronised_ = false;
     // Only the answer to a pure request depends on it, and a successor's later reading of the clock errs on the safe side.
     Instant quorate_since_, device_current_;
-    std::optional<bool> logged_quorate_;
     config::Snapshot born_with_;   // the configuration that this process was started with, until it has been looked at
     bool successor_ = false;       // has taken up a state and not compared it yet
 };

@@ -5,7 +5,6 @@
 
 #include "libs/base/crc32c.h"
 #include "libs/config/changes.h"
-#include "libs/config/quorum_settings.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::quorum {
@@ -30,25 +29,22 @@ std::string text_of(const Lines& lines) {
 void append(std::string& list, const std::string& word) { list += (list.empty() ? "" : " ") + word; }
 
 // quorum.expected_votes is not among them: members agree on one number anyway, and administrators set it on single nodes.
-Lines of_quorum(const config::Snapshot& file, const std::vector<config::NodeSettings>& nodes) {
-    std::vector<std::string> remarks;
-    const Settings settings = settings_from(file, 0, remarks);
+Lines of_quorum(const config::Snapshot& file, const Rule& rule) {
     Lines out{{"quorum.provider", std::string(file.get_or("quorum.provider", "not set"))}};
-    if (settings.provider == Provider::none) return out;
-    for (const config::NodeSettings& node : nodes) append(out["nodelist"], std::to_string(node.id));
-    if (settings.provider != Provider::votequorum) return out;
-    for (const config::NodeSettings& node : nodes)
+    if (rule.provider == Provider::none) return out;
+    for (const Rule::Node& node : rule.nodes) append(out["nodelist"], std::to_string(node.id));
+    if (rule.provider != Provider::votequorum) return out;
+    for (const Rule::Node& node : rule.nodes)
         if (node.votes != 1) out["quorum_votes of node " + std::to_string(node.id)] = std::to_string(node.votes);
-    for (const auto& [key, on] : {std::pair{"quorum.two_node", settings.two_node},
-                                  {"quorum.wait_for_all", settings.wait_for_all},
-                                  {"quorum.last_man_standing", settings.last_man_standing},
-                                  {"quorum.auto_tie_breaker", settings.auto_tie_breaker},
-                                  {"quorum.allow_downscale", settings.allow_downscale},
-                                  {"quorum.device.master_wins", settings.device.master_wins}})
+    for (const auto& [key, on] : {std::pair{"quorum.two_node", rule.two_node},
+                                  {"quorum.wait_for_all", rule.wait_for_all},
+                                  {"quorum.last_man_standing", rule.last_man_standing},
+                                  {"quorum.auto_tie_breaker", rule.auto_tie_breaker},
+                                  {"quorum.allow_downscale", rule.allow_downscale},
+                                  {"quorum.device.master_wins", rule.master_wins}})
         out[key] = on ? "1" : "0";
-    if (settings.auto_tie_breaker)
-        out["quorum.auto_tie_breaker_node"] = file.get_or("quorum.auto_tie_breaker_node", "lowest");
-    if (settings.device.configured) out["quorum.device.votes"] = std::to_string(settings.device.votes);
+    if (rule.auto_tie_breaker) out["quorum.auto_tie_breaker_node"] = file.get_or("quorum.auto_tie_breaker_node", "lowest");
+    if (rule.has_device()) out["quorum.device.votes"] = std::to_string(rule.device_votes);
     return out;
 }
 
@@ -76,7 +72,7 @@ wire::Terms terms_of(const config::Snapshot& in_force) {
     const config::Snapshot file = config::as_written(in_force);
     config::TotemSettings totem = config::derive(file);
     std::ranges::sort(totem.nodes, {}, &config::NodeSettings::id);
-    return {totem.config_version, text_of(of_quorum(file, totem.nodes)), text_of(of_others(file, totem.nodes))};
+    return {totem.config_version, text_of(of_quorum(file, totem.rule)), text_of(of_others(file, totem.nodes))};
 }
 
 OwnFile own_file(const config::Snapshot& in_force) {

@@ -8,7 +8,7 @@
 namespace motet::ctl {
 namespace {
 
-QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
+Rule rule(NodeId nodes, const char* key = "x", const char* value = "") {
     config::Snapshot file;
     file.set("quorum.provider", "corosync_votequorum");
     file.set(key, value);
@@ -18,14 +18,14 @@ QuorumRule rule(NodeId nodes, const char* key = "x", const char* value = "") {
 }
 
 TEST(QuorumRule, NodesThatAreMissedStartFromTheExpectedVotesOfTheirFile) {
-    const QuorumRule low = rule(5, "quorum.expected_votes", "3");
+    const Rule low = rule(5, "quorum.expected_votes", "3");
     EXPECT_EQ(low.needed, 3U);
     EXPECT_NE(danger_of({.before = low, .after = low, .ring = {1, 2, 3}, .stopped = {}, .missed = {4, 5}, .new_key = true}),
               "");
 }
 
 TEST(QuorumRule, RefusesWhatCostsQuorumOrAllowsTwo) {
-    const QuorumRule pair = rule(2, "quorum.two_node", "1"), device = rule(2, "quorum.device.model", "net");
+    const Rule pair = rule(2, "quorum.two_node", "1"), device = rule(2, "quorum.device.model", "net");
     EXPECT_EQ(danger_of({rule(3), rule(4), {1, 2, 3}, {}, {}}), "");
     EXPECT_EQ(danger_of({rule(3), rule(4), {1, 2}, {}, {3}}),
               "the change would cost quorum: 2 of 4 votes present, 3 needed");

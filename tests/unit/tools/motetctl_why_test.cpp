@@ -50,7 +50,7 @@ TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
         {"time_ms":30,"kind":"quorum","text":"quorate: reworded","quorate":false,"reason":"2 of 4 votes"}]})")}});
     for (const char* part :
          {"Ring 1.d has the members 1 2.", "Node 3 fell silent: last heard 70 ms", "Node 4 fell silent: never heard",
-          "New in it: node 2.", "has NOT been quorate", "then with 2 of 4 votes."})
+          "New in it: node 2.", "has NOT been quorate", ": 2 of 4 votes."})
         EXPECT_TRUE(has(text, part)) << part << " in " << text;
 }
 

@@ -37,7 +37,7 @@ void retire_device(const Survey& survey, const Indexes& machines, Plan& plan) {
 }
 
 void count_without_device(const Survey& survey, const Indexes& running, const Settings& after, Plan& plan) {
-    const ctl::QuorumRule rule = ctl::rule_of(after.snapshot());
+    const ctl::Rule rule = ctl::rule_of(after.snapshot());
     NodeIds present, missed;
     for (const Node& node : after.nodes()) {
         const Index machine = survey.machine_of(node);
@@ -45,10 +45,10 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
             present.insert(node.id);
         if (!survey[machine].seen.reached()) missed.insert(node.id);
     }
-    if (survey.quorate() && !rule.is_quorum(present, false))
+    if (survey.quorate() && !ctl::is_quorum(rule, present, false))
         plan.dangers.push_back(
-            {Risk::lose_quorum, "restarting the quorum device would cost quorum: " + rule.count(present, false)});
-    else if (!missed.empty() && rule.is_quorum(missed, true))
+            {Risk::lose_quorum, "restarting the quorum device would cost quorum: " + ctl::count_of(rule, present, false)});
+    else if (!missed.empty() && ctl::is_quorum(rule, missed, true))
         plan.dangers.push_back(
             {Risk::lose_quorum,
              "the nodes that were not reached could be quorate by the old arbiter beside the other nodes"});

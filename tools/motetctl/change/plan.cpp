@@ -166,14 +166,15 @@ void Changes::count_votes(const Settings& before, const Wanted& wanted, const Ca
         if (!survey_[survey_.machine_of(node)].seen.reached()) step.missed.insert(node.id);
     for (const Node& node : cast.gone)
         if (present_.erase(node.id) != 0) step.stopped.insert(node.id);
-    stage.quorum = creates_ ? std::to_string(step.after.needed) + " of " + std::to_string(step.after.expected) +
+    const std::uint64_t expected = step.after.expected_in_ring();
+    stage.quorum = creates_ ? std::to_string(step.after.threshold(expected).votes) + " of " + std::to_string(expected) +
                                   " votes will be needed"
-                            : step.after.count(present_, step.device);
+                            : ctl::count_of(step.after, present_, step.device);
     const Indexes coming =
         survey_.those(cast.named, [&](const Machine& one) { return present_.insert(cast.ids.at(one.index)).second; });
     if (!coming.empty() && !creates_)
         stage.quorum += "; with " + survey_.names(coming) + " " +
-                        std::to_string(step.after.votes_of(present_, step.device)) + " are present";
+                        std::to_string(ctl::votes_of(step.after, present_, step.device)) + " are present";
     if (const std::string why = creates_ ? "" : danger_of(step); !why.empty())
         plan_.dangers.push_back({Risk::lose_quorum, why});
 }

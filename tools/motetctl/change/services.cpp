@@ -47,9 +47,9 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
         start.orders.emplace_back(node.machine, Order{.verb = Verb::start, .units = units});
         started.push_back(node.machine);
     }
-    const ctl::QuorumRule rule = ctl::rule_of(nodes.at(0).file.snapshot());
+    const ctl::Rule rule = ctl::rule_of(nodes.at(0).file.snapshot());
     start.goal.quorate =
-        rule.waits_for_all ? start.goal.with.size() == rule.votes.size() : rule.is_quorum(start.goal.with, false);
+        rule.wait_for_all ? start.goal.with.size() == rule.nodes.size() : ctl::is_quorum(rule, start.goal.with, false);
     start.done = "Started and in the ring: " + survey.names(started) + ".";
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, false));
@@ -174,9 +174,9 @@ void plan_reset(const Survey& survey, Plan& plan) {
         plan.dangers.push_back(
             {.risk = Risk::stop_members, .why = "this machine is taken out of service", .asked_for = true});
     if (NodeIds others = here.ring; here.quorate && others.erase(here.id) != 0 && !others.empty()) {
-        if (const ctl::QuorumRule rule = ctl::rule_of(here.loaded.snapshot()); !rule.is_quorum(others, here.device_votes))
-            plan.dangers.push_back(
-                {Risk::lose_quorum, "the other nodes would lose quorum: " + rule.count(others, here.device_votes)});
+        if (const ctl::Rule rule = ctl::rule_of(here.loaded.snapshot()); !ctl::is_quorum(rule, others, here.device_votes))
+            plan.dangers.push_back({Risk::lose_quorum, "the other nodes would lose quorum: " +
+                                                           ctl::count_of(rule, others, here.device_votes)});
     }
     plan.stages.push_back(
         {.steps = {
@@ -286,14 +286,15 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         start = Advice{kHere, {"cluster", "start"}};
     bool endangered = false;
     for (const Restarting& node : order) {
-        const ctl::QuorumRule rule = ctl::rule_of(node.file.snapshot());
+        const ctl::Rule rule = ctl::rule_of(node.file.snapshot());
         const bool device = survey[survey.reference].seen.device_votes;
         ring.erase(node.id);
-        if (node.member && survey.quorate() && rule.votes.size() > 1 && !rule.is_quorum(ring, device) &&
+        if (node.member && survey.quorate() && rule.nodes.size() > 1 && !ctl::is_quorum(rule, ring, device) &&
             !std::exchange(endangered, true))
             plan.dangers.push_back(
                 {Risk::lose_quorum,
-                 "restarting " + survey[node.machine].called() + " would cost quorum: " + rule.count(ring, device), start});
+                 "restarting " + survey[node.machine].called() + " would cost quorum: " + ctl::count_of(rule, ring, device),
+                 start});
         ring.insert(node.id);
         plan.stages.push_back(restart_of(survey, node, nodes, ring));
     }

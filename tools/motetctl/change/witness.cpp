@@ -94,20 +94,22 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
                              name_at_witness(before));
     if (after.get(kWitnessHost).empty()) return;
 
-    const ctl::QuorumRule rule = ctl::rule_of(after.snapshot());
+    const ctl::Rule rule = ctl::rule_of(after.snapshot());
     const Contents files{{}, after, wanted.key};
-    if (rule.device == 0 && (changes || ctl::rule_of(before.snapshot()).device != 0))
+    if (rule.device_votes == 0 && (changes || ctl::rule_of(before.snapshot()).device_votes != 0))
         plan.notes.emplace_back("The witness has no vote while the nodes have an odd number of votes.");
     if (new_key) {
         // Afterwards, as a key that the witness has got cannot be taken back.
         plan.stages.push_back({.steps = {{.doing = "Giving the witness its key", .introduces = files}}});
-        if (!before.nodes().empty() && survey.quorate() && rule.is_quorum(present, true) && !rule.is_quorum(present, false))
+        if (!before.nodes().empty() && survey.quorate() && ctl::is_quorum(rule, present, true) &&
+            !ctl::is_quorum(rule, present, false))
             plan.dangers.push_back(
                 {Risk::lose_quorum, "quorum rests on the witness, which has no vote until it has the new key"});
     } else if (changes) {
         plan.witness = files;
-        const Indexes voting = survey.those(
-            survey.machines_of(after), [&](const Machine& one) { return rule.device != 0 && survey.is_member(one.index); });
+        const Indexes voting = survey.those(survey.machines_of(after), [&](const Machine& one) {
+            return rule.device_votes != 0 && survey.is_member(one.index);
+        });
         plan.stages.back().steps.push_back(
             {.doing = "Waiting for the vote of the witness", .goal = {.watched = voting, .device_votes = true}});
     }

@@ -199,13 +199,14 @@ Printed print_quorum(const Answer& answer, bool json) {
     std::string out = silence("quorum", quorum);
     out += line("Quorate", quorate ? "yes" : "NO: nothing that needs quorum runs here");
     out += line("Provider", text_of(quorum, "provider", "?"));
+    if (const std::string name = text_of(quorum, "reason_name"); !quorate && !name.empty()) out += line("Reason", name);
     out += line("Why", text_of(quorum, "why", "?"));
     // Votes that are set by hand would end a wait too, and Order with it.
     const Json membership = section(answer, "membership");
     if (const std::string wait = membership.is_object() ? text_of(membership.value("wait", Json()), "text") : ""; !wait.empty())
         out += line("Waiting", wait + "; it goes on by itself");
     else
-        out += line(quorate ? "Lost by" : "Won by", text_of(quorum, "change", "?"));
+        out += line(quorate ? "Lost by" : "To do", text_of(quorum, "change", "?"));
     const Json features = quorum.value("features", Json::object());
     std::string on;
     for (const auto& [name, value] : features.items())

@@ -171,6 +171,12 @@ const Json* last_decision(const std::vector<Json>& events) {
     return decision;
 }
 
+// With the name under which the manual lists it. Earlier releases give none.
+std::string reason_of(const Json& quorum, const char* field) {
+    const std::string name = flag_of(quorum, "quorate", false) ? "" : text_of(quorum, "reason_name");
+    return text_of(quorum, field) + (name.empty() ? "" : " [" + name + "]");
+}
+
 std::string explain_quorum(const std::vector<History>& all, const Present& present) {
     if (present.down) {
         const std::string last = all.front().events.empty()
@@ -181,15 +187,15 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
     }
     const Json* decision = last_decision(all.front().events);
     const bool quorate = flag_of(present.quorum, "quorate", decision != nullptr && flag_of(*decision, "quorate", false));
-    const std::string now = present.quorum.is_null() ? "" : "  Now: " + text_of(present.quorum, "why") + ".\n";
+    const std::string now = present.quorum.is_null() ? "" : "  Now: " + reason_of(present.quorum, "why") + ".\n";
     if (decision == nullptr || quorate != flag_of(*decision, "quorate", false))
         return "Quorum: no change has been recorded here.\n" + now;
-    const std::string reason = text_of(*decision, "reason");
+    const std::string reason = reason_of(*decision, "reason");
     std::string out = std::string("This part of the cluster ") + (quorate ? "has been quorate" : "has NOT been quorate") +
                       " since " + when(number_of(*decision, "time_ms")) +
                       (is_start(*decision) ? ", when Motet started here"
                        : reason.empty()    ? ""
-                                           : ", then with " + reason) +
+                                           : (quorate ? ", then with " : ": ") + reason) +
                       ".\n";
     if (const std::optional<RingChange> ring = last_ring(all.front().events);
         ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
@@ -232,7 +238,7 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
         if (kind != "log") last = &event;
         if (kind == "quorum" && flag_of(event, "quorate", false)) end(kQuorum, at);
         if (kind == "quorum" && !flag_of(event, "quorate", false))
-            begin(kQuorum, {at, -1, "no quorum here", "    " + capital(text_of(event, "reason")) + ".\n"});
+            begin(kQuorum, {at, -1, "no quorum here", "    " + capital(reason_of(event, "reason")) + ".\n"});
         if (kind != "view" || !event.contains("ring")) continue;
         const std::optional<RingChange> change = last_ring(std::span(here.events).first(i + 1));
         if (!change) continue;

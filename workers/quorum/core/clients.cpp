@@ -38,7 +38,7 @@ std::string_view text_of(const client::DeviceName& name) {
     return {name.text, length};
 }
 
-std::uint32_t info_flags(const Settings& s, bool quorate, std::uint32_t node_flags) {
+std::uint32_t info_flags(const Rule& s, bool quorate, std::uint32_t node_flags) {
     const auto when = [](bool on, std::uint32_t flag) { return on ? flag : 0; };
     return when(s.two_node, client::kInfoTwoNode) | when(quorate, client::kInfoQuorate) |
            when(s.wait_for_all, client::kInfoWaitForAll) | when(s.last_man_standing, client::kInfoLastManStanding) |
@@ -110,12 +110,11 @@ void Core::on_lease_request(ConnId conn, std::uint64_t request, Instant since, I
     if (!found->second.open) return out.close(conn, Output::Close::violation);
     const auto ms = [](Duration time) { return static_cast<std::uint32_t>(std::clamp<std::int64_t>(time.ms(), 0, UINT32_MAX)); };
     // A node that was left out keeps the device's old vote while it waits for a new one.
-    if (settings_.provider == Provider::votequorum && settings_.device.configured && votes_.member_votes() < votes_.quorum())
-        since = since + settings_.device.sync_timeout + timeout_;
+    if (rule().has_device() && votes_.voters().member_votes() < votes_.last().needed) since = since + rule().device_sync_timeout + timeout_;
     // The other side waits once, but here each further ring begins the wait for the device anew.
     if (!votes_.device_lags()) device_current = now;
-    Instant until = quorate() ? std::min({by_leases().until, own_lease_ends(), now + timeout_}) : now;
-    if (votes_.device_lags()) until = std::min(until, device_current + settings_.device.sync_timeout);
+    Instant until = quorate() ? std::min({rule().provider == Provider::none ? kNever : quorate_until(), own_lease_ends(), now + timeout_}) : now;
+    if (votes_.device_lags()) until = std::min(until, device_current + rule().device_sync_timeout);
     const client::Reply ok{kOk};
     const client::LeaseReply lease{settled_ring_.seq, quorate(), comparison_.has_member_without_rule(), ms(now - since),
                                    ms(until - now)};
@@ -129,13 +128,13 @@ void Core::open(ConnId conn, std::uint64_t request, ByteView payload) {
     const bool votes = wish.interface == client::Interface::votequorum;
     if (!votes && wish.interface != client::Interface::quorum) return out_->close(conn, Output::Close::violation);
     if (!synchronised_) return answer(conn, request, kTryAgain, bytes_of(std::uint32_t{0}));
-    if (votes && settings_.provider != Provider::votequorum) return answer(conn, request, kLibrary, bytes_of(std::uint32_t{0}));
+    if (votes && !rule().has_votes()) return answer(conn, request, kLibrary, bytes_of(std::uint32_t{0}));
     if (!votes && wish.model > 1) return answer(conn, request, kInvalidParam, bytes_of(std::uint32_t{0}));
     Client& c = clients_[conn];
     c.interface = wish.interface;
     c.model = wish.model;
     c.open = true;
-    const std::uint32_t type = settings_.provider == Provider::none ? 0 : 1;
+    const std::uint32_t type = rule().provider == Provider::none ? 0 : 1;
     answer(conn, request, kOk, bytes_of(type));
 }
 
@@ -179,7 +178,7 @@ void Core::tell_quorum(ConnId conn) {
     client::RingEvent event;
     event.quorate = quorate() ? 1 : 0;
     std::span<const NodeId> members;
-    if (settings_.provider != Provider::none) {  // without one Corosync names no ring and no members
+    if (rule().provider != Provider::none) {  // without one Corosync names no ring and no members
         members = decided_.members;
         event.seq = decided_.ring.seq;
         event.rep = decided_.ring.rep;
@@ -201,7 +200,7 @@ void Core::tell_vote_nodelist(ConnId conn, const Client& c) {
 
 std::vector<std::uint32_t> Core::states() const {
     std::vector<std::uint32_t> pairs;
-    for (const Voter& v : votes_.voters()) {
+    for (const Voter& v : votes_.voters().all) {
         pairs.push_back(v.id);
         pairs.push_back(static_cast<std::uint32_t>(v.state));
     }
@@ -227,18 +226,24 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
     // sbd hears of a lost quorum through Pacemaker, which needs a new ring for that. A failure of this call it notices itself.
     // It asks for node 0. So does corosync-qdevice, which ends at a failure, and for which the next ring may be waiting.
     if (lapsed_ && node == 0 && !clients_[conn].device) return answer(conn, request, kTryAgain, bytes_of(info));
-    const auto known = votes_.info(node);
-    if (!known) return answer(conn, request, kNotExist, bytes_of(info));
-    info.node_id = known->node.id;
-    info.node_state = static_cast<std::uint32_t>(known->node.state);
-    info.node_votes = known->node.votes;
-    info.node_expected_votes = known->node.expected_votes;
-    info.highest_expected = known->highest_expected;
-    info.total_votes = known->total_votes;
-    info.quorum = known->quorum;
-    info.flags = info_flags(votes_.settings(), quorate(), known->node.flags);
-    info.qdevice_votes = known->device_votes;
-    std::memcpy(info.qdevice_name, known->device_name.data(), std::min(known->device_name.size(), sizeof info.qdevice_name - 1));
+    const Voters& voters = votes_.voters();
+    const Voter* const voter = voters.find(node == 0 ? self() : node);
+    if (voter == nullptr) return answer(conn, request, kNotExist, bytes_of(info));
+    std::uint32_t flags = voter->id == self() ? votes_.flags() : voter->flags;
+    // Corosync's interface has one place for a voter that is no node. pcs reads it to tell whether a node may stop.
+    if (rule().has_witness()) flags |= wire_vq::kQdeviceRegistered;
+    if (votes_.local().witness_grants) flags |= wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote;
+    const std::string device = rule().has_witness() ? "Witness" : votes_.device_name();
+    info.node_id = voter->id;
+    info.node_state = static_cast<std::uint32_t>(voter->state);
+    info.node_votes = voter->votes;
+    info.node_expected_votes = voter->expected_votes;
+    info.highest_expected = voters.highest_expected();
+    info.total_votes = votes_.total_votes();
+    info.quorum = votes_.last().needed;
+    info.flags = info_flags(rule(), quorate(), flags);
+    info.qdevice_votes = rule().has_witness() ? 1 : voters.device_votes;
+    std::memcpy(info.qdevice_name, device.data(), std::min(device.size(), sizeof info.qdevice_name - 1));
     answer(conn, request, kOk, bytes_of(info));
 }
 
@@ -268,11 +273,10 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
         case client::Request::info: return read(payload, number) ? send_info(conn, request, number) : refuse();
         case client::Request::set_expected: return read(payload, number) ? say(votes_.set_expected(number, *this)) : refuse();
         case client::Request::set_votes: return read(payload, two) ? say(votes_.set_votes(two[0], two[1], *this)) : refuse();
-        case client::Request::cancel_wait_for_all: votes_.cancel_wait_for_all(*this); return say(Refusal::ok);
+        case client::Request::cancel_wait_for_all: Voting::cancel_wait_for_all(*this); return say(Refusal::ok);
         case client::Request::device_register: {
             if (!read(payload, name)) return refuse();
-            const auto result = votes_.register_device(text_of(name), *this);
-            if (!result.sent) return say(result.refusal);
+            if (const auto refusal = votes_.register_device(text_of(name), *this)) return say(*refusal);
             pending_ = {conn, request};
             return;
         }

@@ -14,7 +14,7 @@
 #include "libs/wire/client_quorum.h"
 #include "libs/wire/leases.h"
 #include "workers/quorum/core/files.h"
-#include "workers/quorum/core/votes.h"
+#include "workers/quorum/core/voting.h"
 
 namespace motet::quorum {
 
@@ -35,12 +35,12 @@ public:
     virtual void close(ConnId conn, Close why) = 0;
     virtual void store_expected_votes(std::uint32_t votes) = 0;
     virtual void note(const std::string& line) = 0;
-    virtual void note_quorum(bool quorate, const std::string& reason) = 0;
+    virtual void note_quorum(Reason reason, const std::string& why) = 0;   // quorum has come or gone
 };
 
 class Core final : private Effects {
 public:
-    explicit Core(const Settings& settings, const OwnFile& file = {});
+    Core(NodeId self, const OwnFile& file);
 
     // From membership, in the total order.
     void on_leases(const wire::LeaseTable& table, Output& out);
@@ -55,11 +55,8 @@ public:
     Instant deadline() const;
     // When the next lease runs out. From then on on_time() has to come before every call but on_leases().
     Instant expires() const;
-    void on_settings(const Settings& settings, Output& out);   // after a reload
-    // The configuration in force is this one; nothing happens if it was known.
-    void on_settings_seen(const Settings& settings, Output& out);
-    // Before either, with the rest of the same configuration.
-    void on_file(const OwnFile& file);
+    // The configuration in force is this one. Unless it was reloaded, nothing happens if it was known.
+    void on_config(const OwnFile& file, bool reload, Output& out);
     void on_stored(std::uint32_t expected_votes);              // what an earlier life of this node asked to be kept
     void on_cancel_wait_for_all(Output& out);                  // an administrator's word
     void on_leave(Output& out);                                // the node stops in order
@@ -70,29 +67,26 @@ public:
                     Output& out);
     void on_disconnect(ConnId conn);
 
-    bool quorate() const { return counted_quorate() && !lapsed_; }
+    bool quorate() const { return votes_.quorate() && !lapsed_; }
+    Reason reason() const;
     wire::QuorumState state() const { return {leases_.epoch, quorate(), lapsed_, stalled_}; }
     // Also while this node's own leases do not suffice, as the other members' may.
-    wire::VotesNeeded votes_needed() const {
-        if (settings_.provider != Provider::votequorum || !votes_.quorate()) return {};
-        return {votes_.node_votes_needed(), votes_.tie_breaker()};
-    }
+    Threshold votes_needed() const;   // of nodes, beside the device's vote; none without quorum or votes
     bool synchronised() const { return synchronised_; }
     // Of an open connection; changes nothing. `since`: when the ring was completed or gained quorum, whichever was later.
     // `device_current`: when a request last found the device's vote to be about the present ring. The caller keeps it.
     void on_lease_request(ConnId conn, std::uint64_t request, Instant since, Instant& device_current, Instant now, Output& out);
     RingId settled_ring() const { return settled_ring_; }
-    const Votes& votes() const { return votes_; }
+    const Voting& votes() const { return votes_; }
     const std::vector<FileRule>& binding_files() const { return comparison_.binding(); }
     std::span<const NodeId> members() const { return members_; }
-    std::uint32_t listed() const { return settings_.listed; }
-    NodeId self() const { return settings_.self; }
-    Provider provider() const { return settings_.provider; }
+    const Rule& rule() const { return votes_.rule(); }
+    NodeId self() const { return votes_.voters().self; }
     std::uint32_t service_of(ConnId conn) const;   // Corosync's number of what a client uses
     std::string status_json(Instant now) const;    // bounded; for the status page: the decision, its reasons, and what would change it
     std::vector<std::string> troubles() const;   // for Health, beside the lack of quorum
     std::size_t differences() const { return comparison_.troubles().size() + (unsatisfied_file() != nullptr ? 1 : 0); }
-    bool device_is_silent() const;
+    bool device_is_silent() const { return rule().has_device() && !votes_.local().has(wire::votequorum::kQdeviceAlive); }
     bool witness_answers() const { return has_witness_in(leases_.entries) || has_witness_in(leases_.pending); }
     std::uint64_t dropped() const { return dropped_; }
 
@@ -129,7 +123,6 @@ private:
     void device_registered(bool ok) override;
     void store_expected_votes(std::uint32_t votes) override;
     void note(const std::string& line) override;
-    void note_quorum(bool quorate, const std::string& reason) override;
 
     template <class Call>
     auto with(Output& out, Call call);   // `out` is where effects go while `call` runs
@@ -145,10 +138,12 @@ private:
     void tell_quorum(ConnId conn);
     void tell_vote_nodelist(ConnId conn, const Client& client);
     void tell_vote_quorum(ConnId conn, const Client& client);
-    bool counted_quorate() const;
-    void decide_by_list();
+    // report.cpp
+    std::string why() const;
+    std::string change() const;
+    void note_reason();
     // leases.cpp
-    Decision by_leases() const;
+    Instant quorate_until() const { return votes_.holds(leases_, comparison_.other_rules()); }
     static bool has_witness_in(std::span<const wire::LeaseTable::Entry> entries);
     Instant own_lease_ends() const;
     Instant look_due() const;
@@ -156,7 +151,6 @@ private:
     bool holds_polls() const;
     void expire_leases(Instant now);
     void check_leases();
-    void lapse(const std::string& why);
     // compare.cpp
     void state_terms(bool due);
     void state_terms_in(std::uint32_t service, Round round);
@@ -166,17 +160,16 @@ private:
     Present present(std::span<const NodeId> nodes) const;
     const FileRule* unsatisfied_file() const { return comparison_.unsatisfied(present(members_)); }
     std::uint32_t quorate_members() const;   // of the ring that clients know; 0 without quorum
-    bool counting() const;                   // the decision is not yet about the present ring
-    bool quorate_by_list() const;
-    bool decides(std::uint32_t service) const;
+    // The service whose step ends with the count.
+    bool decides(std::uint32_t service) const { return service == (rule().has_votes() ? kVotequorumService : kQuorumService); }
     std::vector<std::uint32_t> states() const;
     void complete_older();
+    void count_by_list(const Rule& rule);
     template <class Tell>
     void each(wire::quorum_client::Interface interface, Tell tell);
 
-    Settings settings_;
     Duration timeout_;   // the length of a lease
-    Votes votes_;
+    Voting votes_;
     Comparison comparison_;
     Output* out_ = nullptr;
     std::map<ConnId, Client> clients_;
@@ -200,7 +193,7 @@ private:
     Instant held_until_ = kNever;         // it was replaced after a hang, and the poll stays held
     // The worker's look at the clock when half of the node's own lease has passed.
     enum class Look : std::uint8_t { due, late, in_time } look_ = Look::due;
-    bool list_quorate_ = false;           // of the providers without votes
+    Reason noted_ = votes_.last().reason;   // in the log
     Round vote_round_ = 0;
     bool in_step_ = false;                // votequorum's own step of a synchronisation is open
     bool synchronised_ = false;           // once

@@ -68,7 +68,7 @@ Comparison::Comparison(NodeId self, const OwnFile& file) : own_{0, self, {}} { s
 
 void Comparison::set_file(const OwnFile& file) {
     terms_ = file.terms;
-    const FileRule next{file.terms.version, own_.holder, file.rule};
+    const FileRule next{file.terms.version, own_.holder, file.rule.told()};
     if (std::exchange(own_, next) != next) forget_others();
 }
 
@@ -185,10 +185,10 @@ bool Comparison::on_counted(std::uint64_t ring_seq, std::size_t members) {
 }
 
 void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present) {
-    const VotingRule& rule = other.file.rule;
+    const Rule& rule = other.file.rule;
     if (own_.rule.nodes.empty() || rule.nodes.empty() || rule == own_.rule) return;
     if (members != 0 && !wire::QuorateRing{own_, members}.yields_to(other)) return;
-    if (unsatisfied(present) != nullptr || satisfies(rule, present.nodes, present.device)) return;
+    if (unsatisfied(present) != nullptr || rule.satisfied_by(present.nodes, present.device)) return;
     bind(other.file);
     heard_ = other.file;
 }
@@ -200,8 +200,8 @@ void Comparison::retire(Present present) {
     std::vector<const FileRule*> held{&own_};
     for (const auto& [node, peer] : peers_) held.push_back(&peer.said.file);
     const auto replaced = [&](const FileRule& file) {
-        return satisfies(file.rule, present.nodes, present.device) &&
-               (!file.rule.shrinks || file.rule.votes_of(present.nodes) == file.rule.node_votes()) &&
+        return file.rule.satisfied_by(present.nodes, present.device) &&
+               (!file.rule.last_man_standing || file.rule.votes_of(present.nodes) == file.rule.node_votes()) &&
                std::ranges::none_of(held, [&](const FileRule* each) { return each->rule == file.rule; }) &&
                std::ranges::any_of(held, [&](const FileRule* each) {
                    return each->version >= file.version || each->holder == file.holder;
@@ -220,13 +220,13 @@ bool Comparison::reconcile() {
 
 const FileRule* Comparison::unsatisfied(Present present) const {
     const auto found = std::ranges::find_if(binding_, [&](const FileRule& file) {
-        return file.rule != own_.rule && !satisfies(file.rule, present.nodes, present.device);
+        return file.rule != own_.rule && !file.rule.satisfied_by(present.nodes, present.device);
     });
     return found == binding_.end() ? nullptr : &*found;
 }
 
-std::vector<const VotingRule*> Comparison::other_rules() const {
-    std::vector<const VotingRule*> out;
+std::vector<const Rule*> Comparison::other_rules() const {
+    std::vector<const Rule*> out;
     for (const FileRule& file : binding_)
         if (file.rule != own_.rule) out.push_back(&file.rule);
     return out;
@@ -244,9 +244,11 @@ bool Comparison::has_member_without_rule() const {
     return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.said.file.holder == 0; });
 }
 
-bool Comparison::differs(NodeId node) const {
-    const auto found = peers_.find(node);
-    return found != peers_.end() && found->second.differs;
+std::vector<NodeId> Comparison::differing() const {
+    std::vector<NodeId> nodes;
+    for (const auto& [node, peer] : peers_)
+        if (peer.differs) nodes.push_back(node);
+    return nodes;
 }
 
 std::vector<std::string> Comparison::troubles() const {

@@ -14,7 +14,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
-#include "libs/quorum/decide.h"
+#include "libs/quorum/rule.h"
 #include "libs/wire/terms.h"
 
 namespace motet::quorum {
@@ -26,7 +26,7 @@ using wire::Terms;
 // This node's configuration, as far as it is no matter of the count.
 struct OwnFile {
     Terms terms;  // empty: the node compares nothing
-    VotingRule rule;
+    Rule rule;
     Duration timeout;  // token + consensus
 };
 
@@ -70,15 +70,14 @@ public:
 
     // The first binding file, other than the own, that these votes do not satisfy.
     const FileRule* unsatisfied(Present present) const;
-    std::vector<const VotingRule*> other_rules() const;
+    std::vector<const Rule*> other_rules() const;
     // The first binding file that no member has.
     const FileRule* held_by_nobody() const;
-    // Whether a member has another rule: then its votes are those that this node's file gives it.
-    bool differs(NodeId node) const;
+    // The members with another rule: their votes are those that this node's file gives them.
+    std::vector<NodeId> differing() const;
     // Release 0.3 states its settings, but no file.
     bool has_member_without_rule() const;
     const std::vector<FileRule>& binding() const { return binding_; }
-    const VotingRule& rule() const { return own_.rule; }
     // A line for each member with other settings: the first key that differs, and the remedy.
     std::vector<std::string> troubles() const;
 

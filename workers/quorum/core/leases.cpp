@@ -14,7 +14,7 @@ Instant Core::expires() const {
 }
 
 Instant Core::own_lease_ends() const {
-    const auto own = std::ranges::find(leases_.entries, settings_.self, &wire::LeaseTable::Entry::node);
+    const auto own = std::ranges::find(leases_.entries, self(), &wire::LeaseTable::Entry::node);
     return own == leases_.entries.end() ? kNever : own->until;
 }
 
@@ -30,7 +30,7 @@ Instant Core::late_from() const {
     const Instant ends = own_lease_ends();
     if (late_since_ != kNever || ends == kNever || !votes_.device_registered()) return kNever;
     const Instant told = std::max(ends, Instant{} + timeout_) - timeout_;
-    return told + std::max(timeout_ / 8, timeout_ * 9 / 16 - settings_.device.timeout / 2);
+    return told + std::max(timeout_ / 8, timeout_ * 9 / 16 - rule().device_timeout / 2);
 }
 
 // The server of a quorum device gives up a node only when its client falls silent, as it does in a call to a Corosync that
@@ -51,51 +51,20 @@ void Core::expire_leases(Instant now) {
     stalled_ = stalled_ || (own_ends <= now && look_ == Look::in_time && lapsed_ && decided_.members.size() > 1);
 }
 
-Decision Core::by_leases() const {
-    if (settings_.provider == Provider::none) return decide({}, {}, {});
-    std::vector<Vote> leases;
-    for (const auto* entries : {&leases_.entries, &leases_.pending})
-        for (const wire::LeaseTable::Entry& entry : *entries)
-            if (std::ranges::count(leases, entry.node, &Vote::voter) == 0)
-                leases.push_back({entry.node, std::ranges::count(settled_, entry.node) != 0 ? 1U : 0U, entry.until,
-                                  entries == &leases_.pending});
-    if (settings_.provider == Provider::votequorum) return votes_.by_leases(std::move(leases), comparison_.other_rules());
-    const std::uint64_t needed = settings_.provider == Provider::all ? settled_.size() : settings_.needed(settings_.listed);
-    return decide({.needed = needed, .self = settings_.self, .binding = comparison_.other_rules()}, {settled_},
-                  std::move(leases));
-}
-
 bool Core::has_witness_in(std::span<const wire::LeaseTable::Entry> entries) {
     return std::ranges::count(entries, kDeviceVoter, &wire::LeaseTable::Entry::node) != 0;
 }
 
 void Core::check_leases() {
     votes_.witness_grants(has_witness_in(leases_.entries));
-    if (settings_.provider == Provider::none || leases_.epoch == 0) return;
-    if (quorate() && !by_leases().quorate()) {
-        const auto missing = [this](NodeId member) {
-            return std::ranges::count(leases_.entries, member, &wire::LeaseTable::Entry::node) == 0;
-        };
-        std::string nodes;
-        for (const NodeId member : decided_.members)
-            if (missing(member)) nodes += " " + std::to_string(member);
-        std::string why = "no lease from node" + nodes;
-        if (settings_.witness && missing(kDeviceVoter))
-            why = (nodes.empty() ? "no lease" : why + " and none") + " from the witness, which " +
-                  (witness_answers() ? "has chosen the other half" : "does not answer");
-        if (missing(settings_.self)) why = "the membership process does not answer";
-        lapse(leases_.ringless ? "this node has left its ring" : why);
+    if (rule().provider == Provider::none || leases_.epoch == 0) return;
+    if (quorate() && quorate_until() == Instant{}) {
+        lapsed_ = true;
         decided();
     }
     if (!leases_.ringless) return;
     lapsed_ = true;
-    list_quorate_ = false;
     votes_.lose_ring();
-}
-
-void Core::lapse(const std::string& why) {
-    lapsed_ = true;
-    note_quorum(false, why);
 }
 
 }  // namespace motet::quorum

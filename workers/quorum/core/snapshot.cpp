@@ -10,7 +10,7 @@ namespace client = wire::quorum_client;
 
 namespace {
 // "MQU1" has neither the settings nor what subscribers were told last; "MQU2" and "MQU3" have no leases; "MQU4" has no
-// terms; "MQU5" has no binding files; "MQU6" has no held poll.
+// terms; "MQU5" has no binding files; "MQU6" has no held poll, and the rule twice.
 constexpr std::uint32_t kFormat = 0x4D515537, kWithoutPoll = 0x4D515536, kWithoutFiles = 0x4D515535,
                         kWithoutTerms = 0x4D515534, kWithoutLeases = 0x4D515533, kWithoutRingless = 0x4D515532,
                         kOlder = 0x4D515531;
@@ -39,12 +39,10 @@ bool take(Reader& in, std::vector<NodeId>& nodes, std::size_t most = kNodesMax) 
 void Core::save(Bytes& out) const {
     Writer w(out);
     w.u32(kFormat);
-    settings_.save(w);
     put(w, settled_ring_);
     put(w, decided_.ring);
     put(w, decided_.members);
     put(w, decided_.states);
-    Timer().save(w);  // unused
     wire::encode_lease_table(leases_, out);
     w.u64(static_cast<std::uint64_t>(timeout_.ns));
     w.u8(look_ != Look::due ? 1 : 0);
@@ -58,8 +56,7 @@ void Core::save(Bytes& out) const {
     put(w, ring_);
     for (const auto* nodes : {&members_, &settled_, &joined_, &left_}) put(w, *nodes);
     w.u64(vote_round_);
-    for (const bool b : {list_quorate_, in_step_, synchronised_, all_motet_, warned_wide_, lapsed_, stalled_})
-        w.u8(b ? 1 : 0);
+    for (const bool b : {in_step_, synchronised_, all_motet_, warned_wide_, lapsed_, stalled_}) w.u8(b ? 1 : 0);
     w.u64(pending_.conn);
     w.u64(pending_.request);
     w.u64(dropped_);
@@ -74,14 +71,21 @@ void Core::save(Bytes& out) const {
     }
 }
 
-// The configuration that the votes rest on, and what subscribers were told if no ring is being synchronised.
+// What subscribers were told if no ring is being synchronised.
 void Core::complete_older() {
-    settings_.votes = votes_.settings().votes;
-    settings_.expected_votes = votes_.settings().expected_votes;
     settled_ring_ = ring_;
-    const bool votes = settings_.provider == Provider::votequorum;
-    const std::span<const NodeId> members = votes ? votes_.members() : members_;
-    decided_ = {votes ? votes_.ring() : ring_, {members.begin(), members.end()}, states()};
+    const std::span<const NodeId> members = rule().has_votes() ? votes_.members() : members_;
+    decided_ = {rule().has_votes() ? votes_.ring() : ring_, {members.begin(), members.end()}, states()};
+}
+
+// Earlier releases kept no count for the providers without votes.
+void Core::count_by_list(const Rule& rule) {
+    votes_ = Voting(self(), rule);
+    if (rule.provider == Provider::none) return;
+    votes_.bind(comparison_.unsatisfied(present(settled_)) != nullptr, false, *this);
+    if (!settled_.empty()) votes_.init(settled_ring_, settled_, {});
+    votes_.activate(*this);
+    if (ring_ != settled_ring_) votes_.init(ring_, members_, {});
 }
 
 bool Core::restore(ByteView bytes) {
@@ -91,12 +95,13 @@ bool Core::restore(ByteView bytes) {
     const bool with_files = format == kFormat || format == kWithoutPoll;
     const bool with_leases = with_files || format == kWithoutFiles || format == kWithoutTerms;
     if (!with_leases && format != kWithoutLeases && format != kWithoutRingless && format != kOlder) return false;
+    Rule in_force = rule();
     if (format != kOlder) {
-        if (!next.settings_.restore(in) || next.settings_.self != settings_.self) return false;
+        if (format != kFormat && !restore_rule(in, self(), in_force)) return false;
         next.settled_ring_ = take_ring(in);
         next.decided_.ring = take_ring(in);
-        if (!take(in, next.decided_.members) || !take(in, next.decided_.states, 2 * (Votes::kVotersMax + 1))) return false;
-        Timer().restore(in);
+        if (!take(in, next.decided_.members) || !take(in, next.decided_.states, 2 * (kVotersMax + 1))) return false;
+        if (format != kFormat) in.skip(8 + 8 + 1);  // a timer
     }
     if (with_leases) {
         const auto leases = format == kFormat ? wire::decode_lease_table(in)
@@ -128,8 +133,8 @@ bool Core::restore(ByteView bytes) {
     for (auto* nodes : {&next.members_, &next.settled_, &next.joined_, &next.left_})
         if (!take(in, *nodes)) return false;
     next.vote_round_ = in.u64();
-    for (bool* b : {&next.list_quorate_, &next.in_step_, &next.synchronised_, &next.all_motet_, &next.warned_wide_})
-        *b = in.u8() != 0;
+    if (format != kFormat) in.skip(1);
+    for (bool* b : {&next.in_step_, &next.synchronised_, &next.all_motet_, &next.warned_wide_}) *b = in.u8() != 0;
     if (format == kWithoutLeases) in.skip(1);
     if (with_leases)
         for (bool* b : {&next.lapsed_, &next.stalled_}) *b = in.u8() != 0;
@@ -154,6 +159,8 @@ bool Core::restore(ByteView bytes) {
         next.clients_.emplace(conn, c);
     }
     if (format == kOlder) next.complete_older();
+    if (format != kFormat && !in_force.has_votes()) next.count_by_list(in_force);
+    next.noted_ = next.reason();
     *this = std::move(next);
     return true;
 }

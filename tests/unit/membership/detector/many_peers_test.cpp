@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kTimeout = seconds(8), kRound = kTimeout / 16;
 constexpr NodeId kCount = 32;
+const quorum::Rule kMajority{.provider = quorum::Provider::majority, .expected_votes = kCount};
 
 // Node 1 is watched.
 class ManyPeers : public testing::Test, public Outputs {
@@ -25,10 +26,10 @@ public:
     }
     void lease_table(const wire::LeaseTable&) override {}
 
-    void form(std::uint64_t needed) {
+    void form(const quorum::Rule& rule) {
         std::vector<NodeId> all(kCount);
         std::iota(all.begin(), all.end(), 1);
-        Config config{0, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), needed};
+        Config config{0, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), rule};
         for (const NodeId id : all) config.nodes[id] = 1;
         for (const NodeId id : all) {
             config.self = id;
@@ -66,7 +67,7 @@ public:
 };
 
 TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     pass(kTimeout);
     ASSERT_EQ(probes.size(), kCount - 1);
     for (const auto& [node, count] : probes) EXPECT_TRUE(count == 8 || count == 9) << node << ": " << count;
@@ -75,7 +76,7 @@ TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
 }
 
 TEST_F(ManyPeers, TheLeasesOfAQuorumAreNeverOlderThanOneRound) {
-    form(kCount - 4);
+    form({.provider = quorum::Provider::all, .expected_votes = kCount - 4});
     for (int i = 0; i < 100; ++i) {
         pass(milliseconds(37));
         ASSERT_GE(votes_for_longer_than(kTimeout - kRound - milliseconds(2)), kCount - 4);
@@ -84,14 +85,14 @@ TEST_F(ManyPeers, TheLeasesOfAQuorumAreNeverOlderThanOneRound) {
 }
 
 TEST_F(ManyPeers, AChangedListReachesAllWithinAQuarterOfTheTimeout) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     silent = 7;
     pass(kTimeout / 4);
     for (NodeId id = 2; id <= kCount; ++id) EXPECT_EQ(nodes[id - 1].beats.peers().at(1).report.reaches(7), false) << id;
 }
 
 TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     silent = 7;
     for (int ms = 0; ms < 2000 && probes[7] == 0; ++ms) pass(milliseconds(1));
     pass(milliseconds(1));
@@ -105,7 +106,7 @@ TEST_F(ManyPeers, ALinkThatHasLostAProbeIsWatchedClosely) {
 
 // If each late answer raised doubt, it would be eight probes in a round.
 TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     delay = milliseconds(100);
     pass(kTimeout);
     probes.clear();
@@ -115,7 +116,7 @@ TEST_F(ManyPeers, LateAnswersDoNotBringMoreProbes) {
 }
 
 TEST_F(ManyPeers, NorDoesAStallOfLessThanARound) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     delay = kRound * 2 / 5;
     pass(kRound * 2);
     EXPECT_FALSE(probes.empty());
@@ -124,13 +125,13 @@ TEST_F(ManyPeers, NorDoesAStallOfLessThanARound) {
 
 TEST_F(ManyPeers, ANodeThatWasNeverHeardIsProbedNoMoreThanTotemLooksForIt) {
     silent = 7;
-    form(kCount / 2 + 1);
+    form(kMajority);
     pass(seconds(10));
     EXPECT_LE(probes[7], 51);
 }
 
 TEST_F(ManyPeers, WhatAPeerHasLostWhileItWasCutOffRaisesNoSuspicion) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     silent = 7;
     pass(kTimeout / 2);
     ASSERT_FALSE(nodes[6].beats.peers().at(8).link.good());
@@ -141,8 +142,8 @@ TEST_F(ManyPeers, WhatAPeerHasLostWhileItWasCutOffRaisesNoSuspicion) {
 }
 
 TEST_F(ManyPeers, NorDoesTheEmptyListOfANewProcess) {
-    form(kCount / 2 + 1);
-    Config config{7, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), kCount / 2 + 1};
+    form(kMajority);
+    Config config{7, {}, true, 1, kTimeout, milliseconds(50), milliseconds(200), kMajority};
     for (NodeId id = 1; id <= kCount; ++id) config.nodes[id] = 1;
     std::destroy_at(&nodes[6]);
     std::construct_at(&nodes[6], config, 107, *this, wire::FileRule{});
@@ -151,7 +152,7 @@ TEST_F(ManyPeers, NorDoesTheEmptyListOfANewProcess) {
 }
 
 TEST_F(ManyPeers, ALinkInDoubtKeepsItsPaceBehindAQueue) {
-    form(kCount / 2 + 1);
+    form(kMajority);
     delay = milliseconds(100);
     pass(kTimeout);
     silent = 7;
@@ -165,7 +166,7 @@ TEST_F(ManyPeers, ALinkInDoubtKeepsItsPaceBehindAQueue) {
 class ManyPeersAndAHeal : public ManyPeers {
 public:
     Duration heal(Duration delayed_for) {
-        form(kCount / 2 + 1);
+        form(kMajority);
         delay = milliseconds(4);
         pass(delayed_for);
         silent = 7;

@@ -42,7 +42,7 @@ struct Ring {
         Nodes all;
         for (NodeId id = 1; id <= nodes; ++id) {
             const Peers peers = seen_by(id);
-            const FailureDetector detector(peers, id, votes(id), 2, kTimeout, kNow);
+            const FailureDetector detector(peers, id, votes(id), {2}, kTimeout, kNow);
             if (detector.at_fault(detector.lossy())) all.push_back(id);
         }
         return all;
@@ -63,16 +63,16 @@ TEST(FailureDetector, NobodyStepsAsideInAPartition) {
 
 TEST(FailureDetector, NoLinkFailsBeforeTheTimeOutIsOverNorBesideANodeWithoutHeartbeats) {
     Peers peers = Ring{3, {{1, 3}}}.seen_by(3);
-    EXPECT_EQ(FailureDetector(peers, 3, 1, 2, kTimeout, kNow - milliseconds(1)).dead(), Nodes{});
-    EXPECT_EQ(FailureDetector(peers, 3, 1, 2, kTimeout, kNow).dead(), Nodes{1});
+    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow - milliseconds(1)).dead(), Nodes{});
+    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).dead(), Nodes{1});
     peers.at(2).heartbeats = false;
-    EXPECT_EQ(FailureDetector(peers, 3, 1, 2, kTimeout, kNow).dead(), Nodes{});
-    EXPECT_FALSE(FailureDetector(peers, 3, 1, 2, kTimeout, kNow).at_fault(Nodes{1}));
+    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).dead(), Nodes{});
+    EXPECT_FALSE(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).at_fault(Nodes{1}));
 }
 
 TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
     const Peers peers = Ring{4, {{1, 4}}}.seen_by(1);
-    const FailureDetector detector(peers, 1, 1, 2, kTimeout, kNow);
+    const FailureDetector detector(peers, 1, 1, {2}, kTimeout, kNow);
     EXPECT_FALSE(detector.believes(4, 2));
     EXPECT_TRUE(detector.believes(4, 4));
     EXPECT_TRUE(detector.believes(2, 3));
@@ -80,10 +80,10 @@ TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
 
 TEST(FailureDetector, ANodeIsDispensableIfThoseThatSomebodyReachesHaveAQuorum) {
     const Peers one_link = Ring{3, {{1, 3}}}.seen_by(3);
-    EXPECT_TRUE(FailureDetector(one_link, 3, 1, 2, kTimeout, kNow).dispensable());
-    EXPECT_FALSE(FailureDetector(one_link, 3, 1, 3, kTimeout, kNow).dispensable()) << "of four nodes one is off";
+    EXPECT_TRUE(FailureDetector(one_link, 3, 1, {2}, kTimeout, kNow).dispensable());
+    EXPECT_FALSE(FailureDetector(one_link, 3, 1, {3}, kTimeout, kNow).dispensable()) << "of four nodes one is off";
     const Peers fourth_dead = Ring{4, {{1, 3}, {1, 4}, {2, 4}, {3, 4}}}.seen_by(3);
-    EXPECT_FALSE(FailureDetector(fourth_dead, 3, 1, 3, kTimeout, kNow).dispensable());
+    EXPECT_FALSE(FailureDetector(fourth_dead, 3, 1, {3}, kTimeout, kNow).dispensable());
 }
 
 TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsOverALossyLink) {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "libs/config/quorum_settings.h"
+#include "libs/config/totem_settings.h"
 #include "tests/unit/workers/quorum/core_fixture.h"
 
 namespace motet::quorum::test {
@@ -33,14 +33,13 @@ config::Snapshot file(std::uint32_t nodes, const Options& options) {
 TEST(QuorumLog, NamesTheDecisionAndNoCountOnTheWayToIt) {
     Cluster c(3);
     c.ring({1, 2, 3});
-    EXPECT_EQ(c.node(1).notes.notes, Lines{"quorate: 3 of 3 votes present, 2 needed"});
+    EXPECT_EQ(c.node(1).notes.notes, Lines{"quorate: 3 votes of 3 present, 2 needed"});
 }
 
-TEST(QuorumSettings, TwoNodeBesideATieBreakerNeverCountsForThreeNodes) {
+TEST(QuorumSettings, TwoNodeBesideAPreferenceNeverCountsForThreeNodes) {
     config::Snapshot three = file(3, {.tie_breaker = true});
     three.set("quorum.two_node", "1");
-    std::vector<std::string> remarks;
-    EXPECT_FALSE(settings_from(three, 1, remarks).two_node);
+    EXPECT_FALSE(config::derive(three).rule.two_node);
 }
 
 // Nodes that start, stop, split, merge and read their file again, each with a worker that may be replaced.
@@ -51,13 +50,10 @@ public:
     Members(std::uint32_t count, const Options& options) : options_(options), nodes_(count), cluster_(kMost) {
         for (NodeId id = 1; id <= count; ++id) start(id);
     }
-    Settings settings(NodeId id) const {
-        std::vector<std::string> remarks;
-        return settings_from(file(nodes_, options_), id, remarks);
-    }
+    Rule rule() const { return config::derive(file(nodes_, options_)).rule; }
     void start(NodeId id) {
         leave(id);
-        cluster_.settings(id) = settings(id);
+        cluster_.rule(id) = rule();
         cluster_.start(id);
         form({id});
     }
@@ -69,11 +65,14 @@ public:
         node.core.on_time(cluster_.now = cluster_.now + seconds(60), node.notes);
         for (const Nodes& ring : rings_) cluster_.deliver(ring);
     }
-    void replace(NodeId id) { replace_worker(cluster_.node(id), settings(id)); }
+    void replace(NodeId id) {
+        cluster_.node(id).file.rule = rule();
+        replace_worker(cluster_.node(id));
+    }
     void reload(std::uint32_t nodes) {
         nodes_ = nodes;
         for (const Nodes& ring : rings_) {
-            for (const NodeId id : ring) cluster_.node(id).core.on_settings(settings(id), cluster_.node(id).notes);
+            for (const NodeId id : ring) cluster_.node(id).reload(rule());
             cluster_.deliver(ring);
         }
     }
@@ -88,7 +87,7 @@ public:
         // Who was left behind notices it.
         for (const Nodes& ring : others) {
             const auto behind = [&](NodeId id) {
-                const Votes& votes = cluster_.node(id).core.votes();
+                const Voting& votes = cluster_.node(id).core.votes();
                 return votes.counting() || votes.members().size() != ring.size();
             };
             if (std::any_of(ring.begin(), ring.end(), behind)) cluster_.ring(ring);
@@ -106,11 +105,11 @@ public:
     bool quorate(NodeId id) { return cluster_.quorate(id); }
 
     std::string counted(NodeId id) {
-        const Votes& v = cluster_.node(id).core.votes();
+        const Voting& v = cluster_.node(id).core.votes();
         return std::string(v.quorate() ? "quorate" : "not quorate") + ", " + std::to_string(v.total_votes()) + " of " +
-               std::to_string(v.expected_votes()) + " votes, " + std::to_string(v.quorum()) + " needed, floor " +
-               std::to_string(v.expected_floor()) + (v.waiting_for_all() ? ", waits for all" : "") +
-               (v.settings().breaks_ties() ? ", breaks ties" : "");
+               std::to_string(v.last().expected()) + " votes, " + std::to_string(v.last().needed) + " needed, floor " +
+               std::to_string(v.last().floor) + (v.waiting_for_all() ? ", waits for all" : "") +
+               (v.rule().breaks_ties() ? ", breaks ties" : "");
     }
     // Empty: the members of each ring agree, and no two parts are quorate.
     std::string disagreement() {
@@ -290,11 +289,11 @@ TEST(Agreement, VotesSetByHandDuringASynchronisationStay) {
     for (const NodeId id : rest) {
         Bytes state;
         c.node(id).core.save(state);  // and its worker is replaced
-        c.node(id).core = Core(c.settings(id));
+        c.node(id).core = Core(id, c.node(id).file);
         ASSERT_TRUE(c.node(id).core.restore(state));
         c.node(id).core.on_activate(kVotequorumService, 2, c.node(id).notes);
-        EXPECT_EQ(c.node(id).core.votes().expected_votes(), 4u) << id;
-        EXPECT_EQ(c.node(id).core.votes().expected_floor(), 4u) << id;
+        EXPECT_EQ(c.node(id).core.votes().last().expected(), 4u) << id;
+        EXPECT_EQ(c.node(id).core.votes().last().floor, 4u) << id;
     }
 }
 

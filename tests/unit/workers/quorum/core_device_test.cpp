@@ -6,10 +6,10 @@ namespace {
 
 constexpr ConnId kDevice = 3;
 
-Settings with_device(std::uint32_t votes) {
-    Settings s;
-    s.device.configured = true;
-    s.device.votes = votes;
+Rule with_device(std::uint32_t votes) {
+    Rule s;
+    s.arbiter = Arbiter::device;
+    s.device_votes = votes;
     s.expected_votes = 2 + votes;
     return s;
 }
@@ -30,7 +30,7 @@ protected:
     std::uint32_t poll(NodeId id, bool vote, RingId at, std::string_view name = "Qdevice") {
         return c.node(id).ask(kDevice, Request::device_poll, record(client::PollRequest{at.seq, at.rep, vote, device_name(name)}));
     }
-    bool voted(NodeId id) { return (c.node(id).core.votes().us().flags & vq::kQdeviceCastVote) != 0; }
+    bool voted(NodeId id) { return (c.node(id).core.votes().flags() & vq::kQdeviceCastVote) != 0; }
 
     Cluster c;
     RingId ring;
@@ -39,14 +39,15 @@ protected:
 TEST_F(Device, TakesItsVotesAlongWhenAReloadRemovesIt) {
     ASSERT_EQ(registered(1), kOk);
     for (const NodeId id : {1u, 2u}) {
-        Settings without = c.settings(id);
-        without.device = {};
+        Rule without = c.rule(id);
+        without.arbiter = Arbiter::none;
+        without.device_votes = 0;
         without.expected_votes = 2;
-        c.node(id).core.on_settings(without, c.node(id).notes);
+        c.node(id).reload(without);
         c.deliver({1, 2});
     }
     c.ring({1, 2});
-    for (const NodeId id : {1u, 2u}) EXPECT_EQ(c.node(id).core.votes().expected_votes(), 2u) << id;
+    for (const NodeId id : {1u, 2u}) EXPECT_EQ(c.node(id).core.votes().last().expected(), 2u) << id;
 }
 
 TEST_F(Device, IsAnsweredWhenItsRegistrationCameRound) {
@@ -98,7 +99,7 @@ TEST_F(Device, ItsVoteKeepsTheSurvivingHalfQuorate) {
     EXPECT_EQ(c.node(1).core.votes().total_votes(), 3u);
     c.begin({1});
     c.node(1).core.on_process(kVotequorumService, 2, c.node(1).notes);
-    EXPECT_TRUE(c.node(1).core.votes().waiting_for_device());
+    EXPECT_TRUE(c.node(1).core.votes().device_lags());
     EXPECT_TRUE(c.node(1).notes.done.empty() || c.node(1).notes.done.back() != (std::pair<std::uint32_t, Round>{kVotequorumService, 2}));
     EXPECT_EQ(poll(1, true, ring), kMessageError) << "it has to know the new ring";
     EXPECT_EQ(poll(1, true, c.node(1).core.votes().ring()), kOk);
@@ -139,7 +140,7 @@ TEST_F(Device, UnregisteredTakesItsVoteAndNameAlong) {
     c.deliver({1, 2});
     EXPECT_EQ(c.node(1).ask(kDevice, Request::device_unregister, record(device_name("Qdevice"))), kOk);
     c.deliver({1, 2});
-    EXPECT_EQ(c.node(2).core.votes().info(0)->device_name, "");
+    EXPECT_EQ(c.node(2).core.votes().device_name(), "");
     EXPECT_FALSE(voted(1));
     EXPECT_EQ(registered(2, "other"), kOk);
 }

@@ -96,7 +96,7 @@ public:
     void close(ConnId conn, Close why) override { closed.push_back({conn, why}); }
     void store_expected_votes(std::uint32_t votes) override { stored.push_back(votes); }
     void note(const std::string& line) override { notes.push_back(line); }
-    void note_quorum(bool quorate, const std::string& reason) override { note((quorate ? "quorate: " : "not quorate: ") + reason); }
+    void note_quorum(Reason reason, const std::string& why) override { note((reason == Reason::none ? "quorate: " : "not quorate: ") + why); }
 
     std::vector<Bytes> sent;
     std::vector<std::pair<std::uint32_t, Round>> done;
@@ -109,7 +109,11 @@ public:
 
 // One core and its notebook; requests get numbers of their own.
 struct Node {
-    explicit Node(Settings settings) : core(settings) {}
+    Node(NodeId self, const Rule& rule) : file{{}, rule, {}}, core(self, file) {}
+
+    void configure(const OwnFile& next, bool reload = false) { core.on_config(file = next, reload, notes); }
+    void reload(const Rule& rule) { configure({file.terms, rule, file.timeout}, true); }
+    void lease_length(Duration timeout) { configure({file.terms, file.rule, timeout}); }
 
     std::uint32_t ask(ConnId conn, Request type, const Bytes& payload = {}) {
         core.on_request(conn, type, ++request, payload, notes);
@@ -125,49 +129,41 @@ struct Node {
         return ask(conn, Request::track_start, record(client::TrackRequest{context, flags, 0}));
     }
 
+    OwnFile file;
     Core core;
     Notebook notes;
     std::uint64_t request = 0;
 };
 
-inline void replace_worker(Node& node, const Settings& start) {
+inline void replace_worker(Node& node) {
     Bytes state;
     node.core.save(state);
-    Core next(start);
-    ASSERT_TRUE(next.restore(state));
-    next.on_settings_seen(start, node.notes);
-    node.core = std::move(next);
+    node.core = Core(node.core.self(), node.file);
+    ASSERT_TRUE(node.core.restore(state));
+    node.configure(node.file);
 }
 
-inline Settings votes_of(NodeId self, std::uint32_t nodes) {
-    Settings s;
-    s.self = self;
-    s.provider = Provider::votequorum;
-    s.listed = s.expected_votes = nodes;
-    return s;
-}
+inline Rule rule_for(std::uint32_t nodes, Provider provider = Provider::votequorum) { return {.provider = provider, .expected_votes = nodes}; }
 
 // A cluster whose messages are delivered at once, in one order, to all members of the sender's ring. A ring is one call.
 class Cluster {
 public:
-    explicit Cluster(std::uint32_t nodes, Settings settings = {}) {
+    explicit Cluster(std::uint32_t nodes, const Rule& rule = {}) {
         for (NodeId id = 1; id <= nodes; ++id) {
-            Settings s = settings;
-            s.self = id;
+            Rule s = rule;
             s.provider = Provider::votequorum;
             if (s.expected_votes <= 1) s.expected_votes = nodes;
-            s.listed = nodes;
-            settings_[id] = s;
+            rules_[id] = s;
             start(id);
         }
     }
     void start(NodeId id) {
         nodes_.erase(id);
-        nodes_.emplace(id, std::make_unique<Node>(settings_[id]));
+        nodes_.emplace(id, std::make_unique<Node>(id, rules_[id]));
         ring_of_.erase(id);
     }
     Node& node(NodeId id) { return *nodes_.at(id); }
-    Settings& settings(NodeId id) { return settings_[id]; }
+    Rule& rule(NodeId id) { return rules_[id]; }
     bool quorate(NodeId id) { return node(id).core.quorate(); }
 
     // `members` form a ring; those that share their previous one continue together.
@@ -225,7 +221,7 @@ public:
     Instant now{1};
 
 private:
-    std::map<NodeId, Settings> settings_;
+    std::map<NodeId, Rule> rules_;
     std::map<NodeId, std::unique_ptr<Node>> nodes_;
     std::map<NodeId, RingId> ring_of_;
     RingId current_;

@@ -23,7 +23,7 @@ RingId ring_id(const Json& json) { return {json[0].get<NodeId>(), json[1].get<st
 // One incarnation of a node: the real synchronisation in front of a real core.
 class Replayed final : public sync::Output {
 public:
-    explicit Replayed(const Settings& settings) : node(settings), self_(settings.self) {}
+    Replayed(NodeId self, const Rule& rule) : node(self, rule), self_(self) {}
 
     void view(const Json& view) {
         const Nodes members = view["members"].get<Nodes>(), trans = view["trans"].get<Nodes>();
@@ -107,8 +107,8 @@ private:
         }
     }
     void act_on_flags(const vq::NodeInfo& info) {
-        const std::uint32_t before = node.core.votes().us().flags, changed = before ^ info.flags;
-        const auto name = device_name(node.core.votes().info(0)->device_name);
+        const std::uint32_t before = node.core.votes().flags(), changed = before ^ info.flags;
+        const auto name = device_name(node.core.votes().device_name());
         if ((info.flags & vq::kLeaving) != 0) return node.core.on_leave(node.notes);
         if ((changed & vq::kQdeviceRegistered) != 0) {
             node.ask(kDeviceClient, Request::device_unregister, record(name));
@@ -119,7 +119,7 @@ private:
             const bool allow = (info.flags & vq::kQdeviceMasterWins) != 0;
             node.ask(kDeviceClient, Request::device_master_wins, record(client::MasterWinsRequest{name, allow}));
         } else {
-            node.core.on_settings(node.core.votes().settings(), node.notes);  // a key was written
+            node.reload(node.file.rule);  // a key was written
         }
     }
 
@@ -199,19 +199,18 @@ struct Totals {
 
 Totals replay(const std::string& flow_name) {
     const Json flow = motet::test::load_json("services/flows/" + flow_name + ".json");
-    Settings settings = votes_of(0, flow["nodes"].is_number() ? flow["nodes"].get<std::uint32_t>() : 0);
+    Rule settings = rule_for(flow["nodes"].is_number() ? flow["nodes"].get<std::uint32_t>() : 0);
     const std::string options = flow["quorum"];
     settings.two_node = options.find("two_node: 1") != std::string::npos;
     settings.wait_for_all = settings.two_node || options.find("wait_for_all: 1") != std::string::npos;
     settings.auto_tie_breaker = options.find("auto_tie_breaker: 1") != std::string::npos;
     settings.allow_downscale = settings.expected_votes_tracking = options.find("allow_downscale: 1") != std::string::npos;
-    settings.device.configured = flow_name == "admin";
+    if (flow_name == "admin") settings.arbiter = Arbiter::device;
     std::map<std::pair<NodeId, int>, std::unique_ptr<Replayed>> nodes;
     for (const Json& view : flow["views"]) {
         const NodeId id = view["node"].get<NodeId>();
         auto& node = nodes[{id, view["inc"].get<int>()}];
-        settings.self = id;
-        if (!node) node = std::make_unique<Replayed>(settings);
+        if (!node) node = std::make_unique<Replayed>(id, settings);
         node->view(view);
         for (const Json& m : flow["messages"]) {
             if (m["ring"] != view["ring"]) continue;

@@ -35,8 +35,8 @@ TEST(Hostile, HugeClaimsMakeNobodyQuorateByOverflow) {
             vq::encode_nodeinfo({0, huge, 0, 0}, device);
             n.core.on_message(from, device, false, n.notes);
         }
-        EXPECT_GE(n.core.votes().expected_votes(), n.core.votes().total_votes());
-        EXPECT_GE(2ull * n.core.votes().quorum(), n.core.votes().total_votes());
+        EXPECT_GE(n.core.votes().last().expected(), n.core.votes().total_votes());
+        EXPECT_GE(2ull * n.core.votes().last().needed, n.core.votes().total_votes());
     }
 }
 
@@ -56,7 +56,7 @@ TEST(Hostile, NodesThatComeAndGoForeverAreForgotten) {
             n.core.on_message(from, info, false, n.notes);
         }
         n.core.on_activate(kVotequorumService, seq, n.notes);
-        EXPECT_LE(n.core.votes().voters().size(), Votes::kVotersMax);
+        EXPECT_LE(n.core.votes().voters().all.size(), kVotersMax);
     }
     EXPECT_LT(n.core.status_json({}).size(), 60000u);
 }

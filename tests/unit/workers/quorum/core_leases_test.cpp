@@ -22,7 +22,7 @@ Nodes first(std::uint32_t count) {
 }
 
 // Whether `self` stays quorate in a ring of all when only these leases are left.
-bool carried(std::uint32_t nodes, const Settings& settings, NodeId self, const Nodes& holders) {
+bool carried(std::uint32_t nodes, const Rule& settings, NodeId self, const Nodes& holders) {
     Cluster c(nodes, settings);
     c.ring(first(nodes));
     lease(c.node(self), holders);
@@ -38,13 +38,13 @@ TEST(Leases, AMajorityWithTheOwnVoteCarriesTheDecision) {
 }
 
 TEST(Leases, OnlyOneHalfWinsATie) {
-    for (const TieBreaker rule : {TieBreaker::lowest, TieBreaker::highest, TieBreaker::list}) {
-        Settings s;
+    for (const Preference rule : {Preference::lowest, Preference::highest, Preference::list}) {
+        Rule s;
         s.auto_tie_breaker = true;
-        s.tie_breaker = rule;
-        s.tie_breaker_nodes = {3, 1};
-        EXPECT_EQ(carried(4, s, 2, {1, 2}), rule == TieBreaker::lowest);
-        EXPECT_EQ(carried(4, s, 3, {3, 4}), rule != TieBreaker::lowest);
+        s.preference = rule;
+        s.preferred_nodes = {3, 1};
+        EXPECT_EQ(carried(4, s, 2, {1, 2}), rule == Preference::lowest);
+        EXPECT_EQ(carried(4, s, 3, {3, 4}), rule != Preference::lowest);
     }
 }
 
@@ -56,7 +56,7 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
     ASSERT_EQ(node.track(7, 2), kOk);
     lease(node, {1, 2, 3});
-    node.core.on_file({{}, {}, kLease});
+    node.lease_length(kLease);
     EXPECT_EQ(node.core.expires(), kUntil);
     node.core.on_time(node.core.deadline(), node.notes);
     node.core.on_time(kUntil, node.notes);
@@ -66,7 +66,7 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     EXPECT_EQ(node.ask(8, Request::info, record(3u)), kOk) << "so corosync-quorumtool asks";
     lease(node, {1, 2, 3});
     EXPECT_FALSE(c.quorate(3));
-    replace_worker(node, c.settings(3));
+    replace_worker(node);
     EXPECT_FALSE(c.quorate(3));
     EXPECT_TRUE(node.core.state().stalled) << "until membership has left its ring for that";
     lease(node, {}, true);
@@ -81,7 +81,7 @@ TEST(Leases, AHangIsForgottenWithTheNextRing) {
     c.ring({1, 2, 3});
     Node& node = c.node(3);
     lease(node, {1, 2, 3});
-    node.core.on_file({{}, {}, kLease});
+    node.lease_length(kLease);
     node.core.on_time(node.core.deadline(), node.notes);
     node.core.on_time(kUntil, node.notes);
     ASSERT_TRUE(node.core.state().stalled);
@@ -94,7 +94,7 @@ TEST(Leases, ASuccessorOfTheWorkerKnowsWhenTheyEnd) {
     Cluster c(3);
     c.ring({1, 2, 3});
     lease(c.node(1), {1, 2});
-    replace_worker(c.node(1), c.settings(1));
+    replace_worker(c.node(1));
     EXPECT_TRUE(c.quorate(1));
     EXPECT_EQ(c.node(1).core.expires(), kUntil);
 }
@@ -111,7 +111,7 @@ TEST(Leases, ACountWithoutThemIsNeverAnnouncedAsQuorate) {
 }
 
 TEST(Leases, AfterTheEndOfMembershipANodeOfAPairWaitsForAll) {
-    Settings s;
+    Rule s;
     s.two_node = s.wait_for_all = true;
     for (const bool synchronising : {false, true}) {
         Cluster c(2, s);
@@ -121,7 +121,7 @@ TEST(Leases, AfterTheEndOfMembershipANodeOfAPairWaitsForAll) {
         if (synchronising) c.begin({1, 2});
         lease(c.node(2), {}, true);
         EXPECT_FALSE(c.quorate(2));
-        EXPECT_EQ(c.node(2).core.votes().us().flags & vq::kQuorate, 0u) << "it must not tell others that it is";
+        EXPECT_EQ(c.node(2).core.votes().flags() & vq::kQuorate, 0u) << "it must not tell others that it is";
         lease(c.node(2), {2});
         c.ring({2});
         EXPECT_FALSE(c.quorate(2));
@@ -136,7 +136,7 @@ TEST(Leases, AWorkerThatHasStoodStillItselfDoesNotCallMembershipStalled) {
         Cluster c(3);
         c.ring({1, 2, 3});
         Node& node = c.node(1);
-        node.core.on_file({{}, {}, kLease});
+        node.lease_length(kLease);
         lease(node, {1, 2, 3});
         node.core.on_time(woken, node.notes);
         node.core.on_time(std::max(woken, kUntil), node.notes);
@@ -145,13 +145,13 @@ TEST(Leases, AWorkerThatHasStoodStillItselfDoesNotCallMembershipStalled) {
 }
 
 TEST(Leases, ANodeThatWasAloneDoesNotStayAloneAfterAStall) {
-    Settings s;
+    Rule s;
     s.two_node = s.wait_for_all = true;
     Cluster c(2, s);
     c.ring({1, 2});
     c.ring({1});
     Node& node = c.node(1);
-    node.core.on_file({{}, {}, kLease});
+    node.lease_length(kLease);
     lease(node, {1});
     node.core.on_time(node.core.deadline(), node.notes);
     node.core.on_time(kUntil, node.notes);
@@ -162,8 +162,9 @@ TEST(Leases, ANodeThatWasAloneDoesNotStayAloneAfterAStall) {
 }
 
 TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
-    Settings s;
-    s.device = {.configured = true, .votes = 1};
+    Rule s;
+    s.arbiter = Arbiter::device;
+    s.device_votes = 1;
     s.expected_votes = 3;
     Cluster c(2, s);
     c.ring({1, 2});
@@ -173,7 +174,7 @@ TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain);
     node.ask(8, Request::device_register, record(device_name("Qdevice")));
     c.deliver({1, 2});
-    replace_worker(node, c.settings(1));
+    replace_worker(node);
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
 }
 
@@ -181,14 +182,15 @@ TEST(Leases, TheQuorumDeviceGetsRealAnswersAfterALapse) {
 struct DevicePolls : testing::Test {
     using Device = wire::LeaseTable::Device;
     DevicePolls() {
-        node.core.on_file({{}, {}, kLease});
+        node.lease_length(kLease);
         node.open(8, client::Interface::votequorum);
         node.ask(8, Request::device_register, record(device_name("Qdevice")));
         c.deliver({1});
     }
-    static Settings settings() {
-        Settings s;
-        s.device = {.configured = true, .votes = 1};
+    static Rule settings() {
+        Rule s;
+        s.arbiter = Arbiter::device;
+        s.device_votes = 1;
         s.expected_votes = 3;
         return s;
     }
@@ -214,7 +216,7 @@ TEST_F(DevicePolls, WaitWhileMembershipIsLateAlsoForTheNextWorker) {
     table(Device::counts);
     node.core.on_time(kUntil - kLease * 3 / 4, node.notes);
     EXPECT_EQ(poll(), 0U);
-    replace_worker(node, c.settings(1));
+    replace_worker(node);
     EXPECT_FALSE(answered());
     table(Device::counts);
     EXPECT_TRUE(answered());
@@ -222,7 +224,7 @@ TEST_F(DevicePolls, WaitWhileMembershipIsLateAlsoForTheNextWorker) {
 }
 
 TEST_F(DevicePolls, DoNotWaitSoEarlyThatAShortHangCostsTheVote) {
-    node.core.on_file({{}, {}, seconds(66)});
+    node.lease_length(seconds(66));
     table(Device::counts);
     node.core.on_time(kUntil - seconds(66) + seconds(28), node.notes);
     EXPECT_EQ(poll(), kOk);
@@ -242,7 +244,7 @@ TEST_F(DevicePolls, WaitAfterAHangUntilTheServerHasGivenTheNodeUp) {
     ASSERT_TRUE(node.core.state().stalled);
     EXPECT_EQ(poll(), 0U);
     node.core.on_leases({2, true, {}, {}, {}}, node.notes);
-    replace_worker(node, c.settings(1));
+    replace_worker(node);
     node.core.on_time(kUntil + seconds(5), node.notes);
     EXPECT_FALSE(answered());
     node.core.on_time(kUntil + seconds(12), node.notes);
@@ -267,8 +269,9 @@ TEST_F(DevicePolls, BringNoVoteWhileAnInheritedLeaseMayLast) {
 }
 
 TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
-    Settings s;
-    s.device = {.configured = true, .votes = 2};
+    Rule s;
+    s.arbiter = Arbiter::device;
+    s.device_votes = 2;
     s.expected_votes = 5;
     Cluster c(3, s);
     const RingId ring = c.ring({1, 2, 3});
@@ -296,10 +299,10 @@ TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
 
 TEST(VotesNeeded, NameTheNodeThatBreaksATie) {
     for (const auto& [rule, nodes, wanted] :
-         {std::tuple(TieBreaker::lowest, 4U, 1U), {TieBreaker::highest, 4U, 3U}, {TieBreaker::lowest, 5U, 0U}}) {
-        Settings s;
+         {std::tuple(Preference::lowest, 4U, 1U), {Preference::highest, 4U, 3U}, {Preference::lowest, 5U, 0U}}) {
+        Rule s;
         s.auto_tie_breaker = true;
-        s.tie_breaker = rule;
+        s.preference = rule;
         Cluster c(nodes, s);
         c.ring(first(nodes));
         c.ring({1, 2, 3});
@@ -309,7 +312,7 @@ TEST(VotesNeeded, NameTheNodeThatBreaksATie) {
 
 // Node 1 may have finished the count, and then the other half wins the tie.
 TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
     Cluster c(4, s);
     c.ring({2, 3, 4});
@@ -317,7 +320,7 @@ TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
     Node& node = c.node(2);
     node.core.on_process(kVotequorumService, 2, node.notes);
     node.core.on_leases({1, false, {{2, kUntil}, {3, kUntil}, {4, kUntil}}, {{1, kUntil}}, {}}, node.notes);
-    replace_worker(node, c.settings(2));
+    replace_worker(node);
     EXPECT_TRUE(c.quorate(2));
     lease(node, {2, 3});
     EXPECT_FALSE(c.quorate(2));
@@ -327,7 +330,7 @@ TEST(Leases, AHalfWinsNoTieWhileARingWithANewcomerMayHaveBeenCounted) {
 }
 
 TEST(Leases, AreShownWithTheTimeThatIsLeft) {
-    Cluster c(3, votes_of(1, 3));
+    Cluster c(3);
     c.ring(first(3));
     Node& node = c.node(1);
     node.core.on_leases({1, false, {{1, kUntil}, {3, kUntil - seconds(3)}}, {{2, kUntil}}, {}}, node.notes);
@@ -338,9 +341,7 @@ TEST(Leases, AreShownWithTheTimeThatIsLeft) {
 
 TEST(Leases, CarryTheProvidersWithoutVotesToo) {
     for (const Provider provider : {Provider::none, Provider::majority, Provider::all}) {
-        Settings s = votes_of(1, 3);
-        s.provider = provider;
-        Node node(s);
+        Node node(1, rule_for(3, provider));
         node.core.on_init(kQuorumService, 1, {1, 4}, first(3), first(1));
         node.core.on_activate(kQuorumService, 1, node.notes);
         lease(node, {1, 2, 3});
@@ -356,7 +357,7 @@ TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
     Cluster c(5);
     c.ring(first(5));
     Node& node = c.node(1);
-    node.core.on_file({{}, {}, kLease});
+    node.lease_length(kLease);
     ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
     const Instant now = kUntil - seconds(6);
     wire::LeaseTable table{1, false, {}, {}, {}};
@@ -371,12 +372,13 @@ TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
 }
 
 TEST(Leases, QuorumByTheDeviceAgesOnlyWhenALostNodeCanHaveItsVoteNoLonger) {
-    Settings s;
-    s.device = {.configured = true, .votes = 1, .sync_timeout = seconds(30)};
+    Rule s;
+    s.arbiter = Arbiter::device;
+    s.device_votes = 1;
     s.expected_votes = 3;
     Cluster c(2, s);
     Node& node = c.node(1);
-    node.core.on_file({{}, {}, kLease});
+    node.lease_length(kLease);
     c.ring({1, 2});
     ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
     const auto age_ms = [&] {

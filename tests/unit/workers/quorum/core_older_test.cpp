@@ -92,14 +92,14 @@ Bytes from_hex(std::string_view text) {
 }
 
 TEST(OlderSnapshot, IsTakenUpAndItsClientsHearOfTheNextRing) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = s.wait_for_all = true;
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
     Node& node = c.node(1);
-    node.core = Core(c.settings(1));
+    node.core = Core(1, c.node(1).file);
     ASSERT_TRUE(node.core.restore(from_hex(kState)));
-    node.core.on_settings_seen(c.settings(1), node.notes);
+    node.configure(node.file);
     EXPECT_TRUE(node.notes.sent.empty()) << "the configuration is the one that it knew";
     EXPECT_TRUE(node.core.quorate());
     ASSERT_EQ(node.open(9, client::Interface::quorum), kOk);
@@ -111,12 +111,12 @@ TEST(OlderSnapshot, IsTakenUpAndItsClientsHearOfTheNextRing) {
 
     Bytes again;
     node.core.save(again);
-    Core next(c.settings(1));
+    Core next(1, node.file);
     EXPECT_TRUE(next.restore(again));
 }
 
 TEST(OlderSnapshot, WithoutLeasesItsDecisionStandsUntilMembershipTellsOfSome) {
-    Node node(votes_of(1, 3));
+    Node node(1, rule_for(3));
     ASSERT_TRUE(node.core.restore(from_hex(kWithoutLeases)));
     EXPECT_TRUE(node.core.quorate());
     EXPECT_EQ(node.core.expires(), kNever);
@@ -125,7 +125,7 @@ TEST(OlderSnapshot, WithoutLeasesItsDecisionStandsUntilMembershipTellsOfSome) {
 }
 
 TEST(OlderSnapshot, WithoutTermsItsLeasesAndClientsStand) {
-    Node node(votes_of(1, 3));
+    Node node(1, rule_for(3));
     ASSERT_TRUE(node.core.restore(from_hex(kWithoutTerms)));
     EXPECT_TRUE(node.core.quorate());
     EXPECT_EQ(node.core.expires(), Instant{5'000'000'000});
@@ -133,11 +133,15 @@ TEST(OlderSnapshot, WithoutTermsItsLeasesAndClientsStand) {
     EXPECT_EQ(node.notes.events[7], Lines{"quorum 0 1.4 [1 2 3]"});
 }
 
-OwnFile file_of_three() { return {{1, "a=2\n", ""}, {.nodes = {{1, 1}, {2, 1}, {3, 1}}, .needed = 2}, seconds(8)}; }
+OwnFile file_of_three() {
+    return {{1, "a=2\n", ""},
+            {.nodes = {{1, 1}, {2, 1}, {3, 1}}, .needed = 2, .provider = Provider::votequorum, .expected_votes = 3},
+            seconds(8)};
+}
 
 TEST(OlderSnapshot, WithoutFilesInForceItsLeasesAndClientsStand) {
-    Node node(votes_of(1, 3));
-    node.core.on_file(file_of_three());
+    Node node(1, rule_for(3));
+    node.configure(file_of_three());
     ASSERT_TRUE(node.core.restore(from_hex(kRanked)));
     EXPECT_TRUE(node.core.quorate());
     EXPECT_EQ(node.core.expires(), Instant{5'000'000'000});
@@ -147,32 +151,31 @@ TEST(OlderSnapshot, WithoutFilesInForceItsLeasesAndClientsStand) {
 
 TEST(OlderSnapshot, AnOverruledNodeHasNoQuorumUntilItMeetsAQuorateRing) {
     Cluster c(3);
-    for (const NodeId id : {1U, 2U, 3U}) c.node(id).core.on_file(file_of_three());
+    for (const NodeId id : {1U, 2U, 3U}) c.node(id).configure(file_of_three());
     ASSERT_TRUE(c.node(3).core.restore(from_hex(kOverruled)));
     c.ring({3});
     c.ring({2, 3});
     EXPECT_FALSE(c.quorate(3));
     c.start(2);
-    c.node(2).core.on_file(file_of_three());
+    c.node(2).configure(file_of_three());
     c.ring({1, 2});
     c.ring({1, 2, 3});
     EXPECT_TRUE(c.quorate(3));
 }
 
 TEST(OlderSnapshot, AReloadThatItMissedIsMadeUpFor) {
-    Core core(votes_of(1, 5));
-    ASSERT_TRUE(core.restore(from_hex(kState)));
-    Notebook out;
-    core.on_settings_seen(votes_of(1, 5), out);
-    EXPECT_EQ(core.votes().expected_votes(), 5u);
-    EXPECT_FALSE(out.sent.empty());
+    Node node(1, rule_for(5));
+    ASSERT_TRUE(node.core.restore(from_hex(kState)));
+    node.configure(node.file);
+    EXPECT_EQ(node.core.votes().last().expected(), 5u);
+    EXPECT_FALSE(node.notes.sent.empty());
 }
 
 TEST(OlderSnapshot, WithoutARuleMakesTheSuccessorTellItsOwnOnce) {
-    Node node(votes_of(1, 3));
-    node.core.on_file(file_of_three());
+    Node node(1, rule_for(3));
+    node.configure(file_of_three());
     ASSERT_TRUE(node.core.restore(from_hex(kRanked)));
-    for (int i = 0; i < 2; ++i) node.core.on_settings_seen(votes_of(1, 3), node.notes);
+    for (int i = 0; i < 2; ++i) node.configure(node.file);
     const auto tells_rule = [](const auto& message) {
         const auto statement = wire::decode_statement(message, false);
         return statement && statement->file.holder == 1;

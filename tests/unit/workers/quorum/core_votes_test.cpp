@@ -18,8 +18,8 @@ TEST(Votes, AMajorityOfTheExpectedVotesIsQuorate) {
 
 TEST(Votes, UnequalVotesAreAddedUp) {
     Cluster c(3);
-    for (NodeId id = 1; id <= 3; ++id) c.settings(id).expected_votes = 5;
-    c.settings(1).votes = 3;
+    for (NodeId id = 1; id <= 3; ++id) c.rule(id).expected_votes = 5;
+    c.rule(1).unlisted_votes = 3;
     for (NodeId id = 1; id <= 3; ++id) c.start(id);
     c.ring({1, 2, 3});
     c.ring({2, 3});
@@ -29,27 +29,27 @@ TEST(Votes, UnequalVotesAreAddedUp) {
 }
 
 TEST(Votes, MoreVotesThanExpectedRaiseWhatIsExpected) {
-    Settings s;
+    Rule s;
     s.expected_votes = 2;
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
-    EXPECT_EQ(c.node(1).core.votes().expected_votes(), 4u);
-    EXPECT_EQ(c.node(1).core.votes().quorum(), 3u);
+    EXPECT_EQ(c.node(1).core.votes().last().expected(), 4u);
+    EXPECT_EQ(c.node(1).core.votes().last().needed, 3u);
 }
 
 TEST(Votes, TheNeededVotesAreNotCutToEightBits) {
-    Settings s;
+    Rule s;
     s.expected_votes = 602;
     Cluster c(2, s);
-    c.settings(1).votes = 46;
+    c.rule(1).unlisted_votes = 46;
     c.start(1);
     c.ring({1, 2});
-    EXPECT_EQ(c.node(1).core.votes().quorum(), 302u);
+    EXPECT_EQ(c.node(1).core.votes().last().needed, 302u);
     EXPECT_FALSE(c.quorate(1)) << "Corosync 3.1 needs 302 mod 256 = 46 votes";
 }
 
 TEST(Votes, WaitForAllWaitsAfterEveryStart) {
-    Settings s;
+    Rule s;
     s.wait_for_all = true;
     Cluster c(3, s);
     c.ring({1, 2});
@@ -70,7 +70,7 @@ TEST(Votes, WaitForAllWaitsAfterEveryStart) {
 }
 
 TEST(Votes, WaitForAllEndsWhereAQuorateNodeIsMet) {
-    Settings s;
+    Rule s;
     s.wait_for_all = true;
     Cluster c(5, s);
     c.ring({1, 2, 3, 4, 5});
@@ -84,7 +84,7 @@ TEST(Votes, WaitForAllEndsWhereAQuorateNodeIsMet) {
 }
 
 TEST(Votes, OneOfTwoNodesGoesOnAloneButNotAfterItsOwnStart) {
-    Settings s;
+    Rule s;
     s.two_node = s.wait_for_all = true;
     Cluster c(2, s);
     c.ring({1});
@@ -100,7 +100,7 @@ TEST(Votes, OneOfTwoNodesGoesOnAloneButNotAfterItsOwnStart) {
 }
 
 TEST(Votes, TheHalfWithTheLowestNodeRemainsQuorate) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
@@ -111,16 +111,16 @@ TEST(Votes, TheHalfWithTheLowestNodeRemainsQuorate) {
 }
 
 TEST(Votes, TheHalfWithTheHighestOrTheListedNodeRemainsQuorate) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
-    s.tie_breaker = TieBreaker::highest;
+    s.preference = Preference::highest;
     Cluster highest(4, s);
     highest.ring({1, 2, 3, 4});
     highest.ring({1, 2});
     highest.ring({3, 4});
     EXPECT_TRUE(!highest.quorate(1) && highest.quorate(3));
-    s.tie_breaker = TieBreaker::list;
-    s.tie_breaker_nodes = {9, 2, 3};
+    s.preference = Preference::list;
+    s.preferred_nodes = {9, 2, 3};
     Cluster list(4, s);
     list.ring({1, 2, 3, 4});
     list.ring({1, 2});
@@ -129,10 +129,10 @@ TEST(Votes, TheHalfWithTheHighestOrTheListedNodeRemainsQuorate) {
 }
 
 TEST(Votes, AListedNodeThatWasGoneBeforeTheSplitLetsTheNextOneDecide) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
-    s.tie_breaker = TieBreaker::list;
-    s.tie_breaker_nodes = {1, 3};
+    s.preference = Preference::list;
+    s.preferred_nodes = {1, 3};
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
     c.ring({2, 3, 4});
@@ -144,7 +144,7 @@ TEST(Votes, AListedNodeThatWasGoneBeforeTheSplitLetsTheNextOneDecide) {
 
 // Corosync decides for {1, 4} here as well: node 1 still remembers that it was the lowest.
 TEST(Votes, AHalfOfStrangersDoesNotWinATie) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
@@ -157,8 +157,8 @@ TEST(Votes, AHalfOfStrangersDoesNotWinATie) {
     EXPECT_FALSE(c.quorate(1) || c.quorate(4));
 }
 
-Settings last_man() {
-    Settings s;
+Rule last_man() {
+    Rule s;
     s.last_man_standing = s.wait_for_all = true;
     return s;
 }
@@ -168,19 +168,19 @@ TEST(Votes, LastManStandingLowersTheExpectedVotesAfterItsWindow) {
     c.ring({1, 2, 3, 4, 5});
     c.ring({1, 2, 3});
     c.time({1, 2, 3}, milliseconds(9999));
-    EXPECT_EQ(c.node(1).core.votes().expected_votes(), 5u);
+    EXPECT_EQ(c.node(1).core.votes().last().expected(), 5u);
     c.time({1, 2, 3}, milliseconds(1));
-    EXPECT_EQ(c.node(1).core.votes().expected_votes(), 3u);
+    EXPECT_EQ(c.node(1).core.votes().last().expected(), 3u);
     c.ring({1, 2});
     EXPECT_TRUE(c.quorate(1));
     c.time({1, 2}, milliseconds(10000));
-    EXPECT_EQ(c.node(1).core.votes().expected_votes(), 2u);
+    EXPECT_EQ(c.node(1).core.votes().last().expected(), 2u);
     c.ring({1});
     EXPECT_FALSE(c.quorate(1)) << "from two to one only with the tie breaker";
 }
 
-TEST(Votes, LastManStandingGoesDownToOneWithTheTieBreaker) {
-    Settings s = last_man();
+TEST(Votes, LastManStandingGoesDownToOneWithThePreference) {
+    Rule s = last_man();
     s.auto_tie_breaker = true;
     Cluster c(4, s);
     Nodes members = {1, 2, 3, 4};
@@ -208,48 +208,48 @@ TEST(Votes, AMinorityOfAReducedRingMakesNoSecondMajorityWithStrangers) {
 
 TEST(Votes, LastManStandingEndsWhereANodeHasMoreThanOneVote) {
     Cluster c(5, last_man());
-    c.settings(1).votes = 2;
+    c.rule(1).unlisted_votes = 2;
     for (NodeId id = 1; id <= 5; ++id) {
-        c.settings(id).expected_votes = 6;
+        c.rule(id).expected_votes = 6;
         c.start(id);
     }
     c.ring({1, 2, 3, 4, 5});
     c.ring({1, 2, 3});
     c.time({1, 2, 3}, milliseconds(10000));
-    EXPECT_EQ(c.node(2).core.votes().expected_votes(), 6u);
+    EXPECT_EQ(c.node(2).core.votes().last().expected(), 6u);
 }
 
 TEST(Votes, AnOrderlyLeaveLowersTheExpectedVotesDownToThoseConfigured) {
-    Settings s;
+    Rule s;
     s.allow_downscale = s.expected_votes_tracking = true;
     s.expected_votes = 3;
     Cluster c(5, s);
     c.ring({1, 2, 3, 4, 5});
-    EXPECT_EQ(c.node(1).core.votes().quorum(), 3u);
+    EXPECT_EQ(c.node(1).core.votes().last().needed, 3u);
     c.node(5).core.on_leave(c.node(5).notes);
     c.deliver({1, 2, 3, 4, 5});
     c.ring({1, 2, 3, 4});
     c.node(4).core.on_leave(c.node(4).notes);
     c.deliver({1, 2, 3, 4});
     c.ring({1, 2, 3});
-    EXPECT_EQ(c.node(1).core.votes().expected_votes(), 3u);
-    EXPECT_EQ(c.node(1).core.votes().quorum(), 2u);
+    EXPECT_EQ(c.node(1).core.votes().last().expected(), 3u);
+    EXPECT_EQ(c.node(1).core.votes().last().needed, 2u);
     EXPECT_EQ(c.node(1).notes.stored.back(), 5u) << "what is stored never gets less";
 }
 
 TEST(Votes, WhatWasStoredIsExpectedAfterAStart) {
-    Settings s;
+    Rule s;
     s.expected_votes_tracking = true;
     s.expected_votes = 3;
-    s.stored_expected_votes = 7;
     Cluster c(3, s);
+    for (const NodeId id : {1U, 2U, 3U}) c.node(id).core.on_stored(7);
     c.ring({1, 2, 3});
-    EXPECT_EQ(c.node(1).core.votes().quorum(), 4u);
+    EXPECT_EQ(c.node(1).core.votes().last().needed, 4u);
     EXPECT_FALSE(c.quorate(1));
 }
 
 TEST(Votes, ASynchronisationThatWasGivenUpDecidesNothing) {
-    Settings s;
+    Rule s;
     s.auto_tie_breaker = true;
     Cluster c(4, s);
     c.ring({1, 2, 3, 4});
@@ -262,9 +262,7 @@ TEST(Votes, ASynchronisationThatWasGivenUpDecidesNothing) {
 }
 
 TEST(Providers, WithoutOneEveryNodeIsQuorate) {
-    Settings s;
-    s.self = 1;
-    Node n(s);
+    Node n(1, {});
     EXPECT_TRUE(n.core.quorate());
     n.core.on_complete({1, 4}, true, n.notes);
     ASSERT_EQ(n.open(7, client::Interface::quorum), kOk);
@@ -274,11 +272,10 @@ TEST(Providers, WithoutOneEveryNodeIsQuorate) {
 
 TEST(Providers, MajorityAndAllCountTheNodeList) {
     for (const Provider provider : {Provider::majority, Provider::all}) {
-        Settings s;
-        s.self = 1;
+        Rule s;
         s.provider = provider;
-        s.listed = 3;
-        Node n(s);
+        s.expected_votes = 3;
+        Node n(1, s);
         const auto ring = [&](const Nodes& members, std::uint64_t seq) {
             n.core.on_init(kQuorumService, seq, {1, seq}, members, members);
             n.core.on_activate(kQuorumService, seq, n.notes);
@@ -297,11 +294,10 @@ TEST(Providers, MajorityAndAllCountTheNodeList) {
 }
 
 TEST(Providers, AReloadDuringASynchronisationDecidesNothing) {
-    Settings s;
-    s.self = 1;
+    Rule s;
     s.provider = Provider::majority;
-    s.listed = 3;
-    Node n(s);
+    s.expected_votes = 3;
+    Node n(1, s);
     const auto begin = [&](const Nodes& members, std::uint64_t seq) { n.core.on_init(kQuorumService, seq, {1, seq}, members, members); };
     begin({1}, 4);
     n.core.on_activate(kQuorumService, 4, n.notes);
@@ -309,7 +305,7 @@ TEST(Providers, AReloadDuringASynchronisationDecidesNothing) {
     ASSERT_EQ(n.open(7, client::Interface::quorum), kOk);
     ASSERT_EQ(n.track(7, 4), kOk);
     begin({1, 2, 3}, 8);
-    n.core.on_settings(s, n.notes);
+    n.reload(s);
     EXPECT_TRUE(n.notes.events[7].empty());
     n.core.on_activate(kQuorumService, 8, n.notes);
     EXPECT_EQ(n.notes.events[7], (Lines{"nodelist 1.8 [1 2 3] joined [2 3] left []", "quorum 1 1.8 [1 2 3]"}));
@@ -321,12 +317,12 @@ TEST(Report, SaysWhyAndWhatWouldChangeIt) {
     EXPECT_NE(c.node(1).core.status_json({}).find("\"why\":\"3 votes of 3 present, 2 needed\",\"change\":\"the loss of 2 votes\""),
               std::string::npos) << c.node(1).core.status_json({});
     c.ring({1});
-    EXPECT_NE(c.node(1).core.status_json({}).find("\"change\":\"1 more vote, that is node 2 or 3 back; if all nodes that are not here are off: corosync-quorumtool -e"), std::string::npos)
+    EXPECT_NE(c.node(1).core.status_json({}).find("\"change\":\"start or reconnect the missing nodes; if all nodes that are not here are off: corosync-quorumtool -e"), std::string::npos)
         << c.node(1).core.status_json({});
 }
 
 TEST(Save, ASuccessorDecidesAndTellsAsTheOneBeforeWouldHave) {
-    Settings s;
+    Rule s;
     s.wait_for_all = true;
     s.auto_tie_breaker = true;
     Cluster c(4, s);
@@ -338,7 +334,7 @@ TEST(Save, ASuccessorDecidesAndTellsAsTheOneBeforeWouldHave) {
     ASSERT_EQ(c.node(1).track(6, 4, 77), kOk);
     Bytes saved;
     c.node(1).core.save(saved);
-    Node heir(c.settings(1));
+    Node heir(1, c.rule(1));
     ASSERT_TRUE(heir.core.restore(saved));
     Bytes again;
     heir.core.save(again);
@@ -364,13 +360,13 @@ TEST(Save, WhatIsCutOrChangedIsRefusedOrHarmless) {
     Bytes saved;
     c.node(1).core.save(saved);
     for (std::size_t size = 0; size < saved.size(); ++size) {
-        Node heir(c.settings(1));
+        Node heir(1, c.rule(1));
         EXPECT_FALSE(heir.core.restore(ByteView(saved).first(size))) << size;
     }
     for (std::size_t at = 0; at < saved.size(); ++at) {
         Bytes bad = saved;
         bad[at] ^= 0xff;
-        Node heir(c.settings(1));
+        Node heir(1, c.rule(1));
         if (heir.core.restore(bad)) heir.core.status_json({});
     }
 }

@@ -3,7 +3,7 @@
 
 #include <random>
 
-#include "libs/config/quorum_settings.h"
+#include "libs/config/totem_settings.h"
 #include "tests/unit/workers/quorum/core_fixture.h"
 
 namespace motet::quorum::test {
@@ -27,21 +27,15 @@ struct Site : Cluster {
     explicit Site(const config::Snapshot& file, NodeId nodes) : Cluster(nodes) {
         for (NodeId id = 1; id <= nodes; ++id) boot(id, file);
     }
-    void take(NodeId id, const config::Snapshot& file) {
-        Lines remarks;
-        settings(id) = settings_from(file, id, remarks);
-    }
     void boot(NodeId id, const config::Snapshot& file) {
-        take(id, file);
+        rule(id) = own_file(file).rule;
         start(id);
-        node(id).core.on_file(own_file(file));
+        node(id).configure(own_file(file));
     }
     // One node after the other, with what each sends delivered in between.
     void reload(const Nodes& members, const config::Snapshot& file) {
         for (const NodeId id : members) {
-            take(id, file);
-            node(id).core.on_file(own_file(file));
-            node(id).core.on_settings(settings(id), node(id).notes);
+            node(id).configure(own_file(file), true);
             deliver(members);
         }
     }
@@ -86,9 +80,9 @@ TEST(Terms, ACutStatementIsNone) {
         EXPECT_FALSE(wire::decode_statement(ByteView(message).first(size), false));
 }
 
-TEST(VotingRule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
+TEST(Rule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
     const auto satisfied = [](NodeId nodes, const Keys& more, const Nodes& some, bool device = false) {
-        return quorum::satisfies(own_file(file_of(nodes, more)).rule, some, device);
+        return own_file(file_of(nodes, more)).rule.satisfied_by(some, device);
     };
     EXPECT_TRUE(satisfied(5, {}, {1, 2, 5}));
     EXPECT_FALSE(satisfied(5, {}, {1, 2, 6}));
@@ -120,7 +114,7 @@ TEST(RollingRestart, WithANewFileCostsNoQuorum) {
         }
         EXPECT_EQ(site.troubles(1), "");
         ASSERT_EQ(site.node(1).core.binding_files().size(), 1U);
-        EXPECT_EQ(site.node(1).core.binding_files()[0].rule, own_file(next).rule);
+        EXPECT_EQ(site.node(1).core.binding_files()[0].rule, own_file(next).rule.told());
     }
 }
 
@@ -170,7 +164,7 @@ TEST(MissedChange, ANewerFileIsNamedWhileItIsInForceAndGoesWhenItIsWithdrawn) {
     site.boot(3, file);
     site.ring({1, 2, 3});
     EXPECT_EQ(site.troubles(2), "");
-    EXPECT_EQ(site.node(2).core.binding_files()[0].rule, own_file(file).rule);
+    EXPECT_EQ(site.node(2).core.binding_files()[0].rule, own_file(file).rule.told());
 }
 
 TEST(WayOut, ThatIsNamedGivesQuorumWithADeviceThatIsGone) {
@@ -219,7 +213,7 @@ TEST(MissedChange, TheNodeWithTwoNodeHasNoQuorumAfterTheNextCutEither) {
     EXPECT_TRUE(site.quorate(2));
     for (const NodeId id : {1U, 2U})
         EXPECT_NE(site.troubles(id).find("quorum.two_node is"), std::string::npos) << site.troubles(id);
-    replace_worker(site.node(2), site.settings(2));
+    replace_worker(site.node(2));
     site.ring({1});
     site.ring({2});
     EXPECT_TRUE(site.quorate(1));

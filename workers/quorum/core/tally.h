@@ -1,0 +1,31 @@
+// What the members say for one count: all of them in the synchronisation of a ring, or one of them in between. It decides
+// nothing, so a ring that breaks leaves no trace.
+#pragma once
+#include "libs/wire/votequorum.h"
+#include "workers/quorum/core/voters.h"
+
+namespace motet::quorum {
+
+struct Tally {
+    Voters voters;
+    std::vector<NodeId> members = {};
+    bool of_ring = false;
+    bool current = false;      // no word of it can have waited since an earlier ring
+    bool quorate = false;      // as this node has entered it
+    bool waits = false;        // for all nodes
+    bool may_tie = false;      // all members come from one quorate ring
+    bool met_quorate = false;  // a quorate member waits for nobody: it has seen all, or one who had
+    bool lowers = false;       // fewer votes may be needed than at the last count
+    bool shrinks = false;      // as many votes are expected as there are members
+    // The expected votes that were set by hand or by a reload, and the highest that quorate members and all have named.
+    std::uint32_t by_hand = 0, by_quorate = 0, by_any = 0;
+
+    // All return false if nothing has changed.
+    // `other_file`: the sender has one, so it has the votes that the own rule gives it, and its expectation is ignored.
+    bool hear(const Rule& rule, wire::votequorum::NodeInfo info, bool other_file);
+    bool expect_those_present();
+    bool hear_device(NodeId from, std::uint32_t votes);
+    bool hear(const wire::votequorum::Reconfigure& change);
+};
+
+}  // namespace motet::quorum
