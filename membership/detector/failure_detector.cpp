@@ -25,10 +25,17 @@ bool FailureDetector::reached_by_others(NodeId node) const {
     });
 }
 
+// Such a node says nothing about the links of this one. The other end of a bad link cannot count it against this node, and
+// if each end found itself the worse one, both would step aside.
+bool FailureDetector::missed_by_all(NodeId node) const {
+    const auto observes = [&](const auto& each) { return is_observer(each.second, peers_.at(node)); };
+    return std::ranges::any_of(peers_, observes) && !reached_by_others(node);
+}
+
 FailureDetector::Rank FailureDetector::rank(NodeId node) const {
     int bad_links = node == self_ || good(node) ? 0 : 1;
     for (const auto& [id, peer] : peers_)
-        if (node == self_ ? peer.considered() && !peer.link.good()
+        if (node == self_ ? peer.considered() && !peer.link.good() && !missed_by_all(id)
                           : is_observer(peer, peers_.at(node)) && !peer.report.reaches(node))
             ++bad_links;
     return {bad_links, -std::int64_t{node == self_ ? votes_ : peers_.at(node).votes}, node != needed_.tie_breaker, node};

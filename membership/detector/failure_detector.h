@@ -48,6 +48,7 @@ private:
     using Rank = std::tuple<int, std::int64_t, bool, NodeId>;  // the higher one goes
     Rank rank(NodeId node) const;
     bool reached_by_others(NodeId node) const;
+    bool missed_by_all(NodeId node) const;
     std::vector<NodeId> living() const;
     std::vector<NodeId> failing(Instant (LinkMonitor::*since)() const) const;
     bool is_observer(const Peer& peer, const Peer& suspect) const;
