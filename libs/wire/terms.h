@@ -31,7 +31,7 @@ struct Statement {
     FileRule file;                   // the sender's own
     std::vector<FileRule> binding;   // in the ring that it comes from
     std::uint32_t members = 0;       // of that ring
-    std::uint64_t counted_ring = 0;  // its sequence; 0 if the sender has sent votes for another ring since
+    std::uint64_t counted_ring = 0;  // the sequence of its last quorate ring, as Voting::quorate_ring() has it
     std::optional<FileRule> heard;   // of a quorate ring outside; it is in force for all members from here on
 };
 

@@ -4,8 +4,9 @@
 // go on believing in the ring they were in. A ring can also be given up half way, or be counted by any part of its members. After
 // each step no two nodes may be quorate that report disjoint members. What an option promises besides is checked too.
 //
-// Leases appear only beside a tie breaker, whose preferred node changes with the ring: a quorate ring then shares a node with the one
-// before it, and not with all earlier ones. Its members end their leases to the nodes outside before they count it.
+// Leases appear only where a quorate ring shares a node with the one before it, and not with all earlier ones: beside a tie breaker, whose
+// preferred node changes with the ring, and where last_man_standing does not wait for one node. The members of such a ring end their leases
+// to the nodes outside before they count it.
 //
 // Without arguments: what fits `make check`. --deep: some minutes. --only NAME: one combination. Exit status 1: a promise is
 // broken; the shortest way there is printed.
@@ -14,6 +15,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <random>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -34,6 +36,8 @@ struct Combination {
     std::vector<NodeId> list = {};
     const char* unsafe = nullptr;   // why two quorate parts are to be found here; null: there must be none
     std::vector<std::uint32_t> votes = {};
+    bool but_one = false;      // the wait for all spares one node
+    bool some_wait = false;    // every other node has wait_for_all
 };
 
 // Messages of one node's step; everything else is of no interest here.
@@ -56,6 +60,7 @@ struct Node {
     unsigned ring = 0;          // nodes with the same number share a ring; 0: none
     Mask reported = 0;          // members of the last counted ring
     Mask leases_ended = 0;      // those that have since been in a quorate ring without this node
+    unsigned named = 0;         // nodes with the same number name the same last quorate ring
     bool partly = false;        // which not all of its members counted, or a ring was given up since
     bool breaking = false;      // its ring delivers nothing more
     Voting votes;
@@ -92,7 +97,8 @@ public:
         for (unsigned k = 0; k < n; ++k) s.expected_votes += k < c.votes.size() ? c.votes[k] : 1;
         s.unlisted_votes = i < c.votes.size() ? c.votes[i] : 1;
         s.two_node = c.two_node;
-        s.wait_for_all = c.wait_for_all;
+        s.wait_for_all = c.wait_for_all || (c.some_wait && i % 2 == 0);
+        s.waits_for_all_but_one = c.but_one;
         s.last_man_standing = c.last_man;
         s.auto_tie_breaker = c.tie_breaker;
         s.preference = c.tie;
@@ -176,6 +182,8 @@ public:
     }
 
     void take(const Action& a) {
+        Mask gains = 0;
+        for_each(all(), [&](unsigned i) { gains |= quorate(i) ? 0 : 1u << i; });
         switch (a.kind) {
             case Kind::start:
                 for_each(a.nodes, [&](unsigned i) {
@@ -205,7 +213,12 @@ public:
                 break;
             default: ring(a);
         }
-        relabel();
+        for_each(all(), [&](unsigned i) {
+            if ((gains >> i & 1) != 0 && quorate(i)) nodes_[i].named = size() + 1;
+            if (nodes_[i].votes.quorate_ring() == 0) nodes_[i].named = 0;
+        });
+        relabel(&Node::ring);
+        relabel(&Node::named);
     }
 
     // Empty: all promises are kept. `before`: the world that `a` was taken in.
@@ -245,7 +258,7 @@ public:
             scratch.push_back(n.up);
             if (!n.up) continue;
             scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1 | n.breaking << 2));
-            scratch.push_back(static_cast<std::uint8_t>(n.ring));
+            scratch.push_back(static_cast<std::uint8_t>(n.ring | n.named << 4));
             scratch.push_back(static_cast<std::uint8_t>(n.reported));
             scratch.push_back(static_cast<std::uint8_t>(n.leases_ended));
             n.votes.save(scratch);
@@ -304,7 +317,7 @@ private:
         std::vector<NodeId> members;
         for_each(a.nodes, [&](unsigned i) { members.push_back(i + 1); });
         const std::vector<Node> before = nodes_;
-        bool all_seen = a.nodes == all();
+        bool all_seen = members.size() + (c_->but_one ? 1 : 0) >= size();
         for_each(a.nodes, [&](unsigned i) { all_seen = all_seen || before[i].seen_all; });
         for_each(a.nodes, [&](unsigned i) {
             std::vector<NodeId> continuing;
@@ -317,6 +330,10 @@ private:
             nodes_[i].seen_all = all_seen;
         });
         if (a.kind == Kind::announce) return;
+        bool name_one = true;
+        for_each(a.nodes, [&](unsigned i) {
+            name_one = name_one && nodes_[i].votes.quorate_ring() != 0 && nodes_[i].named == nodes_[members.front() - 1].named;
+        });
         std::vector<Sent> sent(size());
         for_each(a.nodes, [&](unsigned i) {
             nodes_[i].votes.process(sent[i]);
@@ -329,10 +346,12 @@ private:
         if (a.kind == Kind::begin) return;
         for_each(a.kind == Kind::count_some ? a.some : a.nodes, [&](unsigned i) {
             Sent out;
+            if (name_one) nodes_[i].votes.allow_tie();
             nodes_[i].votes.activate(out);
+            if (quorate(i)) nodes_[i].named = size() + 1;
             nodes_[i].reported = a.nodes;
             nodes_[i].leases_ended = 0;
-            if (c_->tie_breaker && quorate(i))
+            if ((c_->tie_breaker || c_->but_one) && quorate(i))
                 for_each(all() & ~a.nodes, [&](unsigned k) { nodes_[k].leases_ended |= nodes_[k].up ? a.nodes : 0; });
         });
         if (!c_->device || a.kind != Kind::form) return;
@@ -346,9 +365,9 @@ private:
         });
     }
     // Rings are numbered by the lowest node in them, so that equal worlds look equal.
-    void relabel() {
+    void relabel(unsigned Node::*label) {
         std::vector<unsigned> old;
-        for (const Node& n : nodes_) old.push_back(n.ring);
+        for (const Node& n : nodes_) old.push_back(n.*label);
         for (unsigned i = 0; i < size(); ++i) {
             if (old[i] == 0) continue;
             unsigned first = i;
@@ -357,7 +376,7 @@ private:
                     first = k;
                     break;
                 }
-            nodes_[i].ring = first + 1;
+            nodes_[i].*label = first + 1;
         }
     }
 
@@ -496,15 +515,41 @@ Outcome search_interruptions(const Combination& c, unsigned n, std::size_t most)
     return out;
 }
 
+// Long histories, which the searches above do not reach. The same ones in each run.
+Outcome search_randomly(const Combination& c, unsigned n, unsigned histories) {
+    Outcome out;
+    std::mt19937 random(n);
+    for (unsigned history = 0; history < histories; ++history) {
+        World world(c, n);
+        out.trace = {{Kind::start, world.all()}, {Kind::form, world.all()}};
+        for (const Action& a : out.trace) world.take(a);
+        while (out.trace.size() < 25) {
+            std::vector<Action> choice = world.actions(random() % 4 == 0);
+            if (random() % 8 != 0 && world.up() != 0) std::erase_if(choice, [](const Action& a) { return a.kind < Kind::form; });
+            const bool window = c.last_man && world.settled() && random() % 2 == 0;
+            const World before = world;
+            world.take(out.trace.emplace_back(window ? choice.back() : choice[random() % choice.size()]));
+            ++out.steps;
+            out.broken = world.broken(before, out.trace.back());
+            if (!out.broken.empty()) return out;
+        }
+    }
+    return out;
+}
+
 const Combination kCombinations[] = {
     {.name = "majority"},
     {.name = "unequal votes", .votes = {3, 1, 1, 2, 1}},
     {.name = "wait_for_all", .wait_for_all = true},
+    {.name = "wait_for_all on some nodes", .some_wait = true},
+    {.name = "tie lowest, wait_for_all on some nodes", .tie_breaker = true, .some_wait = true},
     {.name = "tie lowest", .tie_breaker = true},
     {.name = "tie highest", .tie_breaker = true, .tie = Preference::highest},
     {.name = "tie list", .tie_breaker = true, .tie = Preference::list, .list = {2, 1, 3}},
     {.name = "tie lowest, wait_for_all", .wait_for_all = true, .tie_breaker = true},
     {.name = "tie list, wait_for_all", .wait_for_all = true, .tie_breaker = true, .tie = Preference::list, .list = {3, 2}},
+    {.name = "last_man_standing", .wait_for_all = true, .last_man = true, .but_one = true},
+    {.name = "downscale, last_man_standing", .wait_for_all = true, .last_man = true, .downscale = true, .but_one = true},
     {.name = "last_man_standing, wait_for_all", .wait_for_all = true, .last_man = true},
     {.name = "last_man_standing, wait_for_all, tie", .wait_for_all = true, .last_man = true, .tie_breaker = true},
     {.name = "downscale", .downscale = true},
@@ -554,6 +599,12 @@ int main(int argc, char** argv) {
                 o.steps += interrupted.steps;
                 o.broken = interrupted.broken;
                 o.trace = interrupted.trace;
+            }
+            for (unsigned size = n; size <= (n == 4 ? 6 : n) && o.broken.empty() && c.unsafe == nullptr; size += 2) {
+                const Outcome walked = search_randomly(c, size, deep ? 20'000 : 200);
+                o.steps += walked.steps;
+                o.broken = walked.broken;
+                o.trace = walked.trace;
             }
             const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
             worlds += o.worlds;

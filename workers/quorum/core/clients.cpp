@@ -113,7 +113,7 @@ void Core::on_lease_request(ConnId conn, std::uint64_t request, Instant since, I
     if (rule().has_device() && votes_.voters().member_votes() < votes_.last().needed) since = since + rule().device_sync_timeout + timeout_;
     // The other side waits once, but here each further ring begins the wait for the device anew.
     if (!votes_.device_lags()) device_current = now;
-    Instant until = quorate() ? std::min({rule().provider == Provider::none ? kNever : quorate_until(), own_lease_ends(), now + timeout_}) : now;
+    Instant until = quorate() && look_ != Look::extended ? std::min({rule().provider == Provider::none ? kNever : quorate_until(), own_lease_ends(), now + timeout_}) : now;
     if (votes_.device_lags()) until = std::min(until, device_current + rule().device_sync_timeout);
     const client::Reply ok{kOk};
     const client::LeaseReply lease{settled_ring_.seq, quorate(), comparison_.has_member_without_rule(), ms(now - since),

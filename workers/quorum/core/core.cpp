@@ -70,8 +70,7 @@ void Core::on_activate(std::uint32_t service, Round, Output& out) {
         }
         if (!decides(service) || !votes_.counting()) return;
         comparison_.merge();
-        // A ring that ended before any member voted in it does not cost the members their tie.
-        if (comparison_.on_counted(ring_.seq, members_.size())) votes_.allow_tie();
+        if (comparison_.name_one_ring(members_.size())) votes_.allow_tie();
         judge();
         stalled_ = lapsed_ = in_step_ = false;
         votes_.activate(*this);

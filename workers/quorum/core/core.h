@@ -192,7 +192,8 @@ private:
     Instant late_since_ = kNever;         // membership owes a table
     Instant held_until_ = kNever;         // it was replaced after a hang, and the poll stays held
     // The worker's look at the clock when half of the node's own lease has passed.
-    enum class Look : std::uint8_t { due, late, in_time } look_ = Look::due;
+    // `extended`: it was late, and the lease was made longer.
+    enum class Look : std::uint8_t { due, late, in_time, extended } look_ = Look::due;
     Reason noted_ = votes_.last().reason;   // in the log
     Round vote_round_ = 0;
     bool in_step_ = false;                // votequorum's own step of a synchronisation is open

@@ -32,8 +32,11 @@ void expect(const Rule& rule, const Tally& tally, const Local& local, std::uint3
 // All votes that were configured: what is left of a cluster that shrank may still be alive.
 bool still_waits(const Rule& rule, const Tally& tally, const Local& local, const Count& next) {
     if (!tally.waits || (tally.met_quorate && tally.current) || !(rule.wait_for_all || local.beside_last_man)) return false;
+    // Such a member becomes quorate in this ring if the votes suffice.
+    if (tally.met_unbound && !rule.last_man_standing && !local.beside_last_man) return false;
     const std::uint32_t here = next.voters.member_votes() + (rule.has_witness() ? 1 : local.device_votes(next.voters));
-    return here < std::max({next.expected(), next.floor, 1U});
+    const std::uint32_t spared = rule.waits_for_all_but_one && !local.beside_last_man ? 1 : 0;
+    return here + spared < std::max({next.expected(), next.floor, 1U});
 }
 
 Reason lack_of_votes(const Rule& rule, const Local& local, const Count& next, std::uint32_t votes) {
@@ -73,7 +76,9 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
     }
     if (!waits && enough) next.preferred = preferred_of(rule, next.lowest, next.highest, next.members);
     next.may_tie = tally.may_tie && next.quorate();  // who has lost quorum does not get it back by a reload
-    next.excused = tally.met_quorate && !tally.current && !next.quorate();
+    // A word may be from before the last count, and under last_man_standing Order rests on the wait.
+    next.excused =
+        tally.met_quorate && !tally.current && !next.quorate() && !rule.last_man_standing && !local.beside_last_man;
     MOTET_ASSERT(!next.quorate() || votes + 1 >= next.needed || rule.has_device());
     return next;
 }

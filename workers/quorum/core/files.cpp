@@ -8,6 +8,13 @@
 namespace motet::quorum {
 namespace {
 
+// Marks the ring that a node without quorum names. Release 0.5 names its last one there, whether that was quorate or not.
+constexpr std::uint64_t kRemembered = std::uint64_t{1} << 63;
+
+std::uint64_t quorate_ring_of(const Statement& said) {
+    return said.quorate || (said.counted_ring & kRemembered) != 0 ? said.counted_ring & ~kRemembered : 0;
+}
+
 std::uint64_t newest_of(const std::vector<FileRule>& files) {
     std::uint64_t newest = 0;
     for (const FileRule& file : files) newest = std::max(newest, file.version);
@@ -102,11 +109,11 @@ Statement Comparison::statement() {
     return out;
 }
 
-std::optional<Statement> Comparison::state_for_ring(std::uint32_t members) {
+std::optional<Statement> Comparison::state_for_ring(std::uint32_t members, std::uint64_t quorate_ring) {
     if (terms_.quorum.empty()) return std::nullopt;
     told_.quorate = members != 0;
     told_.members = members;
-    told_.counted_ring = std::exchange(counted_ring_, 0);
+    told_.counted_ring = quorate_ring | (members == 0 ? kRemembered : 0);
     told_.binding = binding_;
     merging_ = true;
     return statement();
@@ -176,12 +183,11 @@ void Comparison::merge() {
         for (const Statement* said : all) bind(said->file);
 }
 
-bool Comparison::on_counted(std::uint64_t ring_seq, std::size_t members) {
-    counted_ring_ = ring_seq;
+bool Comparison::name_one_ring(std::size_t members) const {
     const auto alike = std::ranges::count_if(peers_, [this](const auto& peer) {
-        return !peer.second.awaited && peer.second.said.quorate && peer.second.said.counted_ring == told_.counted_ring;
+        return !peer.second.awaited && quorate_ring_of(peer.second.said) == quorate_ring_of(told_);
     });
-    return told_.quorate && told_.counted_ring != 0 && static_cast<std::size_t>(alike) + 1 == members;
+    return quorate_ring_of(told_) != 0 && static_cast<std::size_t>(alike) + 1 == members;
 }
 
 void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present) {
@@ -266,7 +272,7 @@ void Comparison::save(Bytes& out) const {
     write_file_rule(w, own_);
     write_terms(w, terms_);
     write_files(w, binding_);
-    w.u64(counted_ring_);
+    w.u64(0);  // unused
     write_statement(w, told_);
     write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
     w.u8((merging_ ? 1 : 0) | (rule_untold_ ? 2 : 0));
@@ -284,7 +290,7 @@ bool Comparison::restore(Reader& in) {
     std::vector<FileRule> heard;
     if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, binding_))
         return false;
-    counted_ring_ = in.u64();
+    in.skip(sizeof(std::uint64_t));
     if (!read_statement(in, told_) || !read_files(in, heard)) return false;
     if (!heard.empty()) heard_ = heard.front();
     const std::uint8_t flags = in.u8();

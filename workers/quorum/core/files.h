@@ -48,7 +48,8 @@ public:
     void forget_others();
 
     // What this node says in a synchronisation. `members`: of the ring that it comes from; 0 if that is not quorate.
-    std::optional<Statement> state_for_ring(std::uint32_t members);
+    // `quorate_ring`: as in Voting.
+    std::optional<Statement> state_for_ring(std::uint32_t members, std::uint64_t quorate_ring);
     // What it has to say in between; mostly nothing.
     std::optional<Statement> state_news(bool due);
 
@@ -59,8 +60,8 @@ public:
     void on_statement(NodeId from, const Statement& statement);
     // Once for each ring, when all its members have spoken.
     void merge();
-    // At the same point. True: all members were last counted in one quorate ring, and none has voted elsewhere since.
-    bool on_counted(std::uint64_t ring_seq, std::size_t members);
+    // At the same point: whether all members have named the same last quorate ring.
+    bool name_one_ring(std::size_t members) const;
     // A quorate ring is heard outside of this one. `members`: as above.
     void on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present);
     // Drops the files that have been replaced.
@@ -100,11 +101,10 @@ private:
     Terms terms_;
     std::vector<FileRule> binding_;  // no two with one rule; empty only without a rule of one's own
     Statement told_;
-    std::optional<FileRule> heard_;   // outside, and the members have not been told
-    bool merging_ = false;            // from state_for_ring() to merge(), unless an administrator speaks in between
-    std::uint64_t counted_ring_ = 0;  // as in Statement
-    bool rule_untold_ = false;        // this node's last statement was made by release 0.3
-    std::map<NodeId, Peer> peers_;    // members that have stated their terms
+    std::optional<FileRule> heard_;  // outside, and the members have not been told
+    bool merging_ = false;           // from state_for_ring() to merge(), unless an administrator speaks in between
+    bool rule_untold_ = false;       // this node's last statement was made by release 0.3
+    std::map<NodeId, Peer> peers_;   // members that have stated their terms
 };
 
 }  // namespace motet::quorum

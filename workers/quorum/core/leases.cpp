@@ -45,6 +45,11 @@ void Core::expire_leases(Instant now) {
     const Instant own_ends = own_lease_ends();
     if (late_from() <= now) late_since_ = late_from();
     if (look_due() <= now) look_ = now + timeout_ / 4 < own_ends ? Look::in_time : Look::late;
+    // Under two_node nobody waits for this node to give up, so membership gets some time to wake up too.
+    if (own_ends <= now && look_ == Look::late && rule().two_node) {
+        look_ = Look::extended;
+        std::ranges::find(leases_.entries, self(), &wire::LeaseTable::Entry::node)->until = now + timeout_ / 4;
+    }
     const auto ended = [now](const wire::LeaseTable::Entry& entry) { return entry.until <= now; };
     if (std::erase_if(leases_.entries, ended) + std::erase_if(leases_.pending, ended) != 0) check_leases();
     // A node that was alone is missed by nobody.

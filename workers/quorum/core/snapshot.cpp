@@ -46,7 +46,7 @@ void Core::save(Bytes& out) const {
     wire::encode_lease_table(leases_, out);
     w.u64(static_cast<std::uint64_t>(timeout_.ns));
     w.u8(look_ != Look::due ? 1 : 0);
-    w.u8(look_ == Look::in_time ? 1 : 0);
+    w.u8(look_ == Look::extended ? 2 : look_ == Look::in_time ? 1 : 0);
     comparison_.save(out);
     for (const Instant at : {late_since_, held_until_}) w.u64(static_cast<std::uint64_t>(at.ns));
     w.u64(held_poll_.conn);
@@ -112,8 +112,8 @@ bool Core::restore(ByteView bytes) {
     }
     if (with_files) {
         next.timeout_.ns = std::clamp<std::int64_t>(static_cast<std::int64_t>(in.u64()), 0, std::int64_t{1} << 60);
-        const bool looked = in.u8() != 0, in_time = in.u8() != 0;
-        next.look_ = !looked ? Look::due : in_time ? Look::in_time : Look::late;
+        const std::uint8_t looked = in.u8(), when = in.u8();
+        next.look_ = looked == 0 ? Look::due : when == 2 ? Look::extended : when == 1 ? Look::in_time : Look::late;
         if (!next.comparison_.restore(in)) return false;
     }
     if (format == kFormat) {

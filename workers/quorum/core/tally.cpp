@@ -23,7 +23,9 @@ bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, bool other_file) {
     const Voter said{info.nodeid, leaves ? NodeState::leaving : NodeState::member, info.votes, expected, info.flags};
     shrinks = shrinks || leaves;
     may_tie = may_tie && (is_quorate || info.nodeid == voters.self);
-    met_quorate = met_quorate || (is_quorate && !leaves && (info.flags & wire_vq::kWaitForAll) == 0);
+    const bool waits_for_nobody = !leaves && (info.flags & wire_vq::kWaitForAll) == 0;
+    met_quorate = met_quorate || (waits_for_nobody && is_quorate);
+    met_unbound = met_unbound || (waits_for_nobody && of_ring && !other_file && info.nodeid != voters.self);
     return std::exchange(voters.entry(said.id), said) != said || said.id == voters.self || lowers;
 }
 

@@ -13,12 +13,14 @@ struct Tally {
     bool current = false;      // no word of it can have waited since an earlier ring
     bool quorate = false;      // as this node has entered it
     bool waits = false;        // for all nodes
-    bool may_tie = false;      // all members come from one quorate ring
+    bool may_tie = false;      // the last quorate ring of all members is the same
     bool met_quorate = false;  // a quorate member waits for nobody: it has seen all, or one who had
+    bool met_unbound = false;  // a member with the same rule waits for nobody
     bool lowers = false;       // fewer votes may be needed than at the last count
     bool shrinks = false;      // as many votes are expected as there are members
     // The expected votes that were set by hand or by a reload, and the highest that quorate members and all have named.
     std::uint32_t by_hand = 0, by_quorate = 0, by_any = 0;
+    std::uint64_t named_ring = 0;  // what this node has named as its last quorate ring
 
     // All return false if nothing has changed.
     // `other_file`: the sender has one, so it has the votes that the own rule gives it, and its expectation is ignored.

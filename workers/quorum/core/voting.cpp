@@ -45,6 +45,7 @@ void Voting::init(RingId ring, NodeSpan members, NodeSpan continuing) {
     const bool together =
         quorate() && uncounted_.empty() && std::ranges::all_of(members, [&](NodeId id) { return among(continuing_, id); });
     const bool keeps = quorate() && keeps_quorum(together);
+    if (quorate() && !keeps) quorate_ring_ = 0;
     Tally tally{last_.voters, {members.begin(), members.end()}, true, true, keeps, !keeps && !last_.excused, together};
     for (Voter& voter : tally.voters.all)
         if (voter.id != tally.voters.self && !among(continuing_, voter.id)) voter.state = NodeState::dead;
@@ -64,6 +65,7 @@ bool Voting::process(Effects& out) {
     if (std::ranges::any_of(members(), [&](NodeId id) { return !among(continuing_, id); }))
         for (const NodeId id : members())
             if (!among(uncounted_, id) && uncounted_.size() < kNodesMax) uncounted_.push_back(id);
+    if (tally_) tally_->named_ring = std::exchange(quorate_ring_, 0);
     if (device_.awaited) device_.timer.start(rule_.device_sync_timeout);
     send_own(out);
     send_device(out);
@@ -73,7 +75,7 @@ bool Voting::process(Effects& out) {
 }
 
 void Voting::allow_tie() {
-    if (tally_ && tally_->quorate) tally_->may_tie = true;
+    if (tally_) tally_->may_tie = true;
 }
 
 void Voting::activate(Effects& out) {
@@ -87,6 +89,7 @@ void Voting::activate(Effects& out) {
 void Voting::lose_ring() {
     if (!tally_ && quorate() && members().size() == 1) return;  // no other node has seen it go, or can have gained by that
     last_.reason = Reason::no_ring;
+    quorate_ring_ = 0;  // half of the votes would not wait for the leases that the last membership process has granted
     last_.may_tie = last_.excused = false;
     if (tally_) tally_->quorate = tally_->may_tie = false, tally_->waits = true;
 }
@@ -113,6 +116,10 @@ void Voting::recount(Effects& out) {
 
 void Voting::conclude(const Tally& tally, Effects& out) {
     const Count before = std::exchange(last_, count(rule_, last_, tally, local_));
+    const bool no_member_quorate = last_.reason == Reason::too_few_votes || last_.reason == Reason::tie_lost;
+    quorate_ring_ = quorate()                                                    ? ring_.seq
+                    : no_member_quorate && last_.expected() == before.expected() ? tally.named_ring
+                                                                                 : 0;
     if (last_.tracked != before.tracked) out.store_expected_votes(last_.tracked);
     if (tally.of_ring || quorate() != before.quorate()) out.decided();
 }
@@ -247,6 +254,8 @@ void Voting::reconfigure(const Rule& rule, bool anew, NodeSpan with_other_files,
     const Voter before = voters().own();
     const bool had_device = std::exchange(rule_, rule).has_device();
     if (!anew) return;
+    if (!quorate()) quorate_ring_ = 0;
+    if (tally_) tally_->named_ring = 0;
     // Votes of a device that this file never named were learned from other nodes; they stay while one has the device.
     const auto has_device = [](const Voter& voter) { return (voter.flags & wire_vq::kQdeviceRegistered) != 0; };
     if (had_device || !(device_registered() || std::ranges::any_of(voters().all, has_device)))

@@ -62,7 +62,10 @@ public:
     void init(RingId ring, NodeSpan members, NodeSpan continuing);
     // Sends what the others have to know. False: the device has to poll first; step_done() follows.
     bool process(Effects& out);
-    void allow_tie();  // in the count that is about to end
+    // The sequence of the last ring in which this node was quorate, to be told before process(). 0 if it has voted since in
+    // a ring that others may have counted as quorate.
+    std::uint64_t quorate_ring() const { return quorate_ring_; }
+    void allow_tie();  // all members have named the same
     void activate(Effects& out);
     // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Tells nobody.
     void lose_ring();
@@ -149,6 +152,7 @@ private:
     // The members of each ring with newcomers for which this node has sent its votes, but has not finished the count. Other
     // members may have finished that count, and would judge a tie or lowered expected votes by that ring.
     std::vector<NodeId> uncounted_;
+    std::uint64_t quorate_ring_ = 0;
     std::uint32_t life_ = wire::votequorum::kFirst;  // Corosync's flags for a node that is new, or leaves
     bool repeated_ = false;                          // in this ring
     Timer window_;                                   // of last_man_standing

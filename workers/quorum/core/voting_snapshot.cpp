@@ -116,7 +116,8 @@ void Voting::fields(Io& io, Self& self) {
     auto& c = self.last_;
     io(c.voters.all, c.voters.device_votes, c.members, c.reason, c.needed, c.floor, c.tracked, c.lowest, c.highest,
        c.preferred, c.may_tie, c.excused);
-    io(self.ring_.rep, self.ring_.seq, self.continuing_, self.uncounted_, self.life_, self.repeated_, self.window_);
+    io(self.ring_.rep, self.ring_.seq, self.continuing_, self.uncounted_, self.quorate_ring_, self.life_, self.repeated_,
+       self.window_);
     io(self.local_.device_flags, self.local_.overruled, self.local_.beside_last_man);
     io(self.device_.name, self.device_.registering, self.device_.awaited, self.device_.timer);
     bool counting = self.counting();
@@ -125,8 +126,8 @@ void Voting::fields(Io& io, Self& self) {
         if (counting) self.tally_ = {{c.voters.self}, {}, true, true};
     if (!self.tally_) return;
     auto& t = *self.tally_;
-    io(t.voters.all, t.voters.device_votes, t.members, t.quorate, t.waits, t.may_tie, t.met_quorate, t.lowers, t.shrinks,
-       t.by_hand, t.by_quorate, t.by_any);
+    io(t.voters.all, t.voters.device_votes, t.members, t.quorate, t.waits, t.may_tie, t.met_quorate, t.met_unbound,
+       t.named_ring, t.lowers, t.shrinks, t.by_hand, t.by_quorate, t.by_any);
 }
 
 void Voting::save(Bytes& out) const {
@@ -164,6 +165,7 @@ bool Voting::restore_older(std::uint32_t format, Reader& in) {
                    : tally.waits      ? Reason::waits_for_all
                                       : Reason::too_few_votes;
     last_.may_tie = tally.may_tie;
+    quorate_ring_ = quorate && !counting ? ring_.seq : 0;
     last_.excused = !quorate && rule_.wait_for_all && !(counting ? waited : tally.waits);
     if (counting) {
         tally.voters = last_.voters;

@@ -1,0 +1,173 @@
+// Cases in which quorum is safe although the simplest rule would deny it, each beside the nearest one in which it is not.
+#include "libs/config/totem_settings.h"
+#include "tests/unit/workers/quorum/core_fixture.h"
+
+namespace motet::quorum::test {
+namespace {
+
+Rule rule_with(NodeId nodes, const std::map<std::string, std::string>& options) {
+    config::Snapshot file;
+    file.set("quorum.provider", "corosync_votequorum");
+    for (NodeId id = 1; id <= nodes; ++id)
+        file.set("nodelist.node." + std::to_string(id - 1) + ".nodeid", std::to_string(id));
+    for (const auto& [key, value] : options) file.set("quorum." + key, value);
+    return config::derive(file).rule;
+}
+
+// Its nodes state their terms, as real ones do.
+struct Stating : Cluster {
+    Stating(NodeId nodes, const Rule& rule) : Cluster(nodes, rule) {
+        for (NodeId id = 1; id <= nodes; ++id) boot(id, rule);
+    }
+    void boot(NodeId id, const Rule& with) {
+        rule(id) = with;
+        start(id);
+        node(id).configure({{1, "a=1\n", ""}, with, seconds(8)});
+    }
+};
+
+TEST(LastManStanding, DoesNotWaitForOneNodeThatCannotBeQuorateAlone) {
+    const auto starts = [](NodeId nodes, const Nodes& ring, std::map<std::string, std::string> options) {
+        options["last_man_standing"] = "1";
+        Cluster c(nodes, rule_with(nodes, options));
+        c.ring(ring);
+        return c.quorate(ring.front());
+    };
+    EXPECT_TRUE(starts(3, {1, 2}, {}));
+    EXPECT_TRUE(starts(5, {1, 2, 3, 4}, {}));
+    EXPECT_FALSE(starts(5, {1, 2, 3}, {}));
+    EXPECT_FALSE(starts(2, {1}, {{"two_node", "1"}}));
+    EXPECT_FALSE(starts(3, {1, 2}, {{"wait_for_all", "1"}}));
+    EXPECT_FALSE(starts(4, {2, 3, 4}, {{"auto_tie_breaker", "1"}}));
+}
+
+TEST(LastManStanding, AWordFromBeforeTheLastCountEndsNoWait) {
+    Cluster c(5, rule_with(5, {{"last_man_standing", "1"}}));
+    c.ring({1, 2, 3, 4, 5});
+    c.ring({4, 5});
+    c.ring({1, 2, 3});
+    c.time({1, 2, 3}, seconds(10));
+    Bytes late;
+    vq::encode_nodeinfo({3, 1, 3, vq::kQuorate}, late);
+    c.ring({3, 4, 5});
+    c.node(3).notes.sent.push_back(late);
+    c.deliver({3, 4, 5});
+    c.ring({3, 4, 5});
+    EXPECT_FALSE(c.quorate(3) || c.quorate(4));
+}
+
+struct Tie : testing::Test {
+    Tie() {
+        c.ring({1, 2, 3, 4});
+        c.ring({3, 4});
+        c.ring({1, 2});
+        c.ring({1});
+        c.ring({2});
+    }
+    bool regained() {
+        c.ring({1, 2});
+        EXPECT_EQ(c.quorate(1), c.quorate(2));
+        return c.quorate(1);
+    }
+    Stating c{4, rule_with(4, {{"auto_tie_breaker", "1"}})};
+};
+
+TEST_F(Tie, IsWonAgainAfterAnOutageInsideTheSurvivingHalf) {
+    ASSERT_FALSE(c.quorate(1));
+    replace_worker(c.node(2));
+    EXPECT_TRUE(regained());
+    c.ring({3, 4});
+    EXPECT_FALSE(c.quorate(3));
+}
+
+TEST_F(Tie, IsNotAfterOneOfThemWasQuorateElsewhere) {
+    c.ring({2, 3, 4});
+    c.ring({2});
+    EXPECT_FALSE(regained());
+}
+
+TEST_F(Tie, IsNotAfterOneOfThemHasVotedInARingThatItDidNotCount) {
+    c.begin({2, 3, 4});
+    c.node(2).core.on_process(kVotequorumService, 6, c.node(2).notes);
+    c.node(2).notes.sent.clear();
+    c.ring({2});
+    EXPECT_FALSE(regained());
+}
+
+TEST_F(Tie, IsNotAfterARestartOfANodeOrOfItsMembership) {
+    c.node(2).core.on_leases({1, true, {}, {}, {}}, c.node(2).notes);
+    c.node(2).core.on_leases({2, false, {{1, kNever}, {2, kNever}}, {}, {}}, c.node(2).notes);
+    EXPECT_FALSE(regained());
+    c.boot(2, c.rule(2));
+    EXPECT_FALSE(regained());
+}
+
+TEST(WaitForAll, CanBeRolledOutWhileANodeIsOff) {
+    Stating c(4, rule_with(4, {{"auto_tie_breaker", "1"}}));
+    c.ring({1, 2, 3, 4});
+    c.ring({1, 3, 4});
+    for (const NodeId id : {1U, 3U, 4U}) {
+        Nodes rest{1, 3, 4};
+        std::erase(rest, id);
+        c.ring(rest);
+        c.boot(id, rule_with(4, {{"auto_tie_breaker", "1"}, {"wait_for_all", "1"}}));
+        c.ring({id});
+        c.ring({1, 3, 4});
+        EXPECT_TRUE(c.quorate(1) && c.quorate(3) && c.quorate(4)) << "after node " << id;
+    }
+}
+
+TEST(TwoNode, APauseOfTheWholeMachineCostsNoQuorumButASilentMembershipDoes) {
+    constexpr Duration kLength = seconds(8);
+    constexpr Instant kUntil = Instant{} + seconds(100), kWakes = kUntil + seconds(60);
+    for (const bool two_node : {true, false}) {
+        Cluster c(2, two_node ? rule_with(2, {{"two_node", "1"}}) : rule_with(2, {{"auto_tie_breaker", "1"}}));
+        c.ring({1, 2});
+        c.ring({1});
+        Node& node = c.node(1);
+        node.lease_length(kLength);
+        node.core.on_leases({1, false, {{1, kUntil}}, {}, {}}, node.notes);
+        node.core.on_time(kWakes, node.notes);
+        EXPECT_EQ(c.quorate(1), two_node);
+        replace_worker(node);
+
+        ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+        Instant device_current;
+        node.core.on_lease_request(7, ++node.request, {}, device_current, kWakes, node.notes);
+        client::LeaseReply lease;
+        std::memcpy(&lease, node.answer(7).data(), sizeof lease);
+        EXPECT_EQ(lease.left_ms, 0U) << "no lock lives on that";
+
+        node.core.on_time(kWakes + kLength / 4, node.notes);
+        EXPECT_EQ(node.core.reason(), Reason::no_ring);
+    }
+}
+
+TEST(Holding, QuorumEndsWithTheLastLeaseThatItNeeds) {
+    Cluster c(5);
+    c.ring({1, 2, 3, 4, 5});
+    const auto until = [&](const wire::LeaseTable& table) { return c.node(1).core.votes().holds(table, {}).ns; };
+    EXPECT_EQ(until({1, false, {{1, {90}}, {2, {10}}, {3, {50}}, {4, {70}}}, {}, {}}), 50);
+    EXPECT_EQ(until({1, false, {{1, {5}}, {2, {10}}, {3, {50}}, {4, {70}}}, {}, {}}), 5);
+    EXPECT_EQ(until({1, false, {{2, {9}}, {3, {9}}, {4, {9}}}, {}, {}}), 0);
+    EXPECT_EQ(until({1, false, {{1, {9}}, {2, {9}}}, {{3, {9}}}, {}}), 0);
+}
+
+// Node n has n votes.
+TEST(Threshold, WithATieBreakerExactlyOneOfTwoPartsMeetsIt) {
+    for (NodeId nodes = 1; nodes <= 8; ++nodes) {
+        Rule rule{.provider = Provider::votequorum, .wait_for_all = true, .auto_tie_breaker = true};
+        for (NodeId id = 1; id <= nodes; ++id) rule.nodes.push_back({id, id});
+        const auto all = static_cast<std::uint32_t>(rule.node_votes());
+        const Threshold needed = threshold_of(rule, rule.threshold(all).votes, all, 1);
+        for (unsigned split = 0; split < 1U << nodes; ++split) {
+            Nodes one, other;
+            for (NodeId id = 1; id <= nodes; ++id) ((split >> (id - 1) & 1) != 0 ? one : other).push_back(id);
+            EXPECT_NE(needed.met_by(rule.votes_of(one), one), needed.met_by(rule.votes_of(other), other))
+                << nodes << " " << split;
+        }
+    }
+}
+
+}  // namespace
+}  // namespace motet::quorum::test
