@@ -40,6 +40,14 @@ public:
     void forget(NodeId node) { clients_.erase(node); }
     void lose(NodeId node) { forget(node), unheard_.insert(node); }
     bool hears(NodeId node) const { return !unheard_.contains(node); }
+    // It has not yet given up a silent client elsewhere that has its vote.
+    bool waits_outside(const std::vector<NodeId>& nodes, Instant now) const {
+        return std::ranges::any_of(clients_, [&](const auto& each) {
+            const auto& [id, client] = each;
+            return client.has_vote && client.given_up > now && client.given_up != kNever &&
+                   std::ranges::count(nodes, id) == 0;
+        });
+    }
     void heal() { unheard_.clear(); }
     // Its client has made a call that is not answered, or has the answer.
     void blocked(NodeId node, bool is, Instant now) {

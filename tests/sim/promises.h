@@ -26,6 +26,7 @@ public:
     Promises(const Plan& plan, History& history) : plan_(plan), history_(history), nodes_(plan.nodes + 1) {}
 
     void notified(NodeId node, Notice notice, Instant now);
+    bool reads_quorate(NodeId node) const { return nodes_[node].notice.quorate; }
     // These nodes have to be quorate, until the next call.
     void available(std::vector<NodeId> nodes, Instant now);
     // Its quorum worker stands still, or has had its first turn since.
