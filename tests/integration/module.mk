@@ -60,6 +60,7 @@ cluster_scripts = \
 	tests/integration/quorum/quorum_device.py \
 	tests/integration/quorum/quorum_mixed.py \
 	tests/integration/quorum/quorum_options.py \
+	tests/integration/quorum/reasons.py \
 	tests/integration/quorum/reachability.py \
 	tests/integration/quorum/suspend.py \
 	tests/integration/reload/link_trial.py \

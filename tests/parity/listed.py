@@ -1,4 +1,4 @@
-"""The cases in which Motet may be worse than Corosync. docs/reference/quorum.md has a row for each, under the same name. Pure."""
+"""The cases in which Motet may be worse than Corosync, by the reason that it gives. docs/reference/quorum.md has them too. Pure."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def lease_ran_out(case):
     if not (isinstance(step, Pause) and step.seconds >= LEASE_SECONDS and difference.kind == LAPSE):
         return False
     if difference.node in step.nodes:
-        return case.view.lapse <= 2 * T
+        return case.view.lapse <= 2 * T and "two_node" not in case.file.options
     needs_them = case.file.surplus(case.view.members - step.nodes) <= 0
     return needs_them and case.view.lapse <= step.seconds - LEASE_SECONDS + 2 * T
 
@@ -112,14 +112,23 @@ def odd_tie(case):
     return case.lacks_only_quorum() and case.has_option("auto_tie_breaker") and case.file.surplus(case.view.members) == -1
 
 
-def last_man_waits(case):
+def _awaits_last_men(case):
+    """One missing node is not waited for, unless it could be quorate alone, wait_for_all is written, or files differ."""
     if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
+        return False
+    files = [file for node in case.view.members & case.world.running for file in (*case.world.own_files(node), *case.world.told[node])]
+    for_all = len({file.edition for file in files}) > 1 or case.file.options & {"auto_tie_breaker", "wait_for_all"}
+    return bool(for_all) or len(set(case.file.votes) - case.view.members) > 1
+
+
+def last_man_waits(case):
+    if not _awaits_last_men(case):
         return False
     return not case.view.members >= set(case.file.votes) and not any(map(case.brought_quorum, case.view.members))
 
 
 def last_man_merge(case):
-    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
+    if not _awaits_last_men(case):
         return False
     staying = {node for node in case.view.members if case.brought_quorum(node)}
     rings = [case.before[node].members for node in staying]
@@ -164,20 +173,19 @@ def _may_be_quorum(file, nodes):
     return surplus > 0 or (surplus == 0 and bool(file.options & {"two_node", "auto_tie_breaker"}))
 
 
+STOPPED = "stopped"  # no lack of quorum: the node does not run
 RULES = {
-    "lease-ran-out": lease_ran_out,
-    "bad-link": bad_link,
-    "called-back": called_back,
-    "device-awaited": device_awaited,
-    "tie-not-gained": tie_not_gained,
-    "odd-tie": odd_tie,
-    "last-man-waits": last_man_waits,
-    "last-man-merge": last_man_merge,
-    "other-file": other_file,
-    "outdated-node": outdated_node,
+    "leases-ended": (lease_ran_out, called_back),
+    "bad-link": (bad_link,),
+    "no-arbiter-vote": (device_awaited,),
+    "tie-lost": (tie_not_gained,),
+    "too-few-votes": (odd_tie,),
+    "waits-for-all": (last_man_waits, last_man_merge),
+    "other-file": (other_file,),
+    STOPPED: (outdated_node,),
 }
 
 
 def rule_for(case):
     """The name of the first rule that allows it, or None."""
-    return next((name for name, allows in RULES.items() if allows(case)), None)
+    return next((name for name, rules in RULES.items() if any(allows(case) for allows in rules)), None)

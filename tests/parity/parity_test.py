@@ -11,9 +11,10 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 from draw import SETUPS, draw
 from harness import TOP, Checks
+from harness.reasons import REASONS
 from harness.witness import Word
 from history import T, Both, Crash, Cut, File, Heal, History, Kill, LoseLong, Pause, Reload, Spoil, Start, Step, Stop
-from listed import RULES
+from listed import RULES, STOPPED
 from order import breaches
 from seen import Run, Scene, View, view
 from verdicts import BETTER, EQUAL, LISTED, ONCE, STALLED, UNLISTED, Verdict, confirm, judge
@@ -127,7 +128,9 @@ def comparing():
 
 def rules():
     pause = history(file("123"), Pause(nodes("3"), 2.2))
-    expect("a moment without quorum after a pause of T", "lease-ran-out", pause, "123+", rings("123+", on="3", lapse=0.3))
+    expect("a moment without quorum after a pause of T", "leases-ended", pause, "123+", rings("123+", on="3", lapse=0.3))
+    paused_pair = history(file("12", "two_node"), Pause(nodes("2"), 2.2))
+    expect("the same under two_node", UNLISTED, paused_pair, "12+", rings("12+", on="2", lapse=0.3))
     expect("a long time", UNLISTED, pause, "123+", rings("123+", on="3", lapse=6.0))
     expect("a moment on a node that needs no lease from it", UNLISTED, pause, "123+", rings("123+", on="1", lapse=0.3))
     expect("a moment after a short pause", UNLISTED, history(file("123"), Pause(nodes("3"), 1.4)), "123+", rings("123+", on="3", lapse=0.3))
@@ -145,30 +148,34 @@ def rules():
     expect("a node that does not list a member stays out", "bad-link", stale, "1234+", "124+ 3-", earlier="124+")
     expect("and nobody has quorum", UNLISTED, stale, "1234+", "123- 4-", earlier="124+")
     back = history(file("1234"), Stop(3), Reload(1, grown), Start(nodes("3")), versioned=True)
-    expect("a node with an old version stops", "outdated-node", back, "1234+", "124+", earlier="124+")
+    expect("a node with an old version stops", STOPPED, back, "1234+", "124+", earlier="124+")
     expect("without versions", UNLISTED, history(file("1234"), *back.steps[1:]), "1234+", "124+", earlier="124+")
     dead, moment = Spoil(3, nodes("4"), 100), rings("123+", on="12", lapse=0.1)
     needed = history(file("1234"), dead, Stop(4))
-    expect("a node that was put out is needed again", "called-back", needed, "123+", moment, earlier="124+ 3-")
+    expect("a node that was put out is needed again", "leases-ended", needed, "123+", moment, earlier="124+ 3-")
     expect("a node that never was", UNLISTED, needed, "123+", moment)
     sound = history(file("1234"), Stop(4))
     expect("a node that was out without a fault", UNLISTED, sound, "123+", moment, earlier="124+ 3-")
     moved = history(file("1234"), Cut((nodes("124"), nodes("3"))), Cut((nodes("123"), nodes("4"))))
-    expect("a partition gives back one node and takes a needed one", "called-back", moved, "123+ 4-", moment | rings("4-"), "124+ 3-")
+    expect("a partition gives back one node and takes a needed one", "leases-ended", moved, "123+ 4-", moment | rings("4-"), "124+ 3-")
     swapped = history(file("1234"), Stop(3), Both(Kill(nodes("4")), Start(nodes("3"))))
-    expect("a node starts while a needed one dies", "called-back", swapped, "123+", moment, earlier="124+")
+    expect("a node starts while a needed one dies", "leases-ended", swapped, "123+", moment, earlier="124+")
 
     tie = history(file("1234", "auto_tie_breaker"), Kill(nodes("234")), Start(nodes("2")))
-    expect("half of the votes come together", "tie-not-gained", tie, "12+", "12-", earlier="1-")
+    expect("half of the votes come together", "tie-lost", tie, "12+", "12-", earlier="1-")
     expect("half of the votes stay together", UNLISTED, halves, "12+ 34-", "12- 34-")
     odd = file("123", "auto_tie_breaker", "wait_for_all")
-    expect("one node of three", "odd-tie", history(odd, Kill(nodes("23"))), "1+", "1-")
+    expect("one node of three", "too-few-votes", history(odd, Kill(nodes("23"))), "1+", "1-")
     expect("two nodes of three", UNLISTED, history(odd, Kill(nodes("3"))), "12+", "12-")
 
     standing = file("123", "last_man_standing")
-    expect("two of three start", "last-man-waits", history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
+    expect("two of three start", UNLISTED, history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
+    of_five = file("12345", "last_man_standing")
+    expect("three of five start", "waits-for-all", history(of_five, Kill(nodes("12345")), Start(nodes("123"))), "123+", "123-")
     expect("two of three remain", UNLISTED, history(standing, Stop(3)), "12+", "12-")
-    expect("one of the last two restarts", "last-man-merge", history(standing, Stop(3), Crash(2)), "12+", "12-", earlier="12+")
+    expect("one of two restarts, and one is missing", UNLISTED, history(standing, Stop(3), Crash(2)), "12+", "12-", earlier="12+")
+    last_two = history(of_five, Stop(5), Stop(4), Stop(3), Crash(2))
+    expect("one of the last two restarts", "waits-for-all", last_two, "12+", "12-", earlier="12+")
     five = history(file("12345", "last_man_standing"), Stop(5), Stop(4), Crash(2))
     expect("one of the last three restarts", UNLISTED, five, "123+", "123-", earlier="123+")
 
@@ -192,15 +199,17 @@ def rules():
     stale = history(file("123", device="ffsplit"), Stop(1), Start(nodes("1"), file("12", device="ffsplit", edition=2)), Stop(3))
     expect("a tie while the device's server sees two lists", "other-file", stale, "12+", {**rings("12+"), 2: rings("12-")[2]})
     arbitrated = file("1234", device="ffsplit")
-    for gone, wanted in (("234", "device-awaited"), ("34", UNLISTED)):
+    for gone, wanted in (("234", "no-arbiter-vote"), ("34", UNLISTED)):
         old = [{1: View(quorate, nodes("1234"), nodes(""))} for quorate in (True, False)]
         expect(f"both show the old ring without {gone}", wanted, history(arbitrated, Kill(nodes(gone))), *old)
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
     page = pathlib.Path(TOP, "docs/reference/quorum.md").read_text()
-    section = page.partition("\n## Why a node has no quorum\n")[2].partition("\n## ")[0]
-    rows = re.findall(r"\| `([\w-]+)`[^|]*\|$", section, re.M)
-    checks.that("docs/reference/quorum.md has a row for each rule, and no other", sorted(rows) == sorted(RULES), rows)
+    rows = re.findall(r"^\| `([\w-]+)` \| (.+) \| (.+) \|$", page.partition("\n## Why a node has no quorum\n")[2], re.M)
+    listed = {name: (sentence.replace("*nodes*", "NODES"), remedy.replace("`", "")) for name, sentence, remedy in rows}
+    checks.that("docs/reference/quorum.md has the product's reasons in its words", listed == REASONS, listed)
+    stricter = re.findall(r"^- `([\w-]+)`", page.partition("\n### Where Corosync may have quorum\n")[2].partition("\n## ")[0], re.M)
+    checks.that("and names those of the rules, and no other", set(stricter) == set(RULES) - {STOPPED} <= set(REASONS), stricter)
 
 
 def order():
