@@ -54,6 +54,7 @@ node::Config node_config(const config::TotemSettings& s) {
     c.preferred = s.witness.preferred;
     c.expected_votes = s.expected_votes;
     c.config_version = s.config_version;
+    c.outdated_stays = s.outdated_stays;
     return c;
 }
 

@@ -287,6 +287,7 @@ TotemSettings derive(const Snapshot& in) {
         if (const auto family = in.get(family_key(link))) out.families[link] = *family;
     out.cluster_name = in.get_or("totem.cluster_name", "");
     out.config_version = in.number_or("totem.config_version", 0);
+    out.outdated_stays = in.get("totem.outdated_node") == "stay";
     out.allow_unencrypted = in.flag("allow_unencrypted", false);
     derive_nodes(in, out);
     const auto on_link0 = std::count_if(out.nodes.begin(), out.nodes.end(),

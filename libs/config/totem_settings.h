@@ -101,6 +101,7 @@ struct TotemSettings {
     std::map<std::size_t, std::string> families;   // by link, as in family_key()
     std::string cluster_name;
     std::uint64_t config_version = 0;
+    bool outdated_stays = false;
     bool allow_unencrypted = false;
     bool encrypted = false;               // a cipher and a hash are in force
     std::uint8_t ip_dscp = 0;             // differentiated services code point of all packets; 0: none

@@ -7,8 +7,12 @@
 // The step of quorum waits until the clients of cpg can read their new groups, which is Corosync's order. dlm_controld
 // stops a lockspace when its group changes, and closes the connection to a node when quorum reports it gone. A lock request
 // between the two in the other order crashes GFS2.
+//
+// That step also waits on a node that is about to stop for its outdated file. Once the others have sent their votes, they
+// must take the ring as possibly counted, and would lose a tie or votes that were set by hand.
 #include <algorithm>
 
+#include "libs/wire/cmap.h"
 #include "membership/node/node.h"
 
 namespace motet::node {
@@ -24,6 +28,12 @@ void Node::hold_step(std::uint32_t service, sync::Round round) {
         if (!sync_.has(member, sync::kLeases)) leases_.inherit(member, {});
     }
     witness_.ask_soon(now_);
+}
+
+void Node::compare_version(ByteView message, bool foreign_order) {
+    if (version_ != Version::unchecked || config_.outdated_stays || config_.config_version == 0) return;
+    const auto told = wire::cmap::decode_mcast(message, foreign_order);
+    if (told && wire::cmap::config_version(*told) > config_.config_version) version_ = Version::outdated;
 }
 
 leases::Wait Node::granted() const {
@@ -42,6 +52,8 @@ bool Node::waits_for_non_members() {
 // A count without the nodes that are about to be taken back would start wait_for_all again.
 Node::Wait Node::held_for() const {
     Wait last;
+    // With a bound, as it is the worker of cmap that decides, and it may have seen other rings than this process.
+    if (held_.service == sync::kQuorum && version_ == Version::outdated) last.until = held_since_ + config_.totem.token;
     if (held_.service != sync::kCmap) return last;
     const auto consider = [&](Wait::For reason, NodeId node, Instant until) {
         if (until > last.until) last = {reason, config_.totem.self, node, until};
@@ -58,7 +70,7 @@ Node::Wait Node::held_for() const {
 
 Node::Wait Node::wait(Instant now) const {
     if (totem_.state() != totem::State::operational) return {};
-    Wait last = held_for();
+    Wait last = held_.service == sync::kCmap ? held_for() : Wait{};
     for (const auto& [id, peer] : heartbeats_.peers())
         if (!sync_.complete() && peer.member && peer.report.waits_until > last.until)
             last = {Wait::For::lease, id, peer.report.waits_for, peer.report.waits_until};

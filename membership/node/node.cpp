@@ -176,6 +176,7 @@ void Node::reconfigure(const Config& config) {
     config_.expected_votes = config.expected_votes;
     config_.rule = config.rule;
     config_.config_version = config.config_version;
+    config_.outdated_stays = config.outdated_stays;
     config_.preferred = config.preferred;
     if (std::exchange(config_.witness, config.witness) != config.witness) leases_.drop_witness();
     configure_parts();
@@ -274,6 +275,7 @@ totem::Verdict Node::deliver(NodeId from, ByteView message, bool foreign_order) 
     if (grouped->service) {
         const auto header = wire::decode_service_header(grouped->payload, foreign_order);
         const std::uint32_t service = header ? header->service() : wire::kServicesMax;
+        if (service == sync::kCmap) compare_version(grouped->payload, foreign_order);
         if (service < wire::kServicesMax && services_[service] != nullptr) {
             Service* const to = services_[service];
             to->message(from, grouped->payload.first(header->size), foreign_order, from == config_.totem.self && owner(submitter) != to);
@@ -355,7 +357,7 @@ void Node::announce_resident(std::uint32_t service) {
     } else if (service == sync::kVotequorum && config_.votequorum) {
         // The own entry comes first: Corosync 3.1 peers abort on a device entry of a node they do not know.
         const wire::votequorum::NodeInfo own{config_.totem.self, config_.votes, config_.expected_votes,
-                                             first_ ? wire::votequorum::kFirst : 0};
+                                             (first_ ? wire::votequorum::kFirst : 0) | (config_.rule.wait_for_all ? wire::votequorum::kWaitForAll : 0)};
         send([&](Bytes& out) { wire::votequorum::encode_nodeinfo(own, out); });
         send([&](Bytes& out) { wire::votequorum::encode_nodeinfo({}, out); });
     }
@@ -378,6 +380,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
+    if (totem_.members().size() > 1) version_ = Version::checked;
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.

@@ -75,6 +75,7 @@ struct Config {
     NodeId preferred = 0;               // its half wins at the witness; 0: that with the lowest id
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
+    bool outdated_stays = true;         // false: the node is stopped when its first ring with others has a higher version
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
     // After membership has stalled under sbd. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
     // So long is enough for sbd to reset a node without quorum, with a watchdog of up to 25 s.
@@ -216,6 +217,7 @@ private:
     // held_steps.cpp
     void hold_step(std::uint32_t service, sync::Round round);
     Wait held_for() const;
+    void compare_version(ByteView message, bool foreign_order);
     std::uint32_t held_by() const;
     leases::Wait granted() const;
     void release_step();
@@ -270,6 +272,7 @@ private:
     std::uint32_t processing_ = kNobody;    // service of the present synchronisation step
     Awaited awaited_;
     totem::Verdict verdict_ = totem::Verdict::none;
+    enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
     bool first_ = true;                     // no ring with others yet
     bool started_ = false;
     bool ringless_ = false;                 // from withdraw() until the next ring
