@@ -52,7 +52,7 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
     next.voters = tally.voters;
     next.members = tally.members;
     const std::vector<NodeId> voting = next.voters.members();
-    const std::uint32_t votes = next.voters.votes_of(voting) + local.arbiter_votes(next.voters);
+    const std::uint32_t votes = next.voters.member_votes() + local.arbiter_votes(next.voters);
     if (rule.has_votes())
         expect(rule, tally, local, last.expected(), next);
     else

@@ -12,8 +12,15 @@ bool is_minority(NodeSpan some, NodeSpan ring) { return !ring.empty() && shared(
 
 }  // namespace
 
-// `heard`: those with a lease that counts only from the next ring on are there too.
-bool Voting::carried_by(NodeSpan granted, NodeSpan heard, std::span<const Rule* const> binding) const {
+// By the leases that last until then.
+bool Voting::carried_by(const wire::LeaseTable& leases, Instant until, std::span<const Rule* const> binding) const {
+    std::vector<NodeId> granted;
+    for (const wire::LeaseTable::Entry& lease : leases.entries)
+        if (lease.until >= until) granted.push_back(lease.node);
+    // A lease that counts only from the next ring on shows that the node is still here.
+    std::vector<NodeId> heard = granted;
+    for (const wire::LeaseTable::Entry& lease : leases.pending)
+        if (lease.until >= until) heard.push_back(lease.node);
     // The device grants no lease: its vote counts as long as it is cast.
     const bool arbiter = rule_.has_witness() ? among(granted, kDeviceVoter) : local_.device_casts();
     const auto satisfied = [&](const Rule* file) { return file->satisfied_by(granted, arbiter); };
@@ -33,18 +40,12 @@ bool Voting::carried_by(NodeSpan granted, NodeSpan heard, std::span<const Rule* 
 
 // From the longest lease to the shortest: quorum ends with the last one that is needed to reach it.
 Instant Voting::holds(const wire::LeaseTable& leases, std::span<const Rule* const> binding) const {
-    std::vector<const wire::LeaseTable::Entry*> all;
+    std::vector<Instant> ends;
     for (const auto* entries : {&leases.entries, &leases.pending})
-        for (const wire::LeaseTable::Entry& entry : *entries) all.push_back(&entry);
-    std::ranges::stable_sort(all, std::greater(), &wire::LeaseTable::Entry::until);
-    std::vector<NodeId> granted, heard;
-    for (const wire::LeaseTable::Entry* lease : all) {
-        heard.push_back(lease->node);
-        if (std::ranges::any_of(leases.entries, [&](const auto& entry) { return &entry == lease; }))
-            granted.push_back(lease->node);
-        if (carried_by(granted, heard, binding)) return lease->until;
-    }
-    return {};
+        for (const wire::LeaseTable::Entry& lease : *entries) ends.push_back(lease.until);
+    std::ranges::sort(ends, std::greater());
+    const auto last = std::ranges::partition_point(ends, [&](Instant end) { return !carried_by(leases, end, binding); });
+    return last == ends.end() ? Instant{} : *last;
 }
 
 // With expected votes below those configured, a majority is a majority of this node's last quorate ring and no other. The

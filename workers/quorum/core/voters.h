@@ -55,7 +55,11 @@ struct Voters {
         for (const Voter& voter : all) sum += among(nodes, voter.id) ? std::min(voter.votes, kVotesMax) : 0;
         return sum;
     }
-    std::uint32_t member_votes() const { return votes_of(members()); }
+    std::uint32_t member_votes() const {
+        std::uint32_t sum = 0;
+        for (const Voter& voter : all) sum += voter.member() ? std::min(voter.votes, kVotesMax) : 0;
+        return sum;
+    }
     std::uint32_t present() const { return member_votes() + std::min(device_votes, kVotesMax); }
     std::uint32_t highest_expected() const {
         std::uint32_t highest = 0;

@@ -132,7 +132,7 @@ private:
     void on_reconfigure(NodeId from, const wire::votequorum::Reconfigure& change, Effects& out);
     void send_own(Effects& out) const;
     void send_device(Effects& out) const;
-    bool carried_by(NodeSpan granted, NodeSpan heard, std::span<const Rule* const> binding) const;
+    bool carried_by(const wire::LeaseTable& leases, Instant until, std::span<const Rule* const> binding) const;
     bool keeps_quorum(bool together) const;
     Refusal check_device(std::string_view name) const;
     void set_device_flags(std::uint32_t flags, Effects& out);
