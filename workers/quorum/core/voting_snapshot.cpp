@@ -97,7 +97,8 @@ Bytes saved_rule(NodeId self, const Rule& rule) {
     Writer out(bytes);
     Archive<Writer> io{&out};
     Rule copy = rule;
-    std::uint32_t votes = rule.find(self) != nullptr ? rule.find(self)->votes : rule.unlisted_votes;
+    const Rule::Node* const listed = rule.find(self);
+    std::uint32_t votes = listed != nullptr ? listed->votes : rule.unlisted_votes;
     rule_fields(io, self, votes, copy);
     return bytes;
 }
