@@ -20,7 +20,7 @@ OwnFile read(const config::Snapshot& config) {
 }
 
 // Inputs by way of on_outside(). The first three are in journals of older releases only.
-enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_for_all = 3, in_force = 4 };
+enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_for_all = 3, in_force = 4, after_upgrade = 5 };
 
 }  // namespace
 
@@ -82,7 +82,8 @@ Bytes QuorumEngine::look_outside(Instant) {
     if (!std::exchange(successor_, false)) return {};
     Bytes news;
     Writer out(news);
-    out.u8(static_cast<std::uint8_t>(Outside::in_force));
+    out.u8(static_cast<std::uint8_t>(older_.epoch != 0 ? Outside::after_upgrade : Outside::in_force));
+    if (older_.epoch != 0) out.u8(older_.quorate ? 1 : 0);
     out.bytes(born_with.encode());
     return news;
 }
@@ -91,6 +92,7 @@ void QuorumEngine::on_outside(ByteView bytes) {
     Reader in(bytes);
     switch (static_cast<Outside>(in.u8())) {
         case Outside::config: return on_config(in.rest(), true);
+        case Outside::after_upgrade: core_.on_predecessor(in.u8() != 0, *this); [[fallthrough]];
         case Outside::in_force: return on_config(in.rest(), false);
         case Outside::expected_votes: return core_.on_stored(in.u32());
         case Outside::cancel_wait_for_all: return core_.on_cancel_wait_for_all(*this);
@@ -136,6 +138,7 @@ Status QuorumEngine::restore(ByteView state) {
     if (state.empty() || !core_.restore(state.subspan(1))) return error("the quorum snapshot is not one of this version");
     synchronised_ = state[0] != 0;
     successor_ = true;
+    if (Core::is_older(state.subspan(1))) older_ = host_.published_quorum();
     quorate_since_ = loop::monotonic_now();
     return Done{};
 }

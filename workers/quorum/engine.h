@@ -65,6 +65,7 @@ private:
     // Only the answer to a pure request depends on it, and a successor's later reading of the clock errs on the safe side.
     Instant quorate_since_, device_current_;
     config::Snapshot born_with_;   // the configuration that this process was started with, until it has been looked at
+    wire::QuorumState older_;      // as a predecessor of an older release has left it
     bool successor_ = false;       // has taken up a state and not compared it yet
 };
 

@@ -154,6 +154,12 @@ void Core::on_config(const OwnFile& file, bool reload, Output& out) {
     });
 }
 
+void Core::on_predecessor(bool was_quorate, Output& out) {
+    if (was_quorate == quorate()) return;
+    noted_ = was_quorate ? Reason::none : Reason::no_ring;
+    with(out, [&] { decided(); });
+}
+
 void Core::on_stored(std::uint32_t expected_votes) { votes_.stored(expected_votes); }
 
 void Core::on_cancel_wait_for_all(Output& out) {

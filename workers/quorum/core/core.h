@@ -57,6 +57,8 @@ public:
     Instant expires() const;
     // The configuration in force is this one. Unless it was reloaded, nothing happens if it was known.
     void on_config(const OwnFile& file, bool reload, Output& out);
+    // What the clients of a predecessor of another release have read last. Its inputs may give another decision here.
+    void on_predecessor(bool was_quorate, Output& out);
     void on_stored(std::uint32_t expected_votes);              // what an earlier life of this node asked to be kept
     void on_cancel_wait_for_all(Output& out);                  // an administrator's word
     void on_leave(Output& out);                                // the node stops in order
@@ -93,6 +95,7 @@ public:
     // What a successor of this process has to know. restore() on a fresh core; false: not ours, nothing was changed.
     void save(Bytes& out) const;
     bool restore(ByteView bytes);
+    static bool is_older(ByteView saved);
     static constexpr std::size_t kClientsMax = 65536;
 
 private:

@@ -88,6 +88,8 @@ void Core::count_by_list(const Rule& rule) {
     if (ring_ != settled_ring_) votes_.init(ring_, members_, {});
 }
 
+bool Core::is_older(ByteView saved) { return Reader(saved).u32() != kFormat; }
+
 bool Core::restore(ByteView bytes) {
     Reader in(bytes);
     Core next = *this;
