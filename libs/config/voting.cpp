@@ -77,8 +77,6 @@ void read_votequorum(const Snapshot& in, bool witness, Rule& rule, std::vector<s
         rule.two_node = false;
         remarks.emplace_back("quorum.two_node is not used: auto_tie_breaker is on");
     }
-    rule.waits_for_all_but_one =
-        rule.last_man_standing && !in.get("quorum.wait_for_all") && !rule.two_node && !rule.auto_tie_breaker;
     if (!in.get_or("quorum.device.model", "").empty())
         if (const char* why = read_device(in, rule)) remarks.push_back(std::string("quorum.device is not used: ") + why);
     // Beside an odd number of votes, one more would only raise the votes that are needed.

@@ -29,7 +29,7 @@ inline constexpr std::array kReasons{
     ReasonText{"none", "", ""},
     ReasonText{"too-few-votes", "the ring has too few votes without NODES", "start or reconnect the missing nodes"},
     ReasonText{"waits-for-all", "this node has started or has lost quorum, and waits for NODES",
-               "start or reconnect the missing nodes, or a quorate one"},
+               "start or reconnect what is missing, or a node that is quorate"},
     ReasonText{"tie-lost", "the ring has half of the votes without NODES, and loses the tie",
                "start or reconnect one of the missing nodes"},
     ReasonText{"no-arbiter-vote", "the ring needs the vote of the witness or quorum device in place of NODES, and lacks it",

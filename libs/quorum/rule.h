@@ -54,8 +54,6 @@ struct Rule {
     std::uint32_t unlisted_votes = 1;  // of a node that the list lacks
     bool two_node = false, wait_for_all = false, auto_tie_breaker = false, allow_downscale = false,
          expected_votes_tracking = false, master_wins = false;
-    // The wait for all only keeps a part of a shrunk cluster from being a second one, and one node cannot be such a part.
-    bool waits_for_all_but_one = false;
     Preference preference = Preference::lowest;
     std::vector<NodeId> preferred_nodes = {};
     Duration last_man_standing_window = seconds(10);

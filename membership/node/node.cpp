@@ -357,7 +357,7 @@ void Node::announce_resident(std::uint32_t service) {
     } else if (service == sync::kVotequorum && config_.votequorum) {
         // The own entry comes first: Corosync 3.1 peers abort on a device entry of a node they do not know.
         const wire::votequorum::NodeInfo own{config_.totem.self, config_.votes, config_.expected_votes,
-                                             (first_ ? wire::votequorum::kFirst : 0) | (config_.rule.wait_for_all ? wire::votequorum::kWaitForAll : 0)};
+                                             first_ ? wire::votequorum::kFirst : 0};
         send([&](Bytes& out) { wire::votequorum::encode_nodeinfo(own, out); });
         send([&](Bytes& out) { wire::votequorum::encode_nodeinfo({}, out); });
     }

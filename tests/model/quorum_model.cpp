@@ -4,9 +4,8 @@
 // go on believing in the ring they were in. A ring can also be given up half way, or be counted by any part of its members. After
 // each step no two nodes may be quorate that report disjoint members. What an option promises besides is checked too.
 //
-// Leases appear only where a quorate ring shares a node with the one before it, and not with all earlier ones: beside a tie breaker, whose
-// preferred node changes with the ring, and where last_man_standing does not wait for one node. The members of such a ring end their leases
-// to the nodes outside before they count it.
+// Leases appear only beside a tie breaker, whose preferred node changes with the ring: a quorate ring then shares a node with the one
+// before it, and not with all earlier ones. Its members end their leases to the nodes outside before they count it.
 //
 // Without arguments: what fits `make check`. --deep: some minutes. --only NAME: one combination. Exit status 1: a promise is
 // broken; the shortest way there is printed.
@@ -36,7 +35,6 @@ struct Combination {
     std::vector<NodeId> list = {};
     const char* unsafe = nullptr;   // why two quorate parts are to be found here; null: there must be none
     std::vector<std::uint32_t> votes = {};
-    bool but_one = false;      // the wait for all spares one node
     bool some_wait = false;    // every other node has wait_for_all
 };
 
@@ -98,7 +96,6 @@ public:
         s.unlisted_votes = i < c.votes.size() ? c.votes[i] : 1;
         s.two_node = c.two_node;
         s.wait_for_all = c.wait_for_all || (c.some_wait && i % 2 == 0);
-        s.waits_for_all_but_one = c.but_one;
         s.last_man_standing = c.last_man;
         s.auto_tie_breaker = c.tie_breaker;
         s.preference = c.tie;
@@ -303,7 +300,7 @@ private:
     void deliver(Mask to, unsigned from, const Sent& sent) {
         Sent answers;
         for (const Bytes& message : sent.messages) {
-            for_each(to, [&](unsigned k) { nodes_[k].votes.message(from + 1, message, false, answers); });
+            for_each(to, [&](unsigned k) { nodes_[k].votes.message(from + 1, message, false, answers, Sender::same_rule); });
             if (answers.messages.empty()) continue;
             Sent next;
             next.messages.swap(answers.messages);
@@ -317,7 +314,7 @@ private:
         std::vector<NodeId> members;
         for_each(a.nodes, [&](unsigned i) { members.push_back(i + 1); });
         const std::vector<Node> before = nodes_;
-        bool all_seen = members.size() + (c_->but_one ? 1 : 0) >= size();
+        bool all_seen = a.nodes == all();
         for_each(a.nodes, [&](unsigned i) { all_seen = all_seen || before[i].seen_all; });
         for_each(a.nodes, [&](unsigned i) {
             std::vector<NodeId> continuing;
@@ -351,7 +348,7 @@ private:
             if (quorate(i)) nodes_[i].named = size() + 1;
             nodes_[i].reported = a.nodes;
             nodes_[i].leases_ended = 0;
-            if ((c_->tie_breaker || c_->but_one) && quorate(i))
+            if (c_->tie_breaker && quorate(i))
                 for_each(all() & ~a.nodes, [&](unsigned k) { nodes_[k].leases_ended |= nodes_[k].up ? a.nodes : 0; });
         });
         if (!c_->device || a.kind != Kind::form) return;
@@ -548,8 +545,6 @@ const Combination kCombinations[] = {
     {.name = "tie list", .tie_breaker = true, .tie = Preference::list, .list = {2, 1, 3}},
     {.name = "tie lowest, wait_for_all", .wait_for_all = true, .tie_breaker = true},
     {.name = "tie list, wait_for_all", .wait_for_all = true, .tie_breaker = true, .tie = Preference::list, .list = {3, 2}},
-    {.name = "last_man_standing", .wait_for_all = true, .last_man = true, .but_one = true},
-    {.name = "downscale, last_man_standing", .wait_for_all = true, .last_man = true, .downscale = true, .but_one = true},
     {.name = "last_man_standing, wait_for_all", .wait_for_all = true, .last_man = true},
     {.name = "last_man_standing, wait_for_all, tie", .wait_for_all = true, .last_man = true, .tie_breaker = true},
     {.name = "downscale", .downscale = true},

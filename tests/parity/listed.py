@@ -112,23 +112,14 @@ def odd_tie(case):
     return case.lacks_only_quorum() and case.has_option("auto_tie_breaker") and case.file.surplus(case.view.members) == -1
 
 
-def _awaits_last_men(case):
-    """One missing node is not waited for, unless it could be quorate alone, wait_for_all is written, or files differ."""
-    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
-        return False
-    files = [file for node in case.view.members & case.world.running for file in (*case.world.own_files(node), *case.world.told[node])]
-    for_all = len({file.edition for file in files}) > 1 or case.file.options & {"auto_tie_breaker", "wait_for_all"}
-    return bool(for_all) or len(set(case.file.votes) - case.view.members) > 1
-
-
 def last_man_waits(case):
-    if not _awaits_last_men(case):
+    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
         return False
     return not case.view.members >= set(case.file.votes) and not any(map(case.brought_quorum, case.view.members))
 
 
 def last_man_merge(case):
-    if not _awaits_last_men(case):
+    if not (case.lacks_only_quorum() and case.has_option("last_man_standing")):
         return False
     staying = {node for node in case.view.members if case.brought_quorum(node)}
     rings = [case.before[node].members for node in staying]

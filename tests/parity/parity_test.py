@@ -169,13 +169,9 @@ def rules():
     expect("two nodes of three", UNLISTED, history(odd, Kill(nodes("3"))), "12+", "12-")
 
     standing = file("123", "last_man_standing")
-    expect("two of three start", UNLISTED, history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
-    of_five = file("12345", "last_man_standing")
-    expect("three of five start", "waits-for-all", history(of_five, Kill(nodes("12345")), Start(nodes("123"))), "123+", "123-")
+    expect("two of three start", "waits-for-all", history(standing, Kill(nodes("123")), Start(nodes("12"))), "12+", "12-")
     expect("two of three remain", UNLISTED, history(standing, Stop(3)), "12+", "12-")
-    expect("one of two restarts, and one is missing", UNLISTED, history(standing, Stop(3), Crash(2)), "12+", "12-", earlier="12+")
-    last_two = history(of_five, Stop(5), Stop(4), Stop(3), Crash(2))
-    expect("one of the last two restarts", "waits-for-all", last_two, "12+", "12-", earlier="12+")
+    expect("one of the last two restarts", "waits-for-all", history(standing, Stop(3), Crash(2)), "12+", "12-", earlier="12+")
     five = history(file("12345", "last_man_standing"), Stop(5), Stop(4), Crash(2))
     expect("one of the last three restarts", UNLISTED, five, "123+", "123-", earlier="123+")
 

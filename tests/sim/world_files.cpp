@@ -75,14 +75,10 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
 
 // The exceptions are those of docs/guide/fencing.md. A plan asks for more with `keep`.
 bool World::is_owed_quorum(const std::vector<NodeId>& nodes) {
-    const auto spares = [](const File& file) {
-        return file.last_man != 0 && file.wait_for_all + file.two_node + file.tie_breaker == 0;
-    };
-    const bool spares_one = plan_.files.empty() && spares(at(nodes.front()).in_force_);
     const auto met = [&](NodeId id) {
         const File& file = at(id).in_force_;
         return file.is_quorum(nodes) && arbiter_.hears(id) &&
-               (!file.waits_for_all() || file.votes_of(nodes) + (spares_one ? 1 : 0) >= file.votes_of(file.nodes));
+               (!file.waits_for_all() || file.votes_of(nodes) == file.votes_of(file.nodes));
     };
     const auto rival = [&](const File& file) {
         const std::uint32_t here = file.votes_of(nodes), all = file.votes_of(file.nodes);

@@ -36,7 +36,7 @@ void Core::on_votes(NodeId from, ByteView body, bool foreign_order) {
     const auto change = vq::decode_reconfigure(body, foreign_order);
     if (change && change->parameter == static_cast<std::uint8_t>(vq::Parameter::expected_votes))
         comparison_.forget_others();
-    if (!votes_.message(from, body, foreign_order, *this, among(comparison_.differing(), from))) ++dropped_;
+    if (!votes_.message(from, body, foreign_order, *this, comparison_.sender(from))) ++dropped_;
 }
 
 void Core::judge() {

@@ -29,14 +29,13 @@ void expect(const Rule& rule, const Tally& tally, const Local& local, std::uint3
     next.needed = needed_by(rule, voters, local, highest, agreed != 0 || tally.lowers || tally.shrinks ? 0 : next.needed);
 }
 
-// All votes that were configured: what is left of a cluster that shrank may still be alive.
+// All votes that were configured: what is left of a cluster that shrank may still be alive, even if that is one node.
 bool still_waits(const Rule& rule, const Tally& tally, const Local& local, const Count& next) {
     if (!tally.waits || (tally.met_quorate && tally.current) || !(rule.wait_for_all || local.beside_last_man)) return false;
     // Such a member becomes quorate in this ring if the votes suffice.
     if (tally.met_unbound && !rule.last_man_standing && !local.beside_last_man) return false;
     const std::uint32_t here = next.voters.member_votes() + (rule.has_witness() ? 1 : local.device_votes(next.voters));
-    const std::uint32_t spared = rule.waits_for_all_but_one && !local.beside_last_man ? 1 : 0;
-    return here + spared < std::max({next.expected(), next.floor, 1U});
+    return here < std::max({next.expected(), next.floor, 1U});
 }
 
 Reason lack_of_votes(const Rule& rule, const Local& local, const Count& next, std::uint32_t votes) {

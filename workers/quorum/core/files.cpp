@@ -250,6 +250,12 @@ bool Comparison::has_member_without_rule() const {
     return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.said.file.holder == 0; });
 }
 
+Sender Comparison::sender(NodeId node) const {
+    const auto found = peers_.find(node);
+    if (found == peers_.end()) return Sender::unknown;
+    return found->second.differs ? Sender::other_rule : found->second.awaited ? Sender::unknown : Sender::same_rule;
+}
+
 std::vector<NodeId> Comparison::differing() const {
     std::vector<NodeId> nodes;
     for (const auto& [node, peer] : peers_)

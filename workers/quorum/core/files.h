@@ -16,6 +16,7 @@
 #include "libs/base/time.h"
 #include "libs/quorum/rule.h"
 #include "libs/wire/terms.h"
+#include "workers/quorum/core/tally.h"
 
 namespace motet::quorum {
 
@@ -76,6 +77,7 @@ public:
     const FileRule* held_by_nobody() const;
     // The members with another rule: their votes are those that this node's file gives them.
     std::vector<NodeId> differing() const;
+    Sender sender(NodeId node) const;
     // Release 0.3 states its settings, but no file.
     bool has_member_without_rule() const;
     const std::vector<FileRule>& binding() const { return binding_; }

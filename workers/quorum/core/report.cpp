@@ -69,7 +69,8 @@ std::string by_hand(const Voting& v) {
     const std::string cancel = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1";
     if (v.total_votes() >= v.last().needed) return v.local().overruled ? "corosync-quorumtool -e " + std::to_string(v.last().expected()) : cancel;
     return "corosync-quorumtool -v " + std::to_string(v.voters().own().votes + v.last().needed - v.total_votes()) +
-           (v.waiting_for_all() ? " and " + cancel : "") + " here, and a reload when they are back";
+           (v.waiting_for_all() ? " and " + cancel : "") + " here, and a reload " +
+           (v.rule().expected_votes_tracking ? "before they start again, or the further votes are expected for good" : "when they are back");
 }
 
 std::string name_of(const FileRule& file) {
@@ -128,7 +129,7 @@ std::string Core::why() const {
                   (witness_answers() ? "the witness has chosen the other half, may still be bound to it, or knows a later quorate ring"
                                      : "the witness does not answer");
     std::string sentence(text_of(now).sentence);
-    sentence.replace(sentence.find("NODES"), 5, named(nodes));
+    sentence.replace(sentence.find("NODES"), 5, nodes.empty() && rule().has_device() && !local.device_casts() ? "the vote of the quorum device" : named(nodes));
     return detail.empty() ? sentence : sentence + " (" + detail + ")";
 }
 
@@ -137,7 +138,7 @@ std::string Core::change() const {
     const Reason now = reason();
     const std::uint32_t total = votes_.total_votes(), needed = votes_.last().needed;
     if (now != Reason::none) {
-        const bool by_votes = now <= Reason::other_file && rule().has_votes() && !votes_.counting();
+        const bool by_votes = now <= Reason::other_file && rule().has_votes() && !votes_.counting() && total != 0;
         return std::string(text_of(now).remedy) + (by_votes ? "; if all nodes that are not here are off: " + by_hand(votes_) : "");
     }
     if (rule().provider == Provider::none) return "nothing";

@@ -6,9 +6,9 @@ namespace motet::quorum {
 
 namespace wire_vq = wire::votequorum;
 
-bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, bool other_file) {
+bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, Sender sender) {
     const bool is_quorate = (info.flags & wire_vq::kQuorate) != 0, leaves = (info.flags & wire_vq::kLeaving) != 0;
-    if (other_file) {
+    if (sender == Sender::other_rule) {
         if (const Rule::Node* listed = rule.find(info.nodeid)) info.votes = listed->votes;
         info.expected_votes = voters.own().expected_votes;
     } else if (of_ring) {
@@ -25,7 +25,7 @@ bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, bool other_file) {
     may_tie = may_tie && (is_quorate || info.nodeid == voters.self);
     const bool waits_for_nobody = !leaves && (info.flags & wire_vq::kWaitForAll) == 0;
     met_quorate = met_quorate || (waits_for_nobody && is_quorate);
-    met_unbound = met_unbound || (waits_for_nobody && of_ring && !other_file && info.nodeid != voters.self);
+    met_unbound = met_unbound || (waits_for_nobody && of_ring && sender == Sender::same_rule);
     return std::exchange(voters.entry(said.id), said) != said || said.id == voters.self || lowers;
 }
 

@@ -6,6 +6,10 @@
 
 namespace motet::quorum {
 
+// `unknown`: it has stated no file in this ring, being Corosync or a membership process without a worker. A member with
+// another rule has the votes that the own rule gives it, and its expectation is ignored.
+enum class Sender : std::uint8_t { unknown, same_rule, other_rule };
+
 struct Tally {
     Voters voters;
     std::vector<NodeId> members = {};
@@ -23,8 +27,7 @@ struct Tally {
     std::uint64_t named_ring = 0;  // what this node has named as its last quorate ring
 
     // All return false if nothing has changed.
-    // `other_file`: the sender has one, so it has the votes that the own rule gives it, and its expectation is ignored.
-    bool hear(const Rule& rule, wire::votequorum::NodeInfo info, bool other_file);
+    bool hear(const Rule& rule, wire::votequorum::NodeInfo info, Sender sender);
     bool expect_those_present();
     bool hear_device(NodeId from, std::uint32_t votes);
     bool hear(const wire::votequorum::Reconfigure& change);

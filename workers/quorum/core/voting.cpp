@@ -97,7 +97,9 @@ void Voting::lose_ring() {
 // --- counting
 
 Tally Voting::next_event() const {
-    return {last_.voters, last_.members, false, repeated_, quorate(), !quorate() && !last_.excused, last_.may_tie};
+    Tally event{last_.voters, last_.members, false, repeated_, quorate(), !quorate() && !last_.excused, last_.may_tie};
+    event.named_ring = quorate_ring_;
+    return event;
 }
 
 // In a synchronisation the word is kept for its end. Otherwise it is counted at once, if `say` finds it news.
@@ -117,9 +119,8 @@ void Voting::recount(Effects& out) {
 void Voting::conclude(const Tally& tally, Effects& out) {
     const Count before = std::exchange(last_, count(rule_, last_, tally, local_));
     const bool no_member_quorate = last_.reason == Reason::too_few_votes || last_.reason == Reason::tie_lost;
-    quorate_ring_ = quorate()                                                    ? ring_.seq
-                    : no_member_quorate && last_.expected() == before.expected() ? tally.named_ring
-                                                                                 : 0;
+    const bool same_votes = last_.expected() == before.expected() && (tally.of_ring || !tally.lowers);
+    quorate_ring_ = quorate() ? ring_.seq : no_member_quorate && same_votes ? tally.named_ring : 0;
     if (last_.tracked != before.tracked) out.store_expected_votes(last_.tracked);
     if (tally.of_ring || quorate() != before.quorate()) out.decided();
 }
@@ -167,12 +168,12 @@ void Voting::repeat(Effects& out) {
     send_device(out);
 }
 
-bool Voting::message(NodeId from, ByteView body, bool foreign_order, Effects& out, bool other_file) {
+bool Voting::message(NodeId from, ByteView body, bool foreign_order, Effects& out, Sender sender) {
     if (const auto info = wire_vq::decode_nodeinfo(body, foreign_order)) {
         if (info->nodeid == kDeviceVoter ? voters().find(from) == nullptr : info->nodeid != from) return false;
         hear(out, [&](Tally& tally) {
-            if (info->nodeid == kDeviceVoter) return !other_file && tally.hear_device(from, info->votes);
-            return tally.hear(rule_, *info, other_file);
+            if (info->nodeid == kDeviceVoter) return sender != Sender::other_rule && tally.hear_device(from, info->votes);
+            return tally.hear(rule_, *info, sender);
         });
     } else if (const auto change = wire_vq::decode_reconfigure(body, foreign_order)) {
         on_reconfigure(from, *change, out);
@@ -252,13 +253,15 @@ Rule Voting::in_force(Rule rule) const {
 
 void Voting::reconfigure(const Rule& rule, bool anew, NodeSpan with_other_files, Effects& out) {
     const Voter before = voters().own();
-    const bool had_device = std::exchange(rule_, rule).has_device();
+    const Rule old = std::exchange(rule_, rule);
     if (!anew) return;
-    if (!quorate()) quorate_ring_ = 0;
-    if (tally_) tally_->named_ring = 0;
+    if (old != rule_ || before.expected_votes != rule_.expected_votes) {
+        if (!quorate()) quorate_ring_ = 0;
+        if (tally_) tally_->named_ring = 0;
+    }
     // Votes of a device that this file never named were learned from other nodes; they stay while one has the device.
     const auto has_device = [](const Voter& voter) { return (voter.flags & wire_vq::kQdeviceRegistered) != 0; };
-    if (had_device || !(device_registered() || std::ranges::any_of(voters().all, has_device)))
+    if (old.has_device() || !(device_registered() || std::ranges::any_of(voters().all, has_device)))
         last_.voters.device_votes = 0;
     adopt_rule();
     witness_grants(local_.witness_grants);

@@ -71,7 +71,7 @@ public:
     void lose_ring();
 
     // A service message of this or another node, from its header on. False: it made no sense and was dropped.
-    bool message(NodeId from, ByteView body, bool foreign_order, Effects& out, bool other_file = false);
+    bool message(NodeId from, ByteView body, bool foreign_order, Effects& out, Sender sender);
     Instant deadline() const { return std::min(device_.timer.deadline(), window_.deadline()); }
     void on_time(Instant now, bool all_motet, Effects& out);
     // What the binding files ask, as in Local.

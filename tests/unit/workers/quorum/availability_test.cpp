@@ -26,19 +26,18 @@ struct Stating : Cluster {
     }
 };
 
-TEST(LastManStanding, DoesNotWaitForOneNodeThatCannotBeQuorateAlone) {
-    const auto starts = [](NodeId nodes, const Nodes& ring, std::map<std::string, std::string> options) {
-        options["last_man_standing"] = "1";
-        Cluster c(nodes, rule_with(nodes, options));
-        c.ring(ring);
-        return c.quorate(ring.front());
-    };
-    EXPECT_TRUE(starts(3, {1, 2}, {}));
-    EXPECT_TRUE(starts(5, {1, 2, 3, 4}, {}));
-    EXPECT_FALSE(starts(5, {1, 2, 3}, {}));
-    EXPECT_FALSE(starts(2, {1}, {{"two_node", "1"}}));
-    EXPECT_FALSE(starts(3, {1, 2}, {{"wait_for_all", "1"}}));
-    EXPECT_FALSE(starts(4, {2, 3, 4}, {{"auto_tie_breaker", "1"}}));
+// Only node 1 has the tie breaker, and with an odd sum the files tell the same rule.
+TEST(LastManStanding, WaitsEvenForOneNodeAsThatMayBeQuorateAlone) {
+    Stating c(3, rule_with(3, {{"last_man_standing", "1"}}));
+    c.boot(1, rule_with(3, {{"last_man_standing", "1"}, {"auto_tie_breaker", "1"}}));
+    c.ring({1, 2, 3});
+    c.ring({3});
+    c.ring({1, 2});
+    c.time({1, 2}, seconds(10));
+    c.ring({1});
+    c.ring({2, 3});
+    EXPECT_TRUE(c.quorate(1));
+    EXPECT_FALSE(c.quorate(2) || c.quorate(3));
 }
 
 TEST(LastManStanding, AWordFromBeforeTheLastCountEndsNoWait) {
@@ -75,6 +74,8 @@ struct Tie : testing::Test {
 TEST_F(Tie, IsWonAgainAfterAnOutageInsideTheSurvivingHalf) {
     ASSERT_FALSE(c.quorate(1));
     replace_worker(c.node(2));
+    c.node(1).reload(c.rule(1));
+    c.deliver({1});
     EXPECT_TRUE(regained());
     c.ring({3, 4});
     EXPECT_FALSE(c.quorate(3));
@@ -91,6 +92,12 @@ TEST_F(Tie, IsNotAfterOneOfThemHasVotedInARingThatItDidNotCount) {
     c.node(2).core.on_process(kVotequorumService, 6, c.node(2).notes);
     c.node(2).notes.sent.clear();
     c.ring({2});
+    EXPECT_FALSE(regained());
+}
+
+TEST_F(Tie, IsNotAfterTheRuleHasChanged) {
+    for (const NodeId nodes : {5U, 4U}) c.node(1).reload(rule_with(nodes, {{"auto_tie_breaker", "1"}}));
+    c.deliver({1});
     EXPECT_FALSE(regained());
 }
 
@@ -115,6 +122,31 @@ TEST(WaitForAll, CanBeRolledOutWhileANodeIsOff) {
         c.ring({1, 3, 4});
         EXPECT_TRUE(c.quorate(1) && c.quorate(3) && c.quorate(4)) << "after node " << id;
     }
+}
+
+TEST(WaitForAll, DoesNotEndByVotesThatNoWorkerHasSent) {
+    Stating c(3, rule_with(3, {{"wait_for_all", "1"}}));
+    c.begin({1, 2});
+    Bytes votes;
+    vq::encode_nodeinfo({2, 1, 3, 0}, votes);
+    c.node(1).core.on_process(kVotequorumService, 1, c.node(1).notes);
+    c.node(2).notes.sent = {votes};
+    c.deliver({1, 2});
+    c.node(1).core.on_activate(kVotequorumService, 1, c.node(1).notes);
+    EXPECT_EQ(c.node(1).core.reason(), Reason::waits_for_all);
+}
+
+TEST(TakeOver, ADecisionThatThePredecessorHasNotToldIsToldOnce) {
+    Cluster c(3);
+    c.ring({1, 2});
+    Node& node = c.node(1);
+    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
+    ASSERT_EQ(node.track(7, 4), kOk);
+    node.notes.notes.clear();
+    node.core.on_predecessor(true, node.notes);
+    node.core.on_predecessor(false, node.notes);
+    EXPECT_EQ(node.notes.events[7], Lines{"quorum 1 1.4 [1 2]"});
+    EXPECT_EQ(node.notes.notes, Lines{"quorate: 2 votes of 3 present, 2 needed"});
 }
 
 TEST(TwoNode, APauseOfTheWholeMachineCostsNoQuorumButASilentMembershipDoes) {
