@@ -54,7 +54,7 @@ def main():
     checks = Checks()
     with Cluster(2, options=("--hang-ms", "2000"), extra=QUORUM) as area:
         one, two = area.nodes
-        wait_for("quorum", lambda: all("quorate: 2 of 2" in n.log() for n in area.nodes), 20)
+        wait_for("quorum", lambda: all("quorate: 2 votes of 2" in n.log() for n in area.nodes), 20)
         checks.watch()
         rings, before = [n.ring() for n in area.nodes], [n.pids() for n in area.nodes]
         app = App(one, area.dir, "application", interval_ms=3000)  # a busy machine answers late
