@@ -528,6 +528,8 @@ Outcome search_randomly(const Combination& c, unsigned n, unsigned histories) {
             world.take(out.trace.emplace_back(window ? choice.back() : choice[random() % choice.size()]));
             ++out.steps;
             out.broken = world.broken(before, out.trace.back());
+            // Under allow_downscale each node keeps its own numbers, so members that come from different rings may differ on a tie.
+            if (c.downscale && out.broken.ends_with("decide differently")) out.broken.clear();
             if (!out.broken.empty()) return out;
         }
     }

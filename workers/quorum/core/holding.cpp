@@ -52,9 +52,9 @@ Instant Voting::holds(const wire::LeaseTable& leases, std::span<const Rule* cons
 // members that come along from there have to be one by themselves, or a part of that ring and newcomers would be a second
 // one.
 bool Voting::keeps_quorum(bool together) const {
-    // Other members may have lowered their expected votes without this node hearing of it.
+    // Other members may have lowered their expected votes without this node hearing of it, as during a long pause.
     const auto heads = static_cast<std::uint32_t>(last_.members.size());
-    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0 && heads < last_.floor) {
+    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0) {
         const NodeId preferred = preferred_of(rule_, last_.members.front(), last_.members.back(), last_.members);
         const Threshold theirs = threshold_of(rule_, static_cast<std::uint32_t>(majority_of(heads)), heads, preferred);
         if (!theirs.met_by(continuing_.size(), continuing_)) return false;

@@ -40,6 +40,18 @@ TEST(LastManStanding, WaitsEvenForOneNodeAsThatMayBeQuorateAlone) {
     EXPECT_FALSE(c.quorate(2) || c.quorate(3));
 }
 
+TEST(LastManStanding, NodesThatWakeUpBringNoQuorumToAThirdOne) {
+    Cluster c(5, rule_with(5, {{"last_man_standing", "1"}}));
+    c.ring({1, 2, 3, 4, 5});
+    c.ring({3, 4, 5});
+    c.time({3, 4, 5}, seconds(10));
+    c.ring({3, 4});
+    c.ring({5});
+    c.ring({1, 2, 5});
+    EXPECT_TRUE(c.quorate(3));
+    EXPECT_FALSE(c.quorate(1) || c.quorate(5));
+}
+
 TEST(LastManStanding, AWordFromBeforeTheLastCountEndsNoWait) {
     Cluster c(5, rule_with(5, {{"last_man_standing", "1"}}));
     c.ring({1, 2, 3, 4, 5});
