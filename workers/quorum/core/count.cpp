@@ -50,6 +50,7 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
     Count next = last;
     next.voters = tally.voters;
     next.members = tally.members;
+    next.met_unbound = tally.met_unbound;
     const std::vector<NodeId> voting = next.voters.members();
     const std::uint32_t votes = next.voters.member_votes() + local.arbiter_votes(next.voters);
     if (rule.has_votes())

@@ -33,7 +33,8 @@ struct Count {
     NodeId lowest = voters.self, highest = voters.self;  // of the last ring with enough votes
     NodeId preferred = 0;                                // its half wins the next tie
     bool may_tie = false;
-    bool excused = false;  // it has no quorum, but need not wait for all
+    bool excused = false;      // it has no quorum, but need not wait for all
+    bool met_unbound = false;  // as in Tally: a device may bring the missing vote later in this ring
 
     bool quorate() const { return reason == Reason::none; }
     std::uint32_t expected() const { return voters.own().expected_votes; }

@@ -25,7 +25,7 @@ bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, Sender sender) {
     may_tie = may_tie && (is_quorate || info.nodeid == voters.self);
     const bool waits_for_nobody = !leaves && (info.flags & wire_vq::kWaitForAll) == 0;
     met_quorate = met_quorate || (waits_for_nobody && is_quorate);
-    met_unbound = met_unbound || (waits_for_nobody && of_ring && sender == Sender::same_rule);
+    met_unbound = met_unbound || (waits_for_nobody && !is_quorate && of_ring && sender == Sender::same_rule);
     return std::exchange(voters.entry(said.id), said) != said || said.id == voters.self || lowers;
 }
 

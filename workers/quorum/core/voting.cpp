@@ -90,7 +90,7 @@ void Voting::lose_ring() {
     if (!tally_ && quorate() && members().size() == 1) return;  // no other node has seen it go, or can have gained by that
     last_.reason = Reason::no_ring;
     quorate_ring_ = 0;  // half of the votes would not wait for the leases that the last membership process has granted
-    last_.may_tie = last_.excused = false;
+    last_.may_tie = last_.excused = last_.met_unbound = false;
     if (tally_) tally_->quorate = tally_->may_tie = false, tally_->waits = true;
 }
 
@@ -98,6 +98,7 @@ void Voting::lose_ring() {
 
 Tally Voting::next_event() const {
     Tally event{last_.voters, last_.members, false, repeated_, quorate(), !quorate() && !last_.excused, last_.may_tie};
+    event.met_unbound = last_.met_unbound;
     event.named_ring = quorate_ring_;
     return event;
 }

@@ -116,7 +116,7 @@ template <class Io, class Self>
 void Voting::fields(Io& io, Self& self) {
     auto& c = self.last_;
     io(c.voters.all, c.voters.device_votes, c.members, c.reason, c.needed, c.floor, c.tracked, c.lowest, c.highest,
-       c.preferred, c.may_tie, c.excused);
+       c.preferred, c.may_tie, c.excused, c.met_unbound);
     io(self.ring_.rep, self.ring_.seq, self.continuing_, self.uncounted_, self.quorate_ring_, self.life_, self.repeated_,
        self.window_);
     io(self.local_.device_flags, self.local_.overruled, self.local_.beside_last_man);

@@ -136,6 +136,22 @@ TEST(WaitForAll, CanBeRolledOutWhileANodeIsOff) {
     }
 }
 
+TEST(WaitForAll, EndsWhenADeviceMakesSuchAMemberQuorateLater) {
+    std::map<std::string, std::string> options{{"device.model", "net"}, {"device.votes", "1"}};
+    Stating c(3, rule_with(3, options));
+    options["wait_for_all"] = "1";
+    c.boot(2, rule_with(3, options));
+    const RingId ring = c.ring({2, 3});
+    for (const NodeId id : {2U, 3U}) {
+        ASSERT_EQ(c.node(id).open(8, client::Interface::votequorum), kOk);
+        c.node(id).ask(8, Request::device_register, record(device_name("D")));
+        c.deliver({2, 3});
+        c.node(id).ask(8, Request::device_poll, record(client::PollRequest{ring.seq, ring.rep, 1, device_name("D")}));
+        c.deliver({2, 3});
+    }
+    EXPECT_TRUE(c.quorate(2) && c.quorate(3));
+}
+
 TEST(WaitForAll, DoesNotEndByVotesThatNoWorkerHasSent) {
     Stating c(3, rule_with(3, {{"wait_for_all", "1"}}));
     c.begin({1, 2});
