@@ -136,6 +136,7 @@ EXTRA_DIST += \
 	tests/integration/harness/processes.py \
 	tests/integration/harness/qdevice.py \
 	tests/integration/harness/quorum.py \
+	tests/integration/harness/reasons.py \
 	tests/integration/harness/rdma.py \
 	tests/integration/harness/rsm.py \
 	tests/integration/harness/sam.py \

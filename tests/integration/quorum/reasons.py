@@ -30,7 +30,8 @@ def shows(node, name, nodes):
 
     wait_for(f"{name} on node {node.number}", says, 40, lambda: node.report("quorum"))
     text = node.ctl("quorum").stdout
-    checks.that(f"motetctl quorum names {name}", name in text and sentence in text and remedy in text, text)
+    advised = remedy in text or "it goes on by itself" in text  # a wait of the ring takes the place of the remedy
+    checks.that(f"motetctl quorum names {name}", name in text and sentence in text and advised, text)
     checks.that(f"motetctl why names {name}", f"[{name}]" in node.ctl("why").stdout, node.ctl("why").stdout)
     checks.that(f"a metric names {name}", f'value="{name}"' in node.ctl("metrics").stdout)
     checks.that(f"the log names {name}", node.wait_log(f"[{name}]"))
