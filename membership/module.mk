@@ -1,6 +1,5 @@
 noinst_LTLIBRARIES += membership/transport/common/libcommon.la
-membership_transport_common_libcommon_la_SOURCES = membership/transport/common/address.cpp membership/transport/common/address.h \
-	membership/transport/key.cpp membership/transport/key.h membership/transport/common/guard.cpp membership/transport/common/guard.h \
+membership_transport_common_libcommon_la_SOURCES = membership/transport/key.cpp membership/transport/key.h membership/transport/common/guard.cpp membership/transport/common/guard.h \
 	membership/transport/common/watch.cpp membership/transport/common/watch.h membership/transport/common/segments.cpp \
 	membership/transport/common/segments.h membership/transport/configs.h
 if HAVE_KNET
@@ -15,10 +14,8 @@ endif
 
 # Also what uses libcrypto: it comes behind the transports that need it.
 noinst_LTLIBRARIES += membership/transport/sealed/libsealed.la
-membership_transport_sealed_libsealed_la_SOURCES = membership/transport/sealed/envelope.cpp membership/transport/sealed/envelope.h \
-	membership/transport/sealed/greeting.cpp membership/transport/sealed/greeting.h \
+membership_transport_sealed_libsealed_la_SOURCES = membership/transport/sealed/greeting.cpp membership/transport/sealed/greeting.h \
 	membership/transport/sealed/incarnation.cpp membership/transport/sealed/incarnation.h membership/transport/sealed/keyring.h \
-	membership/transport/sealed/protocol.h membership/transport/sealed/seal.cpp membership/transport/sealed/seal.h \
 	membership/transport/sealed/session.cpp membership/transport/sealed/session.h
 
 noinst_LTLIBRARIES += membership/transport/udps/libmotetudps.la
@@ -27,7 +24,7 @@ membership_transport_udps_libmotetudps_la_SOURCES = membership/transport/udps/co
 	membership/transport/udps/dual_transport.h membership/transport/udps/network.h membership/transport/udps/reassembly.cpp membership/transport/udps/reassembly.h \
 	membership/transport/udps/path.cpp membership/transport/udps/path.h membership/transport/udps/sockets.cpp membership/transport/udps/sockets.h \
 	membership/transport/udps/udps.cpp membership/transport/udps/udps.h membership/transport/udps/wire.cpp membership/transport/udps/wire.h
-udps_objects = membership/transport/udps/libmotetudps.la membership/transport/sealed/libsealed.la -lcrypto
+udps_objects = membership/transport/udps/libmotetudps.la membership/transport/sealed/libsealed.la libs/seal/libseal.la -lcrypto
 
 if HAVE_RDMA
 noinst_LTLIBRARIES += membership/transport/rdma/libmotetrdma.la
@@ -57,7 +54,7 @@ motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp mem
 	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/step_watchdog.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_socket.cpp membership/worker_links.cpp \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h
-motet_membership_LDADD = membership/trial/libtrial.la libs/witness/libchannel.la $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
+motet_membership_LDADD = membership/trial/libtrial.la libs/witness/libchannel.la $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/feed/libfeed.la libs/ring/libring.la libs/config/libconfig.la libs/control/libcontrol.la \
 	libs/metrics/libmetrics.la libs/sandbox/libsandbox.la libs/loop/libloop.la libs/wire/libwire.la libs/base/libbase.la $(SECCOMP_LIBS) $(CAPNG_LIBS)
 include membership/links.mk

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "libs/config/link_table.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 namespace motet {
 namespace {

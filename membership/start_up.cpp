@@ -123,7 +123,7 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
-    const Duration longest = leases::GrantedLease::longest(std::max(timeout, ring_file_->stored_lease()));
+    const Duration longest = quorum::binding(std::max(timeout, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)
         if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
     config.rounds_from = message.as<control::Start>().incarnation

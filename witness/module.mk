@@ -1,5 +1,5 @@
 noinst_LTLIBRARIES += witness/libvoter.la
-witness_libvoter_la_SOURCES = witness/voter.cpp witness/voter.h
+witness_libvoter_la_SOURCES = witness/core/voter.cpp witness/core/voter.h
 
 sbin_PROGRAMS += motet-witness
 motet_witness_SOURCES = witness/directory.cpp witness/directory.h witness/main.cpp witness/server.cpp witness/server.h

@@ -5,10 +5,10 @@
 
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
+#include "libs/net/address.h"
 #include "libs/sandbox/sandbox.h"
 #include "libs/witness/channel.h"
-#include "membership/transport/common/address.h"
-#include "witness/voter.h"
+#include "witness/core/voter.h"
 
 namespace motet::witness {
 namespace {

@@ -1,8 +1,8 @@
 // The socket from which a witness is called. It has no port of its own, so the caller may be behind NAT.
 #pragma once
 #include "libs/base/unique_fd.h"
+#include "libs/net/address.h"
 #include "libs/witness/channel.h"
-#include "membership/transport/common/address.h"
 
 namespace motet::witness {
 

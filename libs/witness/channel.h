@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "membership/transport/sealed/seal.h"
+#include "libs/seal/seal.h"
 
 namespace motet::witness {
 

@@ -11,7 +11,7 @@
 #include <cstdint>
 
 #include "libs/base/assert.h"
-#include "libs/base/time.h"
+#include "libs/quorum/lease.h"
 
 namespace motet::leases {
 
@@ -68,17 +68,14 @@ private:
 // What this node has granted.
 class GrantedLease {
 public:
-    // The holder's quorum worker needs a moment to tell its clients, and the two clocks may differ by 0.2 %.
-    static constexpr Duration longest(Duration length) { return length + milliseconds(250) + length / 500; }
-
     // `probes_sent`: by this node to the holder, so far.
     void grant(Instant now, Duration length, std::uint64_t probes_sent) {
-        until_ = std::max(until_, now + longest(length));
+        until_ = std::max(until_, now + quorum::binding(length));
         probes_sent_ = probes_sent;
     }
     // For all visits of the token until `last_visit`. The token does not revive a lease that has ended.
     void token_passes(Instant now, Instant last_visit, Duration length) {
-        if (until_ > now) until_ = std::max(until_, last_visit + longest(by_token(length)));
+        if (until_ > now) until_ = std::max(until_, last_visit + quorum::binding(by_token(length)));
     }
     // An earlier process of this node has granted it, or may have.
     void inherit(Instant until) { inherited_until_ = until; }

@@ -51,7 +51,7 @@ Duration Leases::length() const {
 
 Duration Leases::length_to_store(Instant now) const {
     const auto outlasts = [&](const auto& each) {
-        return each.second.granted.until() > now + GrantedLease::longest(config_.timeout);
+        return each.second.granted.until() > now + quorum::binding(config_.timeout);
     };
     return stored_length_ > config_.timeout && std::ranges::any_of(peers_, outlasts) ? stored_length_ : config_.timeout;
 }

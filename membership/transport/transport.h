@@ -11,7 +11,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 namespace motet::transport {
 

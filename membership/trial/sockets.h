@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "libs/base/unique_fd.h"
-#include "membership/transport/common/address.h"
-#include "membership/transport/sealed/seal.h"
+#include "libs/net/address.h"
+#include "libs/seal/seal.h"
 #include "membership/transport/transport.h"
 #include "membership/trial/trial.h"
 

@@ -3,7 +3,7 @@
 #include "libs/base/assert.h"
 #include "libs/witness/channel.h"
 #include "tests/fuzz/driver.h"
-#include "witness/voter.h"
+#include "witness/core/voter.h"
 
 namespace {
 

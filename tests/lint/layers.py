@@ -9,13 +9,13 @@ import pathlib
 import re
 import sys
 
-TOPS = ("libs", "membership", "workers", "supervisor", "admin", "reader", "tools", "tests")
+TOPS = ("libs", "membership", "workers", "supervisor", "admin", "reader", "witness", "tools", "tests")
 SUFFIXES = (".h", ".hpp", ".c", ".cpp")
 
 # What a pure room may include of the system: value types, nothing that reads a clock, a file or a socket.
 # <cstdio> is for snprintf; its other functions are refused below.
 PURE_HEADERS = frozenset(
-    "algorithm array bit cassert charconv compare concepts cstddef cstdint cstdio cstring deque functional limits list map "
+    "algorithm array bit bitset cassert charconv compare concepts cstddef cstdint cstdio cstring deque functional limits list map "
     "memory optional set span string string_view tuple type_traits unordered_map utility variant vector".split())
 CSTDIO_IO = re.compile(r"\b(f(?:d|re)?open|fclose|fread|fwrite|fflush|f?puts|f?putc|putchar|v?f?printf|f?getc|getchar|"
                        r"fgets|f?scanf)\s*\(")
@@ -39,6 +39,10 @@ def read_rooms(path):
             sys.exit(f"{path}:{number}: room {words[0]} says nothing about its includes; write '-' for none")
         if words:
             rooms.append(Room(words[0], words[1:]))
+            # Everything else may stand on libs/, and the witness is built without the rest.
+            top = words[0].split("/")[0]
+            if top in ("libs", "witness") and any(one.split("/")[0] not in ("libs", top) for one in rooms[-1].allowed):
+                sys.exit(f"{path}:{number}: room {words[0]} may stand on libs/ only")
     return sorted(rooms, key=lambda room: -len(room.name))
 
 

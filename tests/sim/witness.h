@@ -7,7 +7,7 @@
 #include "tests/sim/plan.h"
 #include "tests/sim/prng.h"
 #include "tests/sim/queue.h"
-#include "witness/voter.h"
+#include "witness/core/voter.h"
 
 namespace motet::sim {
 

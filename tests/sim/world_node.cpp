@@ -311,7 +311,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     if (n.slow_disk_ && n.grants_lost_) history_.nodes[n.id_].highest_seq = history_.nodes[n.id_].highest_client_seq = 0;
     n.stored_lease_ = mutator_ != nullptr && mutator_->forgets_length() ? n.timeout() : std::max(n.stored_lease_, n.timeout());
     if (std::exchange(n.grants_lost_, false))
-        for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + leases::GrantedLease::longest(n.stored_lease_);
+        for (NodeId id = 1; id <= plan_.nodes; ++id) n.granted_[id] = queue_.now() + quorum::binding(n.stored_lease_);
     if (mutator_ == nullptr || !mutator_->forgets_grants()) config.granted = n.granted_;
     if (mutator_ != nullptr)
         for (auto& [id, until] : config.granted) until = until + mutator_->longer_inherited();

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 namespace motet::transport {
 

@@ -7,7 +7,7 @@
 #include <span>
 
 #include "libs/base/bytes.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 #include "membership/transport/transport.h"
 
 namespace motet::transport {

@@ -1,11 +1,11 @@
 // Datagrams over RDMA on the sealed layer: magic, labels and classes.
 #pragma once
-#include "membership/transport/sealed/envelope.h"
+#include "libs/seal/envelope.h"
+#include "libs/seal/protocol.h"
+#include "libs/seal/seal.h"
 #include "membership/transport/sealed/greeting.h"
 #include "membership/transport/sealed/incarnation.h"
 #include "membership/transport/sealed/keyring.h"
-#include "membership/transport/sealed/protocol.h"
-#include "membership/transport/sealed/seal.h"
 #include "membership/transport/sealed/session.h"
 
 namespace motet::transport::rdma {

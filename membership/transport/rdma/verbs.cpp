@@ -16,7 +16,7 @@
 
 #include "libs/base/log.h"
 #include "membership/transport/rdma/fabric.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 namespace motet::transport::rdma {
 namespace {

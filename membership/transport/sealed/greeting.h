@@ -7,7 +7,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
-#include "membership/transport/sealed/seal.h"
+#include "libs/seal/seal.h"
 
 namespace motet::transport::sealed {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "membership/transport/sealed/seal.h"
+#include "libs/seal/seal.h"
 
 namespace motet::transport::sealed {
 

@@ -11,7 +11,7 @@
 
 #include "libs/base/result.h"
 #include "membership/transport/transport.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 namespace motet::transport {
 

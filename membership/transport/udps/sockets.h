@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "libs/base/result.h"
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 #include "membership/transport/common/segments.h"
 #include "membership/transport/udps/network.h"
 #include "membership/transport/udps/wire.h"

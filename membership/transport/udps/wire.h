@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "libs/base/bytes.h"
-#include "membership/transport/sealed/protocol.h"
+#include "libs/seal/protocol.h"
 #include "membership/transport/sealed/session.h"
 
 namespace motet::transport::udps {

@@ -154,7 +154,7 @@ TEST_F(Pair, BothEndsTakeTheShorterLength) {
     a_.emplace(1, 12, kTimeout * 10);
     form();
     go_alone(*a_);
-    EXPECT_LE(a_->leases.wait(false).until, now_ + leases::GrantedLease::longest(kTimeout));
+    EXPECT_LE(a_->leases.wait(false).until, now_ + quorum::binding(kTimeout));
     EXPECT_GT(a_->leases.wait(false).until, b_->counts_peer_until());
 }
 

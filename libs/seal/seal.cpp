@@ -1,4 +1,4 @@
-#include "membership/transport/sealed/seal.h"
+#include "libs/seal/seal.h"
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>

@@ -9,7 +9,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
-#include "membership/transport/sealed/envelope.h"
+#include "libs/seal/envelope.h"
 
 struct evp_cipher_ctx_st;
 

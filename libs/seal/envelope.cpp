@@ -1,4 +1,4 @@
-#include "membership/transport/sealed/envelope.h"
+#include "libs/seal/envelope.h"
 
 #include <bit>
 

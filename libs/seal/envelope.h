@@ -10,7 +10,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
-#include "membership/transport/sealed/protocol.h"
+#include "libs/seal/protocol.h"
 
 namespace motet::transport::sealed {
 

@@ -1,13 +1,11 @@
-#include "witness/voter.h"
+#include "witness/core/voter.h"
 
 #include <algorithm>
 
-#include "membership/leases/lease.h"
+#include "libs/quorum/lease.h"
 
 namespace motet::witness {
 namespace {
-
-using leases::GrantedLease;
 
 // Of the requests of one lease. A line that loses 5 % stays below this.
 constexpr std::size_t kLostMax = 6;
@@ -79,7 +77,7 @@ bool Voter::has_lost(const Request& request, Instant now) const {
 // All members have to ask: while one of them still grants a lease to a node outside, that node has a majority, and would be
 // given a lease here too.
 bool Voter::may_confirm(const Request& request, Instant now) const {
-    if (now < started_ + GrantedLease::longest(std::max(earlier_lease_, request.lease))) return false;
+    if (now < started_ + quorum::binding(std::max(earlier_lease_, request.lease))) return false;
     bool up_to_date = false;
     for (const NodeId member : request.ring) {
         const Request* const other = recent(member, now);
@@ -94,10 +92,10 @@ bool Voter::may_confirm(const Request& request, Instant now) const {
 
 void Voter::note_lease(Client& client, Instant now) {
     const Duration length = client.last.lease;
-    client.granted_until = std::max(client.granted_until, now + GrantedLease::longest(length));
-    Instant last = started_ + GrantedLease::longest(earlier_lease_);
+    client.granted_until = std::max(client.granted_until, now + quorum::binding(length));
+    Instant last = started_ + quorum::binding(earlier_lease_);
     for (const auto& [node, each] : clients_) last = std::max(last, each.granted_until);
-    if (length > record_.lease || last <= now + GrantedLease::longest(length)) record_.lease = length;
+    if (length > record_.lease || last <= now + quorum::binding(length)) record_.lease = length;
 }
 
 Answer Voter::on_request(const Request& request, Instant now) {

@@ -1,4 +1,4 @@
-#include "membership/transport/common/address.h"
+#include "libs/net/address.h"
 
 #include <arpa/inet.h>
 
