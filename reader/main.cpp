@@ -289,6 +289,9 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
         std::fprintf(stderr, "motet-config: the sandbox could not be entered: %s\n", entered.error().text.c_str());
         return kCannot;
     }
+    // Without a supervisor nobody else would say that the parser can see the machine.
+    const auto of_namespaces = [](const std::string& one) { return one.starts_with("own namespaces"); };
+    if (options.check && std::ranges::any_of(entered->missing, of_namespaces)) complain({"motet-config: " + entered->line()});
     if (options.convert) return convert(input, options.absolute);
     RemoteNames names(names_socket);
     Problems problems;

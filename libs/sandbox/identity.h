@@ -15,7 +15,8 @@ struct Identity {
 };
 
 // The user of this name. Where it is missing, a service still shares its id with nobody: it gets one from the range that is
-// kept for users made on the fly (61184-65519), always the same for a name, that has no entry of its own. An error: there is none.
+// kept for users made on the fly (61184-65519), always the same for a name, that has no entry of its own. In a user namespace without
+// that range it is one of the ids behind root's. An error: there is none.
 Result<Identity> identity_of(const std::string& user);
 
 }  // namespace motet::sandbox

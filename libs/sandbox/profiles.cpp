@@ -172,6 +172,15 @@ std::vector<Rule> admin() {
 std::vector<Rule> witness() {
     std::vector<Rule> rules = runtime();
     for (const int call : {SCMP_SYS(recvmsg), SCMP_SYS(sendmsg), SCMP_SYS(pwrite64), SCMP_SYS(fdatasync)}) rules.push_back({call, {}});
+    rules.insert(rules.end(), {
+        {SCMP_SYS(futex), {}},                                     // the threads that write
+        {SCMP_SYS(set_robust_list), {}},                           // a thread that is just beginning
+        {SCMP_SYS(rseq), {}},
+        {SCMP_SYS(mmap2), {without_bits(2, PROT_EXEC)}},           // the forms of 32-bit machines
+        {SCMP_SYS(clock_gettime64), {}},
+        {SCMP_SYS(futex_time64), {}},
+        {SCMP_SYS(sigreturn), {}},
+    });
     return rules;
 }
 
@@ -336,7 +345,7 @@ Status load_filter(Profile profile) {
     seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_LOG, can_name_refusals() ? 0 : 1);
     seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_OPTIMIZE, 2);
     // Threads that run already come under it too.
-    seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_TSYNC, profile == Profile::membership || profile == Profile::membership_devices || profile == Profile::admin ? 1 : 0);
+    seccomp_attr_set(filter.get(), SCMP_FLTATR_CTL_TSYNC, profile == Profile::membership || profile == Profile::membership_devices || profile == Profile::admin || profile == Profile::witness ? 1 : 0);
     for (const Rule& rule : deadly())
         if (const Status added = add(filter.get(), rule, SCMP_ACT_KILL_PROCESS); !added) return added.error();
     for (const Rule& rule : rules_of(profile)) {

@@ -18,8 +18,6 @@
 #include <cstring>
 #include <utility>
 
-#include "libs/base/unique_fd.h"
-
 namespace motet::sandbox {
 namespace {
 
@@ -30,8 +28,6 @@ constexpr Kind kKinds[] = {{CLONE_NEWUSER, "/proc/self/ns/user", "user"}, {CLONE
                            {CLONE_NEWNET, "/proc/self/ns/net", "net"},    {CLONE_NEWNS, "/proc/self/ns/mnt", "mnt"}};
 constexpr int kAll = CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWNS;
 constexpr int kMakeLimit_s = 5;
-
-int g_root = -1;   // of a room whose root is still to be taken
 
 std::string why(const char* what) { return std::string(what) + ": " + std::strerror(errno); }
 
@@ -129,7 +125,8 @@ Result<std::vector<int>> listen_to(int socket) {
     return fds;
 }
 
-// Which namespace a descriptor is; 0: none.
+}  // namespace
+
 int kind_of(int fd) {
     const int type = ioctl(fd, NS_GET_NSTYPE);
     return type > 0 ? type : 0;
@@ -140,8 +137,6 @@ const char* name_of(int type) {
         if (kind.flag == type) return kind.name;
     return "?";
 }
-
-}  // namespace
 
 Result<Room> Room::make(Network network) {
     int ends[2];
@@ -195,41 +190,6 @@ Inside inside(pid_t pid, const Room& room) {
     std::snprintf(path, sizeof path, "/proc/%d/root", static_cast<int>(pid));
     if (room.descriptors().empty() || fstat(room.descriptors().back(), &kept) != 0 || stat(path, &root) != 0) return Inside::unknown;
     return root.st_ino == kept.st_ino && root.st_dev == kept.st_dev ? Inside::yes : Inside::no;
-}
-
-Result<std::string> enter_room(Entering how) {
-    bool any = false;
-    for (int fd = kRoomFd; fd < kRoomFd + kRoomFdsMax; ++fd) {
-        const int type = kind_of(fd);
-        if (type == 0) {
-            struct stat st {};
-            // The empty root, by descriptor. Anything else that stands here is not ours.
-            if (any && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) g_root = fd;
-            continue;
-        }
-        any = true;
-        // The supervisor's own root, and no copy of its mounts: a copy would keep a file system mounted after the host's umount.
-        const bool borrows = type == CLONE_NEWNS && how == Entering::rest;
-        const UniqueFd files(borrows ? open("/", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
-        if (setns(fd, type) != 0) return error("entering the %s namespace: %s", name_of(type), std::strerror(errno));
-        if (borrows && (fchdir(files.get()) != 0 || chroot(".") != 0)) return error("keeping the root: %s", std::strerror(errno));
-        close(fd);
-    }
-    if (!any) return std::string("own namespaces");
-    if (how == Entering::whole) {
-        if (chdir("/") != 0) return error("entering the empty root: %s", std::strerror(errno));
-        if (g_root >= 0) close(std::exchange(g_root, -1));
-    } else if (g_root >= 0) {
-        fcntl(g_root, F_SETFD, FD_CLOEXEC);
-    }
-    return std::string();
-}
-
-Result<bool> leave_files() {
-    if (g_root < 0) return false;
-    if (fchdir(g_root) != 0 || chroot(".") != 0 || chdir("/") != 0) return error("taking the empty root: %s", std::strerror(errno));
-    close(std::exchange(g_root, -1));
-    return true;
 }
 
 std::string make_own_room() { return make_namespaces(Network::none, nullptr); }

@@ -42,15 +42,9 @@ private:
 enum class Inside { yes, no, unknown };
 Inside inside(pid_t pid, const Room& room);
 
-// The process's side. What it finds at kRoomFd and above it enters, single-threaded and before it gives up any right; the
-// descriptors are closed.
-//   whole: with the empty root. Nothing can be opened by name from here on.
-//   rest:  all but the root, which is left for leave_files(): for a process that still has files to open.
-enum class Entering { whole, rest };
-// Empty: it is in its room. Otherwise the reason why not, for the report; an error is a room that was given and cannot be entered.
-Result<std::string> enter_room(Entering how);
-// After Entering::rest, also with threads running: the root becomes the room's. False: there is none.
-Result<bool> leave_files();
+// Which namespace a descriptor is, as its flag of clone(); 0: none.
+int kind_of(int fd);
+const char* name_of(int type);
 // Namespaces that die with the caller, for a short-lived process; empty or the reason why not.
 std::string make_own_room();
 

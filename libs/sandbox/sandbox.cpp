@@ -57,8 +57,13 @@ Result<Who> identity(const Options& options, Report& report) {
         return Who{};
     }
     if (options.become) return Who{*options.become, true};
-    const Result<Identity> found = identity_of(options.user);
-    if (!found) return error("sandbox: %s", found.error().text.c_str());
+    // As in a container that has dropped all capabilities, or has one user.
+    const bool may = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETUID) == 1 && capng_have_capability(CAPNG_EFFECTIVE, CAP_SETGID) == 1;
+    const Result<Identity> found = may ? identity_of(options.user) : Error{"no CAP_SETUID and CAP_SETGID"};
+    if (!found) {
+        report.missing.push_back("own user " + options.user + " (" + found.error().text + ")");
+        return Who{};
+    }
     if (!found->known) report.missing.push_back("own user " + options.user + " (no such user, the free id " + std::to_string(found->uid) + " is used)");
     return Who{*found, true};
 }
@@ -100,12 +105,17 @@ bool change_user(const Identity& who) {
 // Of the calling thread.
 Status drop_capabilities(const Who& who, Report& report) {
     // Ordinary users have none to drop; their bounding set stays, and without new privileges it is moot.
+    (void)capng_get_caps_process();
     const bool bounds = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1;
     if (geteuid() == 0 && !bounds) report.missing.emplace_back("empty capability bounding set (no CAP_SETPCAP)");
     capng_clear(CAPNG_SELECT_ALL);
     if (!who.change && geteuid() == 0 && syscall(SYS_setgroups, 0, nullptr) != 0)
         report.missing.emplace_back("dropping supplementary groups (no CAP_SETGID)");
-    if (bounds && capng_apply(CAPNG_SELECT_BOUNDS) != 0) return error("sandbox: emptying the bounding set: %s", std::strerror(errno));
+    if (bounds && capng_apply(CAPNG_SELECT_BOUNDS) != 0) {
+        if (geteuid() == 0) return error("sandbox: emptying the bounding set: %s", std::strerror(errno));
+        // Ubuntu shows an ordinary user all capabilities in a new user namespace, and denies their use.
+        report.missing.push_back(std::string("empty capability bounding set (") + std::strerror(errno) + ")");
+    }
     (void)!prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
     if (who.change && !change_user(who)) return error("sandbox: becoming user %u, group %u: %s", who.uid, who.gid, std::strerror(errno));
     if (capng_apply(CAPNG_SELECT_CAPS) != 0) return error("sandbox: dropping capabilities: %s", std::strerror(errno));
@@ -217,8 +227,18 @@ Result<Report> enter(const Options& options) {
         report.missing.emplace_back(options.list ? "system-call list (built with sanitizers)" : "system-call list (not asked for)");
         return report;
     }
-    if (const Status loaded = load_filter(options.profile); !loaded) return loaded.error();
+    if (const Status loaded = load_filter(options.profile); !loaded) {
+        // The kernels of routers often have no filters, and emulators load none.
+        if (options.profile != Profile::witness) return loaded.error();
+        report.missing.push_back("system-call list (" + loaded.error().text + ")");
+    }
     return report;
+}
+
+std::string Report::line() const {
+    std::string text;
+    for (const std::string& one : missing) text += (text.empty() ? "not enforced here: " : "; ") + one;
+    return text;
 }
 
 Result<Identity> parse_identity(const char* text) {

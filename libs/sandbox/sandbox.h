@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "libs/base/result.h"
+#include "libs/sandbox/entering.h"
 #include "libs/sandbox/identity.h"
-#include "libs/sandbox/room.h"
 
 namespace motet::sandbox {
 
@@ -23,7 +23,7 @@ enum class Profile : std::uint8_t {
     membership,   // owns the network: a longer list, in the same file
     membership_devices,   // the same for RDMA: devices are opened by name, behind enter() and again after a failure
     admin,        // a worker without rings that has threads, and writes to files it was given
-    witness,      // answers on one socket and writes to files, all of which it has open
+    witness,      // answers on one socket, and has threads that write to files, all of which it has open
     flight_data,  // as `lookup`, and it may write: libqb opens its files by name
 };
 inline bool keeps_files(Profile profile) { return profile == Profile::lookup || profile == Profile::flight_data; }
@@ -38,11 +38,12 @@ struct Options {
     int death_signal = SIGKILL;            // sent to us when the supervisor dies
     bool protect = true;                   // false: nothing is done at all, for measuring what it costs
     bool list = true;                      // false: all but the system-call list, to show what the other layers hold
-    std::function<void()> start_threads = {};   // of admin, lookup and membership: called when only the system-call list is still to come
+    std::function<void()> start_threads = {};   // of admin, lookup, membership and witness: called when only the system-call list is still to come
 };
 
 struct Report {
     std::vector<std::string> missing;      // what could not be enforced, one clause each, for the log and the status
+    std::string line() const;              // all of them
 };
 
 // An error means that something which must hold does not: exit with kExitCode at once.

@@ -10,6 +10,7 @@
 #include "libs/sandbox/calls.h"
 #include "supervisor/children/permissions.h"
 #include "supervisor/log/logging.h"
+#include "supervisor/machine/capabilities.h"
 #include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor {
@@ -26,6 +27,8 @@ Status Children::prepare() {
     if (quarters_.empty()) {
         real_time_.claim(node_);
         if (geteuid() != 0) node_.unenforced.emplace_back("other users for the children (not started as root)");
+        if (geteuid() == 0 && !may_inspect_others())
+            node_.unenforced.emplace_back("the check that children are in their namespaces (no CAP_SYS_PTRACE)");
         if (node_.options.unprotected)
             node_.unenforced.assign(1, "everything: started with --unprotected, which is for measurements only");
     }

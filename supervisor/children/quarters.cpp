@@ -43,7 +43,6 @@ void add_thread(const std::string& text, unsigned long own_filters, Confinement&
     // Under a service manager's own filter everything is in filter mode already: the child must have one more than we.
     out.filtered &= number_of(text, "\nSeccomp:\t") == 2 && number_of(text, "\nSeccomp_filters:\t") > own_filters;
     for (const char* set_name : {"\nCapInh:\t", "\nCapPrm:\t", "\nCapEff:\t", "\nCapAmb:\t"}) out.capabilities |= set(text, set_name);
-    out.bounding |= set(text, "\nCapBnd:\t");
     out.groups |= value_of(text, "\nGroups:\t").find_first_not_of(' ') != std::string_view::npos;
     std::string uids(value_of(text, "\nUid:\t"));
     char* at = uids.data();

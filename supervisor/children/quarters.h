@@ -46,7 +46,7 @@ Status trusted_program(const std::string& path);
 struct Confinement {
     bool looked = false;                       // false: it is gone
     bool no_new_privileges = true, filtered = true;
-    bool capabilities = false, bounding = false;   // of any thread: effective, permitted, inheritable or ambient; bounding
+    bool capabilities = false;                 // of any thread: effective, permitted, inheritable or ambient
     bool groups = false;                       // supplementary ones
     bool one_user = true;                      // real, effective, saved and file system user are the same
     uid_t uid = 0;

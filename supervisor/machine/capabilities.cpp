@@ -32,6 +32,10 @@ constexpr unsigned kCapabilitiesMax = 64;
 
 }  // namespace
 
+bool may_inspect_others() {
+    return capng_get_caps_process() == 0 && capng_have_capability(CAPNG_EFFECTIVE, CAP_SYS_PTRACE) == 1;
+}
+
 Status drop_unused_capabilities() {
     if (geteuid() != 0) return Done{};
     if (capng_get_caps_process() != 0)

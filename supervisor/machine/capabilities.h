@@ -4,6 +4,8 @@
 
 namespace motet::supervisor {
 
+// Whether the kernel tells it the namespaces of another user's process.
+bool may_inspect_others();
 // From the bounding set too, so that no child gets them back. Before there are threads: each has its own.
 Status drop_unused_capabilities();
 
