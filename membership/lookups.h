@@ -28,7 +28,7 @@ public:
         return true;
     }
 
-    void hurry(Instant now) { due_ = now; }
+    void hurry(Instant now) { due_ = now, pause_ = kFirstPause / 2; }
 
 private:
     Links down_;

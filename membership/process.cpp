@@ -307,7 +307,10 @@ void Process::handle(std::span<const loop::Ready> ready) {
     bool control = false, probed = false;
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
-        if (r.tag == kTagWitness) read_witness();
+        if (r.tag == kTagWitness) {
+            now_ = loop::monotonic_now();
+            witness_.read(lifecycle_->phase() < node::Lifecycle::Phase::leaving ? node_.get() : nullptr, now_);
+        }
         probed |= r.tag == kTagTrial;
         control |= r.tag == kTagControl;
         if (r.tag < kTagLink) continue;

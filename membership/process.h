@@ -14,7 +14,6 @@
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
-#include "libs/witness/caller.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
 #include "membership/node/lifecycle.h"
@@ -30,6 +29,7 @@
 #include "membership/trial/sockets.h"
 #include "membership/wait_lines.h"
 #include "membership/watched_lines.h"
+#include "membership/witness_contact.h"
 
 namespace motet {
 
@@ -66,7 +66,7 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return ring_file_->choose(least); }
     bool store_is_pending() override;
     void store_grant(NodeId to, Instant until) override;
-    void to_witness(ByteView request) override;
+    void to_witness(ByteView request) override { witness_.send(request); }
 
     Ended start(control::Message& message);
     Status prepare_devices();
@@ -122,10 +122,6 @@ private:
     void publish_status();
     void write_pages();
     void log_end();
-    void derive_witness_keys();
-    void open_witness();
-    void read_witness();
-    void tell_of_witness();
     void dump();
     // link_trial.cpp
     void derive_trial_key();
@@ -162,10 +158,7 @@ private:
     Heard heard_;
     Lookups lookups_;
     OtherFamily other_family_;
-    std::optional<witness::KeySource> witness_keys_;
-    std::optional<witness::Caller> witness_;
-    bool witness_heard_ = false;
-    std::optional<bool> witness_over_ipv6_;   // as it has last answered
+    WitnessContact witness_;
     std::optional<transport::sealed::Secret> trial_key_;
     struct OpenTrial {
         trial::Trial core;

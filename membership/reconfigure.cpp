@@ -72,8 +72,9 @@ void Process::ask_for_addresses() {
         if (settings_.self().by_name(link) && (links.empty() ? node_->totem().members().size() <= 1 : std::ranges::none_of(links, carries)))
             named.emplace_back(settings_.self().id, link);
     }
-    const config::WitnessSettings& witness = settings_.witness;
-    if (witness.host != witness.address && (witness.address.empty() || !node_->hears_witness(now_))) named.emplace_back(0, 0);
+    const WitnessContact::Lookup witness = witness_.lookup(*node_, now_);
+    if (witness != WitnessContact::Lookup::no) named.emplace_back(0, 0);
+    if (witness == WitnessContact::Lookup::now) lookups_.hurry(now_);
     std::ranges::sort(named);
     std::ranges::sort(up);
     std::ranges::set_difference(named, up, std::back_inserter(down));
@@ -82,8 +83,7 @@ void Process::ask_for_addresses() {
     Writer out(body);
     for (const auto& [peer, link] : down) {
         out.u32(peer);
-        // A witness that has never answered over IPv4 is tried over IPv6, and the reverse.
-        out.u8(peer != 0 ? static_cast<std::uint8_t>(link) : witness_over_ipv6_.value_or(witness.address.find('.') != std::string::npos));
+        out.u8(static_cast<std::uint8_t>(link));
     }
     control::send(control::kChildFd, control::header_of(control::Type::look_up), body);
 }
@@ -124,12 +124,8 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     listening_ = true;
     socket_ready_ = true;   // look at the new ones once
     if (!reached) return reached;
-    if (settings->witness.host != settings_.witness.host) {
-        witness_over_ipv6_.reset();
-        lookups_.hurry(now_);
-    }
     settings_ = std::move(*settings);
-    open_witness();
+    witness_.configure(settings_, *poller_, kTagWitness, now_);
     node_->reconfigure(node_config(settings_));
     status_due_ = pages_due_ = now_;
     MOTET_LOG(notice, "%zu nodes, token %lld ms, consensus %lld ms from now on", settings_.nodes.size(),

@@ -152,7 +152,7 @@ void Process::publish_status() {
     if (transport_->take_reopened()) ask_for_buffers();
     follow_family();
     ask_for_addresses();
-    tell_of_witness();
+    if (!stop_) witness_.follow(*node_, now_);
     tell_of_wait();
     limit_frames();
     const std::span<const transport::LinkState> links = transport_->links();
@@ -166,11 +166,12 @@ void Process::publish_status() {
 void Process::write_pages() {
     pages_at_ = now_;
     pages_due_ = now_ + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_->links().size()), kPagesEveryMax);
-    status_text_ = status_json(settings_, *node_, *transport_, members_, unenforced_, not_in_force_, now_);
+    status_text_ = status_json(settings_, *node_, *transport_, members_, witness_, unenforced_, not_in_force_, now_);
     values_->begin();
     status_values_.write(*values_, settings_, *node_, *transport_, now_);
     late_.write(*values_);
     values_->u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) +
+                                                         static_cast<std::uint32_t>(witness_.troubles().size()) +
                                                          (settings_.families.empty() ? 0U : 1U) +
                                                          (node_->totem().state() == totem::State::operational ? 0U : 1U));
     values_->u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));

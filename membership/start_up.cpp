@@ -13,6 +13,7 @@
 #include "membership/memory.h"
 #include "membership/process.h"
 #include "membership/slow_start.h"
+#include "membership/transport/key.h"
 
 namespace motet {
 namespace {
@@ -87,6 +88,7 @@ Process::Ended Process::start(control::Message& message) {
         MOTET_LOG(notice,
                   "%s/lease_%u: this node has granted leases of up to %lld ms, so it may wait that long for a missing node",
                   options_.state_dir.c_str(), settings_.self().id, static_cast<long long>(ring_file_->stored_lease().ms()));
+    witness_.open_file(options_.state_dir, settings_.self().id);
     if (!options_.runtime_dir.empty()) {
         Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, loop::monotonic_now());
         if (!grants) return {3, grants.error().text};
@@ -112,7 +114,10 @@ Process::Ended Process::start(control::Message& message) {
                         .become = options_.become,
                         .death_signal = SIGTERM,
                         .protect = options_.protect,
-                        .start_threads = [this] { ring_file_->start_writer(); }});
+                        .start_threads = [this] {
+                            ring_file_->start_writer();
+                            witness_.start_writer();
+                        }});
     if (!confined) return {sandbox::kExitCode, confined.error().text};
     for (const std::string& one : confined->missing) unenforced_.push_back("membership: " + one);
     if (devices)
@@ -123,6 +128,7 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
+    config.witness_choice = witness_.stored_choice(settings_);
     const Duration longest = quorum::binding(std::max(timeout, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)
         if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
@@ -134,7 +140,7 @@ Process::Ended Process::start(control::Message& message) {
     node_->on_stored_length(ring_file_->stored_lease());
     lifecycle_ = std::make_unique<node::Lifecycle>(*node_, *this);
     limit_frames();
-    open_witness();
+    witness_.configure(settings_, *poller_, kTagWitness, loop::monotonic_now());
     return {-1, {}};
 }
 
@@ -142,7 +148,7 @@ void Process::take_key(control::Message& message) {
     if (key_ >= 0) ::close(key_);
     key_ = message.fds.empty() ? -1 : message.fds[0];
     for (std::size_t i = 1; i < message.fds.size(); ++i) ::close(message.fds[i]);
-    derive_witness_keys();
+    if (const Result<transport::Key> key = transport::Key::read(key_)) witness_.take_key(key->bytes());
     derive_trial_key();
 }
 

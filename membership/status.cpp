@@ -90,7 +90,7 @@ const char* MemberLog::state(NodeId node) const {
 }
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
-                        const MemberLog& members, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now) {
+                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now) {
     const totem::Totem& totem = node.totem();
     const totem::Counters& c = totem.counters();
     const transport::Counters& t = transport.counters();
@@ -104,6 +104,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     }
     out.close().key("transport").value(transport.describe(), kTextMax).field("encrypted", settings.encrypted);
     out.key("witness").value(settings.witness.host, kTextMax);
+    witness.write_status(out, node, now);
     out.key("sync").value(node.sync().describe(), kTextMax).key("quorate").literal("null").open("unenforced", '[');
     for (const std::string& what : unenforced) out.value(what, kTextMax);
     out.close().key("not_in_force").value(not_in_force, kNodeTextMax * 2);

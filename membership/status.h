@@ -7,6 +7,7 @@
 #include "libs/config/totem_settings.h"
 #include "membership/node/node.h"
 #include "membership/transport/transport.h"
+#include "membership/witness_contact.h"
 
 namespace motet {
 
@@ -22,6 +23,6 @@ private:
 };
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
-                        const MemberLog& members, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now);
+                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now);
 
 }  // namespace motet

@@ -504,9 +504,10 @@ void Compiler::old_names() {
 
 void Compiler::addresses() {
     // A reload does not look the name of the witness up.
-    if (const auto last = input_.running ? input_.running->get(config::kWitnessAddress) : std::nullopt;
-        last && input_.running->get("quorum.witness.host") == snapshot_.get("quorum.witness.host"))
-        snapshot_.set(std::string(config::kWitnessAddress), std::string(*last));
+    for (const std::string_view key : {config::kWitnessAddress, config::kWitnessAddresses})
+        if (const auto last = input_.running ? input_.running->get(key) : std::nullopt;
+            last && input_.running->get("quorum.witness.host") == snapshot_.get("quorum.witness.host"))
+            snapshot_.set(std::string(key), std::string(*last));
     std::vector<HostName> hosts = host_names(snapshot_);
     if (hosts.empty()) return;
     // The time may not be enough for all, and only this node's are needed.

@@ -60,16 +60,13 @@ std::set<std::pair<NodeId, std::size_t>> links_in(ByteView down) {
     return links;
 }
 
-// Only on request, as node 0, so that neither a start nor a reload waits for this name. The request names the family to try
-// first.
-void look_up_witness(config::Snapshot& running, ByteView down, Names& names) {
-    const auto links = links_in(down);
-    if (links.empty() || links.begin()->first != 0) return;
-    const bool ipv6 = links.begin()->second != 0;
-    const std::string host = config::derive(running).witness.host;
-    const std::vector<std::string> both = names.addresses(std::vector<Host>{{host, only(ipv6)}, {host, only(!ipv6)}});
-    const std::string& found = both.at(both.at(0).empty() ? 1 : 0);
-    if (config::parse_address(found)) running.set(std::string(config::kWitnessAddress), found);
+// A name that does not resolve keeps its addresses. `ipv6`: the family that a membership process of release 0.5 prefers.
+void note_witness(config::Snapshot& running, const std::string& found, bool ipv6) {
+    if (found.empty()) return;
+    running.set(std::string(config::kWitnessAddresses), found);
+    const std::vector<std::string> all = config::derive(running).witness.addresses;
+    const auto preferred = std::ranges::find(all, ipv6, [](const std::string& one) { return is_ipv6(one); });
+    if (!all.empty()) running.set(std::string(config::kWitnessAddress), preferred != all.end() ? *preferred : all[0]);
 }
 
 // A node whose id follows from its address would be another node at another one.
@@ -165,7 +162,12 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
         if (host.node != local) running.erase(config::address_key(host.node, host.link));
     }
     for (const HostName& host : others) questions.push_back({host.name, only(!over_ipv6(host))});
+    // Only on request, as node 0, so that neither a start nor a reload waits for this name.
+    const auto links = links_in(down);
+    const bool witness = !links.empty() && links.begin()->first == 0;
+    if (witness) questions.push_back({.name = config::derive(running).witness.host, .all = true});
     const std::vector<std::string> found = names.addresses(questions);
+    if (witness) note_witness(running, found.back(), links.begin()->second != 0);
     note_other_family(running, others, std::span(found).subspan(hosts.size()), machine);
     // What names say now comes first: two of them may have exchanged their addresses.
     Giver giver(running);
@@ -176,7 +178,6 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
         if (hosts[i].node != local && !giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
     for (const HostName& host : without) giver.give(host, host.address);
     revise_families(running, down, static_cast<std::size_t>(local));
-    look_up_witness(running, down, names);
     return running;
 }
 
@@ -193,8 +194,9 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
             after.get(key) && after.get(key) != before.get(key))
             out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
                           "): " + std::string(after.get_or(key, "")) + " in the other family, which is not in use");
-    if (const auto found = after.get(config::kWitnessAddress); found && found != before.get(config::kWitnessAddress))
-        out.push_back("the witness: " + std::string(*found));
+    const auto differs = [&](std::string_view key) { return after.get(key) != before.get(key); };
+    if (differs(config::kWitnessAddresses) || differs(config::kWitnessAddress))
+        out.push_back("the witness: " + std::string(after.get_or(config::kWitnessAddresses, "")));
     return out;
 }
 

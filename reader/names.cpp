@@ -56,6 +56,24 @@ std::optional<std::string> look_up(const std::string& host, IpVersion version) {
     return std::string(text);
 }
 
+// Sorted, so that a name server which rotates them changes nothing.
+std::optional<std::string> look_up_all(const std::string& host) {
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_DGRAM;
+    addrinfo* list = nullptr;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return std::nullopt;
+    std::set<std::string> found;
+    for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
+        char text[NI_MAXHOST] = {};
+        if (!is_scoped(*one->ai_addr) && getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0) found.insert(text);
+    }
+    freeaddrinfo(list);
+    while (found.size() > config::kWitnessAddressesMax) found.erase(std::prev(found.end()));
+    std::string all;
+    for (const std::string& one : found) all += (all.empty() ? "" : " ") + one;
+    return all.empty() ? std::nullopt : std::optional(all);
+}
+
 std::int64_t now_ms() {
     timespec now{};
     clock_gettime(CLOCK_MONOTONIC, &now);
@@ -70,19 +88,22 @@ std::optional<std::uint32_t> to_number(const std::optional<std::string>& text) {
     return value;
 }
 
-std::string question_for(const Host& host) { return std::string{'H', static_cast<char>('0' + static_cast<int>(host.version))} + host.name; }
+std::string question_for(const Host& host) { return std::string{'H', host.all ? '*' : static_cast<char>('0' + static_cast<int>(host.version))} + host.name; }
 
 }  // namespace
 
 std::vector<std::string> Names::addresses(const std::vector<Host>& hosts) {
     std::vector<std::string> out;
-    for (const Host& host : hosts) out.push_back(host.name.size() <= kNameMax ? address(host.name, host.version).value_or("") : "");
+    for (const Host& host : hosts)
+        out.push_back(host.name.size() > kNameMax ? "" : (host.all ? all_addresses(host.name) : address(host.name, host.version)).value_or(""));
     return out;
 }
 
 std::optional<std::string> SystemNames::address(std::string_view host, IpVersion version) {
     return look_up(std::string(host), version);
 }
+
+std::optional<std::string> SystemNames::all_addresses(std::string_view host) { return look_up_all(std::string(host)); }
 
 std::optional<std::uint32_t> SystemNames::user(std::string_view name) {
     const passwd* entry = getpwnam(std::string(name).c_str());   // not for several threads, but these are asked one by one
@@ -170,6 +191,8 @@ void serve_names(int socket, Names& names, std::size_t questions_max) {
             const char detail = question[1];
             if (plain && (question[0] == 'h' || question[0] == 'H') && detail >= '0' && detail <= '3') {
                 if (const auto found = names.address(name, static_cast<IpVersion>(detail - '0'))) answer = "+" + *found;
+            } else if (plain && question[0] == 'H' && detail == '*') {
+                if (const auto found = names.all_addresses(name)) answer = "+" + *found;
             } else if (plain && question[0] == 'u') {
                 if (const auto found = names.user(name)) answer = "+" + std::to_string(*found);
             } else if (plain && question[0] == 'g') {

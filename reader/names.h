@@ -20,12 +20,14 @@ inline constexpr std::size_t kLookupsAtOnce = 32;
 struct Host {
     std::string name;
     config::IpVersion version = config::IpVersion::ipv4;
+    bool all = false;   // its addresses of both families, with blanks between
 };
 
 class Names {
 public:
     virtual ~Names() = default;
     virtual std::optional<std::string> address(std::string_view host, config::IpVersion version) = 0;   // numeric
+    virtual std::optional<std::string> all_addresses(std::string_view host) { return address(host, config::IpVersion::ipv4_6); }
     virtual std::vector<std::string> addresses(const std::vector<Host>& hosts);   // of each; empty: it has none
     virtual std::optional<std::uint32_t> user(std::string_view name) = 0;
     virtual std::optional<std::uint32_t> group(std::string_view name) = 0;
@@ -35,6 +37,7 @@ public:
 class SystemNames final : public Names {
 public:
     std::optional<std::string> address(std::string_view host, config::IpVersion version) override;
+    std::optional<std::string> all_addresses(std::string_view host) override;
     std::optional<std::uint32_t> user(std::string_view name) override;
     std::optional<std::uint32_t> group(std::string_view name) override;
 };

@@ -8,6 +8,7 @@
 
 #include "libs/base/version.h"
 #include "libs/config/totem_settings.h"
+#include "witness/clusters.h"
 #include "witness/server.h"
 
 namespace {
@@ -40,7 +41,8 @@ int list(const witness::Directory& directory) {
     const auto clusters = directory.clusters();
     if (!clusters) return fail(clusters.error());
     for (const witness::KeyFile& one : *clusters)
-        std::printf("%s: %s\n", one.name.c_str(), witness::describe(directory.record(one.name)).c_str());
+        std::printf("%s: %s%s\n", one.name.c_str(), witness::describe(directory.record(one.name)).c_str(),
+                    directory.earlier_keys(one.name).empty() ? "" : "; an earlier key still has access");
     return 0;
 }
 
@@ -71,11 +73,8 @@ int main(int argc, char** argv) {
     const witness::Directory directory(given['d']);
     if (given.contains('l')) return list(directory);
     if (given.contains('a')) {
-        const auto before = directory.clusters();
-        const Result<std::string> name = directory.add(given['a']);
-        if (!name) return fail(name.error());
-        const bool again = before && std::ranges::count(*before, *name, &witness::KeyFile::name) != 0;
-        return changed(again ? "Key replaced" : "Added", *name);
+        const Result<witness::Directory::Added> added = directory.add(given['a']);
+        return added ? changed(added->replaces ? "Key replaced" : "Added", added->name) : fail(added.error());
     }
     if (!given.contains('r')) return fail(witness::serve(directory, given['b'], port));
     const Status removed = directory.remove(given['r']);

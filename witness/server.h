@@ -7,7 +7,4 @@ namespace motet::witness {
 // Confines the process and serves until a signal ends it. `address`: numeric; empty: all.
 Error serve(const Directory& directory, const std::string& address, std::uint16_t port);
 
-// "last quorate ring 1c: nodes 1 2"
-std::string describe(const Record& record);
-
 }  // namespace motet::witness

@@ -506,6 +506,9 @@ void Checks::witness() {
     if (!in_.get_or("quorum.device.model", "").empty()) fail("quorum.witness.host", "and quorum.device cannot be used together; remove one of them");
     for (const char* other : {"last_man_standing", "allow_downscale"})
         if (in_.flag(std::string("quorum.") + other, false)) fail("quorum.witness.host", "and %s cannot be used together; remove one of them", other);
+    for (const NodeSettings& node : settings_.nodes)
+        if (!witness.host.empty() && (node.name == witness.host || std::ranges::count(node.addresses, witness.host) != 0))
+            warn("quorum.witness.host", "is node %u of this cluster, whose failure would take two votes; use another machine", node.id);
     if (witness.preferred != 0 && settings_.rule.find(witness.preferred) == nullptr)
         warn("quorum.witness.prefer", "%u is not the id of a node, so the half with the lowest id wins; write an id of the nodelist", witness.preferred);
 }

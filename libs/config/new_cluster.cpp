@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "libs/base/crc32c.h"
 #include "libs/base/ids.h"
 #include "libs/config/address.h"
 #include "libs/config/address_fault.h"
@@ -93,10 +92,8 @@ std::string motet_yaml(const NewCluster& cluster) {
             out += "    ring" + std::to_string(link) + "_addr: \"" + node.addresses[link] + "\"\n";
     }
     out += "quorum:\n  provider: corosync_votequorum\n";
-    // The id follows from the nodes, so that the same command writes the same file.
     if (!cluster.witness.empty())
-        return out + "  witness:\n    host: \"" + cluster.witness + "\"\n    id: w" +
-               std::to_string(crc32c(as_bytes(out))) + "\n";
+        return out + "  witness:\n    host: \"" + cluster.witness + "\"\n    id: " + cluster.witness_id + "\n";
     // Otherwise the survivor of two stops.
     if (cluster.nodes.size() == 2) out += "  two_node: 1\n";
     return out;

@@ -21,6 +21,7 @@ struct NewCluster {
     std::string transport = "udps";  // or knet, which Corosync nodes can join
     std::vector<NewNode> nodes;      // with their addresses
     std::string witness = {};        // its host; empty: none
+    std::string witness_id = {};
 };
 
 // What is wrong with it as a whole; "" for a good one.

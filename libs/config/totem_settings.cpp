@@ -326,7 +326,10 @@ TotemSettings derive(const Snapshot& in) {
     if (WitnessSettings& witness = out.witness; out.votequorum) {
         witness.host = in.get_or("quorum.witness.host", "");
         witness.id = in.get_or("quorum.witness.id", witness.host.empty() ? "" : "0");
-        witness.address = parse_address(witness.host) ? witness.host : std::string(in.get_or(kWitnessAddress, ""));
+        std::string_view found = parse_address(witness.host) ? witness.host : in.get_or(kWitnessAddresses, in.get_or(kWitnessAddress, ""));
+        while (!found.empty() && witness.addresses.size() < kWitnessAddressesMax) {
+            found.remove_prefix(std::min(found.size(), witness.addresses.emplace_back(found.substr(0, found.find(' '))).size() + 1));
+        }
         witness.port = static_cast<std::uint16_t>(in.number_or("quorum.witness.port", kWitnessPort));
         witness.preferred = set_or32(in, "quorum.witness.prefer", 0);
     }

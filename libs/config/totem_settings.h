@@ -83,12 +83,14 @@ struct RdmaSettings {
     LinkSettings links[kRdmaLinksMax];
 };
 
-inline constexpr std::string_view kWitnessAddress = "motet.witness.address";   // what its name has resolved to
+// What its name has resolved to, with blanks between. A membership process of release 0.5 reads the other key, which has one address.
+inline constexpr std::string_view kWitnessAddresses = "motet.witness.addresses", kWitnessAddress = "motet.witness.address";
+inline constexpr std::size_t kWitnessAddressesMax = 8;
 inline constexpr std::uint16_t kWitnessPort = 5402;
 
 struct WitnessSettings {
     std::string id, host;                 // without a host its vote is expected and never cast
-    std::string address;                  // numeric; empty: not known
+    std::vector<std::string> addresses;   // numeric; none: not known
     std::uint16_t port = kWitnessPort;
     NodeId preferred = 0;
     bool configured() const { return !id.empty(); }

@@ -116,10 +116,16 @@ Diagnosis diagnose(const Answer& answer) {
     if (!quorate) all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
 
     if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
+    const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
     for (const Json& process :
-         {quorum, section(answer, "admin"), section(answer, "motet-admin"), section(answer, "motetctl")})
+         {witness, quorum, section(answer, "admin"), section(answer, "motet-admin"), section(answer, "motetctl")})
         for (const Json& trouble : list_of(process, "troubles"))
             if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
+    // The worker knows only that no vote comes, and would blame a witness that was never called, or that answers.
+    if (const Json routes = list_of(witness, "addresses");
+        !list_of(witness, "troubles").empty() &&
+        (routes.empty() || std::ranges::any_of(routes, [](const Json& one) { return flag_of(one, "answers", false); })))
+        std::erase_if(all, [](const std::string& trouble) { return trouble.starts_with("the witness does not answer"); });
     for (const char* service : {"cpg", "confdb", "quorum", "sam"})
         for (const Json& slow : list_of(section(answer, service), "slow_readers"))
             all.push_back("process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +

@@ -37,7 +37,7 @@ void write_nodes(Writer& out, std::span<const NodeId> nodes) {
 }
 
 bool tells_of_waits(const Heartbeat& beat) {
-    return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty();
+    return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty() || beat.witness;
 }
 
 Malformed read_waits(Reader& in, Heartbeat& beat) {
@@ -63,6 +63,24 @@ void write_waits(Writer& out, const Heartbeat& beat) {
         out.u64(ended.session);
     }
     write_nodes(out, beat.may_be_quorate);
+}
+
+Malformed read_witness(Reader& in, WitnessReport& report) {
+    report.chosen = in.u64();
+    const std::uint8_t count = in.u8();
+    if (count > WitnessReport::kHeardMax) return Malformed::count;
+    report.heard.resize(count);
+    for (WitnessReport::Heard& heard : report.heard) heard = {in.u64(), in.u64()};
+    return in.ok() ? Malformed::none : Malformed::truncated;
+}
+
+void write_witness(Writer& out, const WitnessReport& report) {
+    out.u64(report.chosen);
+    out.u8(static_cast<std::uint8_t>(report.heard.size()));
+    for (const WitnessReport::Heard& heard : report.heard) {
+        out.u64(heard.identity);
+        out.u64(heard.session);
+    }
 }
 
 }  // namespace
@@ -113,9 +131,13 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
         if (!in.ok()) return {{}, Malformed::truncated};
         if (in.remaining() >= sizeof(std::uint64_t)) beat.stored = in.u64();
         if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
-        constexpr std::size_t kLeastOfWaits = 13;
-        if (in.remaining() >= kLeastOfWaits)
+        constexpr std::size_t kLeastOfWaits = 13, kLeastOfWitness = 9;
+        const bool tells_more = in.remaining() >= kLeastOfWaits;
+        if (tells_more)
             if (const Malformed waits = read_waits(in, beat); waits != Malformed::none) return {{}, waits};
+        if (in.remaining() >= kLeastOfWitness && tells_more)
+            if (const Malformed report = read_witness(in, beat.witness.emplace()); report != Malformed::none)
+                return {{}, report};
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0) return {{}, Malformed::value};
@@ -143,6 +165,7 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     if (beat.stored || beat.probes_sent != 0 || waits) w.u64(beat.stored.value_or(UINT64_MAX));
     if (beat.probes_sent != 0 || waits) w.u64(beat.probes_sent);
     if (waits) write_waits(w, beat);
+    if (beat.witness) write_witness(w, *beat.witness);
 }
 
 }  // namespace motet::wire

@@ -18,6 +18,17 @@ namespace motet::wire {
 // In Header::encapsulated of joins and merge detects: the sender takes part in heartbeats.
 inline constexpr std::uint8_t kSendsHeartbeats = 0x48;
 
+// The witnesses that a node knows, in its answers.
+struct WitnessReport {
+    struct Heard {
+        std::uint64_t identity = 0, session = 0;
+    };
+    static constexpr std::size_t kHeardMax = 4;
+
+    std::uint64_t chosen = 0;  // it takes a vote from no other, also after a restart; 0: it cannot promise that yet
+    std::vector<Heard> heard;
+};
+
 struct Heartbeat {
     // What an answer repeats of its probe.
     struct Probe {
@@ -67,6 +78,7 @@ struct Heartbeat {
     // quorate, ascending.
     std::vector<Ended> ended_sessions;
     std::vector<NodeId> may_be_quorate;
+    std::optional<WitnessReport> witness;
 };
 
 // Never 0, and the same on every machine.

@@ -1,37 +1,67 @@
 #include "libs/witness/caller.h"
 
-#include <cerrno>
+#include "libs/net/address.h"
 
 namespace motet::witness {
 
-// It is not connected, as that would keep a source address that the machine may lose.
-Result<Caller> Caller::open(const KeySource& keys, std::string_view id, const std::string& address, std::uint16_t port) {
-    const Result<std::string> key = keys.key_for(id);
-    if (!key) return key.error();
-    Result<Channel> channel = Channel::make(*key);
-    if (!channel) return channel.error();
-    const Result<transport::Address> to = transport::parse_address(address, port);
-    if (!to) return to.error();
-    UniqueFd socket(::socket(to->family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (!socket) return error("no socket for %s: %s", address.c_str(), std::strerror(errno));
-    return Caller(std::move(*channel), std::move(socket), *to);
+// They are not connected, as that would keep a source address that the machine may lose.
+Caller::Caller(std::uint16_t port, std::string kept) : port_(port), routes_(std::move(kept)) {
+    for (const int family : {AF_INET, AF_INET6})
+        sockets_[family == AF_INET ? 0 : 1] = UniqueFd(::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
-void Caller::send(ByteView request) const {
-    const Bytes datagram = channel_.seal(Channel::Way::request, request);
-    (void)::sendto(socket_.get(), datagram.data(), datagram.size(), 0, to_.get(), to_.length);
-}
-
-std::optional<Bytes> Caller::receive() const {
-    constexpr int kBatch = 16;
-    std::array<std::uint8_t, kDatagramMax> buffer{};
-    for (int i = 0; i < kBatch; ++i) {
-        const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
-        if (size < 0) break;
-        if (auto answer = channel_.open(Channel::Way::answer, ByteView(buffer).first(static_cast<std::size_t>(size))))
-            return answer;
+Status Caller::aim(const std::vector<std::string>& addresses, const std::string& key) {
+    // Spelled as the source of an answer is.
+    std::vector<std::string> usable;
+    for (const std::string& text : addresses)
+        if (const Result<transport::Address> address = transport::parse_address(text, port_))
+            usable.push_back(address->text());
+    routes_.aim(std::move(usable), key);
+    channels_.clear();
+    for (const std::string& one : {routes_.kept(), key}) {
+        Result<Channel> channel = Channel::make(one);
+        if (!channel) return channel.error();
+        channels_.emplace(one, std::move(*channel));
     }
-    return std::nullopt;
+    return Done{};
+}
+
+std::vector<int> Caller::descriptors() const {
+    std::vector<int> open;
+    for (const UniqueFd& socket : sockets_)
+        if (socket) open.push_back(socket.get());
+    return open;
+}
+
+void Caller::send(ByteView request) {
+    routes_.send(request, [this](const Routes::Route& route, ByteView message) {
+        const Result<transport::Address> to = transport::parse_address(route.address, port_);
+        const auto channel = channels_.find(route.key);
+        if (!to || channel == channels_.end()) return;
+        const Bytes datagram = channel->second.seal(Channel::Way::request, message);
+        (void)::sendto(sockets_[to->family() == AF_INET ? 0 : 1].get(), datagram.data(), datagram.size(), 0, to->get(),
+                       to->length);
+    });
+}
+
+std::vector<Caller::Received> Caller::receive() const {
+    constexpr int kBatch = 16;
+    std::vector<Received> answers;
+    std::array<std::uint8_t, kDatagramMax> buffer{};
+    for (const int socket : descriptors())
+        for (int i = 0; i < kBatch; ++i) {
+            transport::Address from;
+            from.length = sizeof from.storage;
+            const ssize_t size = ::recvfrom(socket, buffer.data(), buffer.size(), 0, from.get(), &from.length);
+            if (size < 0) break;
+            for (const auto& [key, channel] : channels_) {
+                if (key != routes_.key() && key != routes_.kept()) continue;
+                if (auto answer =
+                        channel.open(Channel::Way::answer, ByteView(buffer).first(static_cast<std::size_t>(size))))
+                    answers.push_back({from.text(), key, std::move(*answer)});
+            }
+        }
+    return answers;
 }
 
 }  // namespace motet::witness

@@ -24,6 +24,20 @@ Result<sealed::Seal> seal_of(const sealed::Secret& secret, Channel::Way way, Byt
 
 }  // namespace
 
+std::uint64_t random_number() {
+    std::array<std::uint8_t, sizeof(std::uint64_t)> bytes{};
+    sealed::fill_randomly(bytes);
+    return Reader(bytes).u64() | 2;
+}
+
+std::string in_digits(std::uint64_t number) {
+    std::string bytes;
+    for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(number >> shift);
+    return hex(bytes);
+}
+
+std::string fingerprint(std::string_view key) { return in_digits(sealed::hash_of(key)); }
+
 Result<KeySource> KeySource::make(ByteView cluster_key) {
     Result<sealed::Secret> secret = sealed::Secret::make(kProtocol, cluster_key, "motet-witness-source-1");
     if (!secret) return secret.error();

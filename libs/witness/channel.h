@@ -46,6 +46,13 @@ private:
     std::uint64_t tag_;
 };
 
+// Neither 0 nor 1.
+std::uint64_t random_number();
+// 16 hexadecimal digits.
+std::string in_digits(std::uint64_t number);
+// Names a key, and does not give it away.
+std::string fingerprint(std::string_view key);
+
 // What a key is derived for. Clusters that were made from one image may have the same key and the same id.
 inline std::string key_label(const std::string& cluster, const std::string& id) { return cluster + '/' + id; }
 

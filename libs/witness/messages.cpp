@@ -12,6 +12,20 @@ constexpr std::uint32_t kRecordFormat = 0x4D545701;
 constexpr std::uint64_t kTimeMax = std::uint64_t{1} << 62;
 constexpr std::array kFlags{&Request::released,  &Request::quorate, &Request::renews,  &Request::majority, &Request::half,
                             &Request::preferred, &Request::asks,    &Request::counted, &Request::whole};
+constexpr std::array kAnswerFlags{&Answer::storing,      &Answer::slow_disk,   &Answer::failing_disk,
+                                  &Answer::several_keys, &Answer::earlier_key, &Answer::cluster_copy};
+
+template <class Message, std::size_t N>
+std::uint32_t packed(const Message& message, const std::array<bool Message::*, N>& flags) {
+    std::uint32_t bits = 0;
+    for (std::size_t bit = 0; bit < N; ++bit) bits |= message.*flags[bit] ? 1U << bit : 0;
+    return bits;
+}
+
+template <class Message, std::size_t N>
+void unpack(std::uint32_t bits, Message& message, const std::array<bool Message::*, N>& flags) {
+    for (std::size_t bit = 0; bit < N; ++bit) message.*flags[bit] = (bits >> bit & 1) != 0;
+}
 
 struct Out {
     Bytes bytes;
@@ -56,9 +70,13 @@ struct In {
 }  // namespace
 
 Bytes encode(const Request& r) {
-    std::uint32_t flags = 0;
-    for (std::size_t bit = 0; bit < kFlags.size(); ++bit) flags |= r.*kFlags[bit] ? 1U << bit : 0;
-    return Out().all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached);
+    return Out().all(r.node, packed(r, kFlags), r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached);
+}
+
+Bytes probe() {
+    Request request;
+    request.ring = request.reached = {0};
+    return encode(request);
 }
 
 std::optional<Request> decode_request(ByteView bytes) {
@@ -66,19 +84,23 @@ std::optional<Request> decode_request(ByteView bytes) {
     std::uint32_t flags = 0;
     if (!In(bytes).all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached))
         return std::nullopt;
-    for (std::size_t bit = 0; bit < kFlags.size(); ++bit) r.*kFlags[bit] = (flags >> bit & 1) != 0;
+    unpack(flags, r, kFlags);
     if (!std::ranges::binary_search(r.ring, r.node) || !std::ranges::binary_search(r.reached, r.node)) return std::nullopt;
     return r;
 }
 
 Bytes encode(const Answer& a) {
-    return Out().all(static_cast<std::uint32_t>(a.verdict), a.sent, a.echo, a.number, a.lease, a.ring_seq);
+    return Out().all(static_cast<std::uint32_t>(a.verdict), a.sent, a.echo, a.number, a.lease, a.ring_seq, a.identity,
+                     packed(a, kAnswerFlags));
 }
 
 std::optional<Answer> decode_answer(ByteView bytes) {
     Answer a;
-    std::uint32_t verdict = 0;
-    if (!In(bytes).all(verdict, a.sent, a.echo, a.number, a.lease, a.ring_seq)) return std::nullopt;
+    In in(bytes);
+    std::uint32_t verdict = 0, flags = 0;
+    if (!in.all(verdict, a.sent, a.echo, a.number, a.lease, a.ring_seq)) return std::nullopt;
+    if (in.reader.remaining() != 0 && (!in.all(a.identity, flags) || a.identity == 0)) return std::nullopt;
+    unpack(flags, a, kAnswerFlags);
     a.verdict =
         verdict <= static_cast<std::uint32_t>(Verdict::confirmed) ? static_cast<Verdict>(verdict) : Verdict::refused;
     return a;

@@ -12,6 +12,11 @@ namespace motet::witness {
 
 inline constexpr std::int64_t kRequestsPerLease = 16;
 
+// Tells a witness from others that have the same key. It is drawn once, and kept in the directory.
+using Identity = std::uint64_t;
+// Of a witness of release 0.5, and of one that cannot write its directory.
+inline constexpr Identity kAnonymous = 1;
+
 // A process, and a moment by its clock. The other end only repeats it.
 struct Stamp {
     std::uint64_t session = 0;
@@ -53,6 +58,14 @@ struct Answer {
     std::uint64_t number = 0;  // of the request
     Duration lease;
     std::uint64_t ring_seq = 0;
+
+    // Release 0.5 has none of these.
+    Identity identity = kAnonymous;
+    bool storing = false;  // the ring is confirmed as soon as the disk has it
+    bool slow_disk = false, failing_disk = false;
+    bool several_keys = false;  // more than the newest key of this cluster has access
+    bool earlier_key = false;   // the request was not sealed with the newest
+    bool cluster_copy = false;  // two processes call as the same node
 };
 
 // What a witness keeps on its disk for one cluster. Order does not rest on it.
@@ -64,6 +77,8 @@ struct Record {
 };
 
 Bytes encode(const Request& request);
+// A request that is answered, and changes nothing at the witness.
+Bytes probe();
 Bytes encode(const Answer& answer);
 Bytes encode(const Record& record);
 // Bytes behind the known fields are ignored.

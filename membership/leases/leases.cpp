@@ -62,7 +62,10 @@ void Leases::stamp(wire::Heartbeat& beat, Instant now) {
     Peer& peer = peers_.at(beat.header.target);
     beat.released = peer.held.released(quorum_.epoch);
     beat.ended = beat.departure == wire::Departure::stop && ringless_ && confirmed();
-    if (beat.answer) return;
+    if (beat.answer) {
+        beat.witness = choice_.report(now);
+        return;
+    }
     peer.probes_sent = beat.probe.number;
     beat.wants_lease = peer.held.wanted();
     if (!beat.wants_lease) return;
@@ -100,6 +103,7 @@ void Leases::on_answer(const wire::Heartbeat& answer, Instant now) {
         peer.held.granted(answer.probe.number, answer.probe.sent + both, now);
         table_due_ = std::min(table_due_, now + (has_time ? round() / kRenewalsWithin : kCoalesce));
     }
+    if (peer.member()) choice_.on_report(from, answer.probe.sent, answer.witness);
     take_news(answer);
 }
 
@@ -144,6 +148,7 @@ void Leases::set_members(std::span<const NodeId> members, Instant now) {
             peer.held.ask(peer.probes_sent + 1);
         else
             peer.held.drop(epoch_ + 1);
+        choice_.forget(node);
         dropped |= !member;
     }
     ringless_ = members.empty();
@@ -198,10 +203,18 @@ bool Leases::set_counted(bool counted) {
     return true;
 }
 
-bool Leases::on_witness(const witness::Answer& answer, Instant now) {
-    if (!witness_.on_answer(answer, config_.timeout, holds_majority(now), now)) return false;
+Leases::Heard Leases::on_witness(const witness::Answer& answer, Instant now) {
+    if (!witness_.is_echoed(answer, now) || !choice_.hears(answer, config_.timeout, now)) return Heard::nothing;
+    if (!witness_.on_answer(answer, config_.timeout, holds_majority(now), now)) return Heard::again;
     if (!ringless_) publish(now, false);
-    return true;
+    return Heard::news;
+}
+
+void Leases::choose_witness(Instant now) {
+    const std::size_t count = members().size();
+    if (!choice_.follow(counted_ && count == config_.rule.nodes.size() ? count : 0, config_.timeout, now)) return;
+    witness_.drop();
+    if (!ringless_) publish(now, false);
 }
 
 // --- what this node holds

@@ -13,6 +13,7 @@
 #include "libs/wire/leases.h"
 #include "libs/wire/token.h"
 #include "membership/leases/lease.h"
+#include "membership/leases/witness_choice.h"
 #include "membership/leases/witness_lease.h"
 
 namespace motet::leases {
@@ -91,9 +92,13 @@ public:
 
     // --- The witness.
     void stamp(witness::Request& request, Instant now) { witness_.stamp(request, now); }
-    // False: it is old or repeated.
-    bool on_witness(const witness::Answer& answer, Instant now);
+    enum class Heard : std::uint8_t { nothing, again, news };  // of the witness whose vote this node takes
+    Heard on_witness(const witness::Answer& answer, Instant now);
     void drop_witness() { witness_.drop(); }
+    // Follows the members in the choice of the witness.
+    void choose_witness(Instant now);
+    WitnessChoice& choice() { return choice_; }
+    const WitnessChoice& choice() const { return choice_; }
     const WitnessLease& witness() const { return witness_; }
 
     // --- Until when does this node hold a vote?
@@ -155,6 +160,7 @@ private:
     Output& out_;
     std::map<NodeId, Peer> peers_;
     WitnessLease witness_;
+    WitnessChoice choice_;
     std::uint64_t epoch_;
     wire::QuorumState quorum_;  // quorum_.epoch <= epoch_
     bool ringless_ = true, counted_ = false, majority_ = false;

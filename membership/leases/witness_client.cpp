@@ -27,6 +27,7 @@ Instant WitnessClient::awaited_until(const Ring& ring) const {
 }
 
 witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reached, Instant now) {
+    leases_.choose_witness(now);
     const bool ringless = leases_.ringless(), stands = !ringless && ring.operational, awaited = awaited_until(ring) > now;
     const Duration usual = config_.timeout / kRequestsPerLease;
     due_ = now + (awaited ? std::min(config_.join, usual) : usual);
@@ -40,7 +41,7 @@ witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reache
     request.released = ringless && leases_.confirmed();
     request.quorate = !ringless && leases_.quorate();
     // A ring that is never confirmed, as when a member does not reach the witness, has to give its quorum up.
-    const bool in_vain = awaited && now - ring.held_since > config_.timeout * 2;
+    const bool in_vain = awaited && now - std::max(ring.held_since, stores_at_) > config_.timeout * 2;
     request.renews = request.quorate && (leases_.witness().counts(now) || leases_.holds_majority(now)) && !in_vain;
     request.majority = config_.rule.is_quorum(request.reached, false);
     request.half = !ringless && is_half(config_.rule, request.reached);
@@ -52,15 +53,18 @@ witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reache
     return request;
 }
 
-bool WitnessClient::on_answer(const witness::Answer& answer, const Ring& ring, Instant now) {
-    if (!leases_.on_witness(answer, now)) return false;
-    if (answer.verdict == witness::Verdict::stale) due_ = std::min(due_, now + config_.join);
+WitnessClient::Outcome WitnessClient::on_answer(const witness::Answer& answer, const Ring& ring, Instant now) {
+    const Leases::Heard heard = asks_ ? leases_.on_witness(answer, now) : Leases::Heard::nothing;
+    if (heard != Leases::Heard::news) return {heard == Leases::Heard::again};
+    last_ = answer;
+    if (answer.storing) stores_at_ = now;
+    if (answer.verdict == witness::Verdict::stale || answer.storing) due_ = std::min(due_, now + config_.join);
     const bool behind =
         answer.verdict == witness::Verdict::behind && answer.ring_seq < kSequenceMax && answer.ring_seq >= least_ring_seq_;
     if (behind) least_ring_seq_ = answer.ring_seq + 1;
     const WitnessLease& lease = leases_.witness();
     const bool uncounted = ring.synchronised && lease.confirms(ring.seq) && lease.until() > now && !lease.counts(now);
-    return (behind || uncounted) && !leases_.ringless() && ring.operational;
+    return {true, (behind || uncounted) && !leases_.ringless() && ring.operational};
 }
 
 }  // namespace motet::leases

@@ -30,8 +30,13 @@ public:
     Instant deadline() const { return due_; }
     // `reached`: the members with a usable link, ascending and with this node.
     witness::Request ask(const Ring& ring, std::vector<NodeId> reached, Instant now);
-    // Returns whether a new ring has to be formed.
-    bool on_answer(const witness::Answer& answer, const Ring& ring, Instant now);
+    struct Outcome {
+        bool chosen = false;    // it comes from the witness whose vote this node takes
+        bool new_ring = false;  // has to be formed
+    };
+    Outcome on_answer(const witness::Answer& answer, const Ring& ring, Instant now);
+    // It tells how the witness is.
+    const witness::Answer& last_answer() const { return last_; }
 
     // So long the held step waits for the witness.
     Instant awaited_until(const Ring& ring) const;
@@ -42,7 +47,8 @@ private:
     Leases& leases_;
     Config config_;
     bool asks_ = false;
-    Instant due_ = kNever;
+    Instant due_ = kNever, stores_at_;  // the second: when the witness has last waited for its disk
+    witness::Answer last_;
     std::uint64_t least_ring_seq_ = 0;
 };
 

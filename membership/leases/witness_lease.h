@@ -20,13 +20,18 @@ public:
         request.number = ++sent_;
     }
 
+    bool is_echoed(const witness::Answer& answer, Instant now) const {
+        return answer.echo.session == session_ && answer.number <= sent_ && answer.echo.at <= now;
+    }
+
     // False: it is old or repeated. `by_nodes`: the leases of nodes are a majority.
     bool on_answer(const witness::Answer& answer, Duration longest, bool by_nodes, Instant now) {
-        if (answer.echo.session != session_ || answer.number <= answered_ || answer.number > sent_ || answer.echo.at > now)
-            return false;
-        answered_ = answer.number;
+        if (!is_echoed(answer, now) || answer.number <= answered_) return false;
         echo_ = answer.sent;
-        if (answer.verdict != witness::Verdict::stale) heard_until_ = now + longest;
+        // Release 0.5 takes the second copy of a request for stale, and that answer may come first.
+        if (answer.verdict == witness::Verdict::stale) return true;
+        answered_ = answer.number;
+        heard_until_ = now + longest;
         const bool confirmed = answer.verdict == witness::Verdict::confirmed, continues = by_nodes || counts(now);
         if (!confirmed && !(answer.verdict == witness::Verdict::renewed && continues)) return true;
         counts_ = continues;

@@ -58,6 +58,7 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
       services_(wire::kServicesMax, nullptr),
       told_(wire::kServicesMax, 0) {
     configure_parts();
+    leases_.choice() = leases::WitnessChoice(!config.witness.empty(), config.witness_choice);
     for (const auto& [node, until] : config.granted) leases_.inherit(node, until);
 }
 
@@ -178,7 +179,10 @@ void Node::reconfigure(const Config& config) {
     config_.config_version = config.config_version;
     config_.outdated_stays = config.outdated_stays;
     config_.preferred = config.preferred;
-    if (std::exchange(config_.witness, config.witness) != config.witness) leases_.drop_witness();
+    if (std::exchange(config_.witness, config.witness) != config.witness) {
+        leases_.drop_witness();
+        leases_.choice() = leases::WitnessChoice(!config.witness.empty(), {});
+    }
     configure_parts();
     witness_.ask_soon(now_);
     totem_.reconfigure(config.totem);

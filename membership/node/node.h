@@ -72,6 +72,7 @@ struct Config {
     std::uint32_t votes = 1, expected_votes = 1;
     quorum::Rule rule;
     std::string witness;                // tells it from the one before; empty: none is asked
+    leases::WitnessChoice::Choice witness_choice;   // as an earlier process has stored it for this witness
     NodeId preferred = 0;               // its half wins at the witness; 0: that with the lowest id
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
@@ -129,7 +130,11 @@ public:
     void on_stored_length(Duration length) { leases_.on_stored_length(length); }
     void start(Instant now);
     void on_frame(ByteView frame, Instant now);
-    void on_witness(ByteView bytes, Instant now);
+    // Returns whether it is an answer of the witness whose vote this node takes.
+    bool on_witness(ByteView bytes, Instant now);
+    // What the disk has of leases().choice().
+    void on_stored_choice(leases::WitnessChoice::Choice choice) { leases_.choice().on_stored(choice); }
+    const leases::WitnessClient& witness() const { return witness_; }
     bool hears_witness(Instant now) const { return leases_.witness().heard_until() > now; }
     void on_time(Instant now);
     Instant deadline() const;

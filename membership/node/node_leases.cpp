@@ -134,11 +134,13 @@ void Node::ask_witness() {
     transport_.to_witness(witness::encode(witness_.ask(ring_for_witness(), std::move(reached), now_)));
 }
 
-void Node::on_witness(ByteView bytes, Instant now) {
+bool Node::on_witness(ByteView bytes, Instant now) {
     now_ = now;
     const std::optional<witness::Answer> answer = witness::decode_answer(bytes);
-    if (answer && witness_.on_answer(*answer, ring_for_witness(), now)) totem_.start(now, *this);
+    const auto outcome = answer ? witness_.on_answer(*answer, ring_for_witness(), now) : leases::WitnessClient::Outcome();
+    if (outcome.new_ring) totem_.start(now, *this);
     after_step(now);
+    return outcome.chosen;
 }
 
 // --- the quorum worker

@@ -1,9 +1,11 @@
 // A witness from the datagram to the answer, with requests of any content. It opens nothing that was changed, never
 // answers with more bytes than it got, and confirms no ring while a node outside may count on it.
+#include <utility>
+
 #include "libs/base/assert.h"
 #include "libs/witness/channel.h"
 #include "tests/fuzz/driver.h"
-#include "witness/core/voter.h"
+#include "witness/core/entry.h"
 
 namespace {
 
@@ -34,8 +36,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     static const Result<Channel> channel = Channel::make("a key");
     fuzz::Draw draw({data, size});
     (void)decode_answer({data, size});
-    Voter voter(decode_record({data, size}).value_or(Record()), 1, {});
+    Entry entry({2, decode_record({data, size}).value_or(Record()), draw.one_in(2), 1, {}});
+    bool writing = false;
     std::map<NodeId, Stamp> held;  // by which process, and until when
+    std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> answered;
     Instant now;
     for (std::uint64_t step = 1; step < kStepsMax && draw.more(); ++step) {
         now = now + milliseconds(draw.u8()) * 10;
@@ -46,9 +50,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         if (!opened) continue;
         const std::optional<Request> request = decode_request(*opened);
         if (!request) continue;
-        const Answer answer = voter.on_request(*request, now);
-        MOTET_ASSERT(encode(answer).size() <= opened->size() && decode_record(encode(voter.record())) == voter.record());
-        if (answer.verdict == Verdict::stale) continue;
+        if (writing && draw.one_in(2)) writing = false, entry.on_written(!draw.one_in(4), now);
+        const std::optional<Answer> given = entry.on_request(*request, !draw.one_in(4), now);
+        if (entry.take_write(now)) MOTET_ASSERT(!std::exchange(writing, true));
+        if (!given) continue;
+        const Answer& answer = *given;
+        MOTET_ASSERT(encode(answer).size() <= opened->size() && decode_record(encode(entry.record())) == entry.record());
+        // A repeated answer promises nothing new.
+        if (answer.verdict == Verdict::stale ||
+            std::exchange(answered[request->node], std::pair(request->sent.session, request->number)) ==
+                std::pair(request->sent.session, request->number))
+            continue;
         Stamp& own = held[request->node];
         if (request->released || own.session != request->sent.session) own = {request->sent.session, {}};
         if (answer.verdict >= Verdict::renewed) own.at = std::max(own.at, now + answer.lease);

@@ -17,13 +17,20 @@ public:
         losers_ = without(up_to(plan_.nodes), winners_);
         usual_loss_ = chance_.percent(50) ? 0 : 50'000;
         lose(0, 0, usual_loss_);
+        two_paths_ = chance_.percent(50);
+        if (two_paths_) add(Act::witness_name).a = kBoth;
         pass(chance_.between(timeout_us_, 2 * timeout_us_));
-        switch (chance_.below(10)) {
+        switch (chance_.below(16)) {
             case 0: half_dies(); break;
             case 1: split(); break;
             case 2: witness_fails(); break;
             case 3: power_cut(); break;
             case 4: short_cut(); break;
+            case 5: slow_disk(); break;
+            case 6: path_fails(); break;
+            case 7: key_changes(); break;
+            case 8:
+            case 9: second_witness(); break;
             default: history(); break;
         }
         return finish();
@@ -31,6 +38,37 @@ public:
 
 private:
     static constexpr std::uint32_t kEvery = 1'000'000;
+    static constexpr std::uint32_t kBoth = 3, kSecond = 4;  // the bits of addresses
+
+    void cut_path(NodeId node, std::uint32_t address, std::uint32_t ways) {
+        Step& step = add(Act::witness_path, node);
+        step.other = address;
+        step.a = ways;
+    }
+
+    void add_second() {
+        add(Act::witness_second);
+        add(Act::witness_name).a = kBoth | kSecond;
+    }
+
+    // What can only be judged by Order.
+    void confuse() {
+        const NodeId node = number(0, plan_.nodes);
+        switch (chance_.below(8)) {
+            case 0: add_second(); break;
+            case 1: add(Act::witness_name, node).a = number(1, kBoth | kSecond); break;
+            case 2: add(Act::witness_rekey, node).a = chance_.percent(70) ? ++key_ : key_; break;
+            case 3: add(Act::witness_add).a = key_; break;
+            case 4: add(Act::witness_reinstall); break;
+            case 5: {
+                Step& disk = add(Act::witness_disk);
+                disk.a = number(0, chance_.percent(50) ? 1'000'000 : 40'000'000);
+                disk.other = chance_.percent(20) ? 1 : 0;
+                break;
+            }
+            default: cut_path(node, number(0, 2), number(0, 3));
+        }
+    }
 
     // `way`: 1 requests, 2 answers, 0 both.
     void lose(NodeId node, std::uint32_t way, std::uint32_t loss) {
@@ -50,8 +88,8 @@ private:
 
     void goes_on_within(std::int64_t us) {
         keep(winners_, kStandsUs + 1'000'000);
-        plan_.steady_from_us = now_us_ + us;
-        pass(3 * timeout_us_);
+        plan_.steady_from_us = now_us_ + us + disk_us_;
+        pass(3 * timeout_us_ + disk_us_);
     }
 
     // The others come back behind a cut, and displace nobody, whatever happens to the disk of the witness.
@@ -106,6 +144,62 @@ private:
         keep(winners_, now_us_ + 2 * timeout_us_);
     }
 
+    // The ring waits for the disk, and quorum does not.
+    void slow_disk() {
+        disk_us_ = number(100'000, 25'000'000);
+        add(Act::witness_disk).a = static_cast<std::uint64_t>(disk_us_);
+        chance_.percent(50) ? half_dies() : split();
+    }
+
+    // One of two networks fails, before or after the nodes.
+    void path_fails() {
+        if (!two_paths_) add(Act::witness_name).a = kBoth;
+        pass(timeout_us_ / 2);
+        const std::int64_t then = now_us_;
+        pass(chance_.between(0, 2 * timeout_us_));
+        cut_path(0, number(0, 1), number(1, 3));
+        now_us_ = then + timeout_us_;
+        half_dies();
+    }
+
+    // The nodes and the witness get new keys in any order, or the witness gets none.
+    void key_changes() {
+        for (std::uint32_t n = number(1, 3); n > 0; --n) {
+            const bool early = chance_.percent(30);
+            ++key_;
+            if (early) add(Act::witness_add).a = key_;
+            for (const NodeId node : shuffled(up_to(plan_.nodes))) {
+                pass(chance_.between(0, timeout_us_ / 2));
+                add(Act::witness_rekey, node).a = key_;
+            }
+            pass(chance_.between(0, timeout_us_));
+            if (!early && chance_.percent(50)) add(Act::witness_add).a = key_;
+            pass(2 * timeout_us_);
+        }
+        if (chance_.percent(50)) return power_cut();
+        if (chance_.percent(50)) return half_dies();
+        for (const NodeId node : losers_) add(Act::crash, node);
+        goes_on_within(2 * timeout_us_);
+        add(Act::witness_rekey).a = ++key_;
+        pass(chance_.between(0, 2 * timeout_us_));
+        add(Act::witness_add).a = key_;
+    }
+
+    // Each half reaches another witness, at some time before the split or after it.
+    void second_witness() {
+        add_second();
+        for (std::uint32_t n = number(0, 4); n > 0; --n, pass(chance_.between(0, 2 * timeout_us_)))
+            for (const std::uint32_t address : chance_.percent(50) ? Ids{0, 1} : Ids{2})
+                cut_path(number(0, plan_.nodes), address, chance_.percent(50) ? 0 : 3);
+        for (const NodeId node : up_to(plan_.nodes))
+            for (const std::uint32_t address : {0, 1, 2})
+                cut_path(node, address, (std::ranges::count(losers_, node) != 0) == (address == 2) ? 0 : 3);
+        if (chance_.percent(30)) add(Act::replace_membership, number(1, plan_.nodes)).a = number(1000, 500'000);
+        pass(chance_.between(0, 2 * timeout_us_));
+        add(Act::partition).components = {winners_};
+        pass(2 * timeout_us_);
+    }
+
     void short_cut() {
         keep(up_to(plan_.nodes), now_us_);
         add(Act::partition).components = {winners_};
@@ -116,7 +210,9 @@ private:
     void history() {
         plan_.wait_for_all = chance_.percent(10);
         if (chance_.percent(20)) plan_.disk_ms = number(100, 20'000);
+        const bool confused = chance_.percent(60);
         for (std::uint32_t n = number(4, 14); n > 0; --n) {
+            while (confused && chance_.percent(50)) confuse();
             const NodeId node = number(1, plan_.nodes);
             switch (chance_.below(14)) {
                 case 0: add(Act::crash, node); break;
@@ -143,7 +239,9 @@ private:
     }
 
     Ids winners_, losers_;
-    std::uint32_t usual_loss_ = 0;
+    std::uint32_t usual_loss_ = 0, key_ = 0;
+    std::int64_t disk_us_ = 0;
+    bool two_paths_ = false;
 };
 
 }  // namespace

@@ -48,6 +48,10 @@ public:
     virtual bool answers_every_poll() { return false; }
     // A witness that confirms rings at once after its start.
     virtual bool witness_skips_wait() { return false; }
+    // Nodes cannot tell two witnesses apart.
+    virtual bool witnesses_look_alike() { return false; }
+    // A new membership process does not know the key that has last worked at the witness.
+    virtual bool forgets_witness_key() { return false; }
     // A node that uses a new key, and only that, before the others have it.
     virtual bool switches_at_once(NodeId) { return false; }
     // A membership process that says at once that new links carry.

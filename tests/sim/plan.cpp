@@ -17,6 +17,8 @@ constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop",
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
+                          {"witness-path", Act::witness_path}, {"witness-name", Act::witness_name}, {"witness-rekey", Act::witness_rekey}, {"witness-disk", Act::witness_disk},
+                          {"witness-add", Act::witness_add}, {"witness-second", Act::witness_second}, {"witness-reinstall", Act::witness_reinstall},
                           {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"device-loss", Act::device_loss}, {"token", Act::token}, {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
 constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted", "reading", "trying", "applying", "switching"};
@@ -92,7 +94,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     const auto next = [&](std::uint64_t& out) { return i < words.size() && number(words[i++], out); };
     std::uint64_t node = 0, other = 0;
     switch (s.act) {
-    case Act::heal: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
+    case Act::heal: case Act::witness_second: case Act::witness_reinstall: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
     case Act::partition:
         s.components.emplace_back();
         for (; i < words.size(); ++i) {
@@ -117,6 +119,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::cut: case Act::mend:
         if (!next(node) || !next(other)) return false;
         break;
+    case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:
     case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss:
         if (!next(node) || !next(other) || !next(s.a)) return false;
         break;
@@ -269,7 +272,7 @@ std::string to_text(const Step& s) {
     if (s.when != When::always) out << "when " << kWhens[static_cast<int>(s.when)] << ' ' << s.when_node << ' ';
     out << name(s.act);
     switch (s.act) {
-    case Act::heal: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
+    case Act::heal: case Act::witness_second: case Act::witness_reinstall: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: break;
     case Act::partition:
         for (std::size_t i = 0; i < s.components.size(); ++i) {
             if (i > 0) out << " |";
@@ -279,6 +282,7 @@ std::string to_text(const Step& s) {
     case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
+    case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:
     case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::edit: out << ' ' << s.node << ' ' << s.a << ' ' << s.b << ' ' << s.c; break;
     case Act::limit_network: out << ' ' << s.node << ' ' << s.other << ' ' << s.a << ' ' << s.b; break;

@@ -31,6 +31,12 @@ enum class Act : std::uint8_t {
     lag,             // node -> other (0: all), a: frames wait so many microseconds in a queue that others fill
     jitter,          // node -> other (0: all), a: each frame takes up to so many microseconds more, and may be overtaken
     witness_loss,    // node (0: all), other: 1 its requests, 2 the answers, 0 both; a: per million
+    witness_path,    // node (0: all), other: an address; a: 1 it loses all requests, 2 all answers, 3 both
+    witness_name,    // node (0: all) finds the addresses with the bits of a
+    witness_rekey,   // node (0: all) has the cluster's key number a
+    witness_disk,    // a write takes a microseconds; other 1: and fails
+    witness_add,     // it gets key number a, and restarts
+    witness_second, witness_reinstall,   // another machine gets the key; the first one does, on an empty disk
     witness_stop, witness_start, witness_wipe, witness_restore,   // the last two start it with an empty or an older disk
     device_loss,     // node: it no longer reaches the server of the quorum device
     token,           // node, a: milliseconds, b: a TokenChange

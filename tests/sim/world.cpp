@@ -166,8 +166,8 @@ void World::dispatch(Event event) {
         SimNode& n = at(event.node);
         if (!n.alive() || n.booting()) return;
         if (n.paused_) return queue_.at(queue_.now() + milliseconds(100), event);
-        if (trace_ > 1) trace("node %u <- the witness, verdict %u", n.id_, (*event.frame)[3]);
-        n.node_->on_witness(*event.frame, queue_.now());
+        if (trace_ > 1) trace("node %u <- the witness, verdict %u", n.id_, (*event.frame)[5]);
+        witness_.on_answer(n.id_, *n.node_, *event.frame);
         return settle(n);
     }
     case Event::Kind::poll: return;

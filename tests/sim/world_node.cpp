@@ -58,7 +58,7 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, false);
 }
 
-void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, request); }
+void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, *node_, request); }
 
 void SimNode::read_quorum_state() { node_->on_quorum_state(quorum_->state(), world_.queue_.now()); }
 
@@ -307,6 +307,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     node::Config config = node_config(n);
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
+    config.witness_choice = witness_.begin(n.id_);
     if (n.slow_disk_ && !n.grants_lost_) n.slow_disk_->flush();
     if (n.slow_disk_ && n.grants_lost_) history_.nodes[n.id_].highest_seq = history_.nodes[n.id_].highest_client_seq = 0;
     n.stored_lease_ = mutator_ != nullptr && mutator_->forgets_length() ? n.timeout() : std::max(n.stored_lease_, n.timeout());
@@ -514,6 +515,7 @@ void World::take_step(const Step& step) {
     case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
     case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
+    case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add: case Act::witness_second: case Act::witness_reinstall:
     case Act::witness_loss: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: witness_.take_step(step); break;
     case Act::device_loss: arbiter_.lose(step.node); break;
     case Act::token: change_token(at(step.node), milliseconds(static_cast<std::int64_t>(step.a)), static_cast<TokenChange>(step.b)); break;

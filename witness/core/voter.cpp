@@ -99,9 +99,17 @@ void Voter::note_lease(Client& client, Instant now) {
 }
 
 Answer Voter::on_request(const Request& request, Instant now) {
-    Answer answer{Verdict::stale, {session_, now}, request.sent, request.number, request.lease, request.ring_seq};
+    // A request comes once for each address, and the way back may work for only one of them.
+    if (const Request* const last = recent(request.node, now);
+        last != nullptr && last->sent.session == request.sent.session && last->number == request.number)
+        return clients_.at(request.node).answer;
+    const Answer stale{Verdict::stale, {session_, now}, request.sent, request.number, request.lease, request.ring_seq};
     Client* const client = accept(request, now);
-    if (client == nullptr) return answer;
+    return client == nullptr ? stale : client->answer = judge(*client, stale, now);
+}
+
+Answer Voter::judge(Client& client, Answer answer, Instant now) {
+    const Request& request = client.last;
     const bool newest =
         request.ring_seq > record_.ring_seq || (request.ring_seq == record_.ring_seq && request.ring == record_.ring);
     if (may_confirm(request, now))
@@ -111,7 +119,7 @@ Answer Voter::on_request(const Request& request, Instant now) {
     if (answer.verdict == Verdict::behind) answer.ring_seq = record_.ring_seq;
     if (answer.verdict < Verdict::renewed) return answer;
 
-    note_lease(*client, now);
+    note_lease(client, now);
     // No node of a whole ring is behind, also if all have lost their sequences.
     if (answer.verdict == Verdict::confirmed ||
         (request.counted && (request.ring_seq >= record_.ring_seq || request.whole))) {

@@ -18,18 +18,19 @@ public:
     // `session`: not that of another process of this witness. `started`: no earlier process has granted a lease since.
     Voter(Record record, std::uint64_t session, Instant started);
 
-    // If record() has changed, it is stored before the answer leaves.
     Answer on_request(const Request& request, Instant now);
     const Record& record() const { return record_; }
 
 private:
     struct Client {
         Request last;
+        Answer answer;  // to it
         Instant heard, granted_until;
         Losses lost;
     };
     using Rank = std::tuple<bool, bool, bool, bool, NodeId>;  // the higher one wins
 
+    Answer judge(Client& client, Answer answer, Instant now);
     Client* accept(const Request& request, Instant now);
     const Request* recent(NodeId node, Instant now) const;
     bool is_candidate(const Request& request, Instant now) const;

@@ -279,6 +279,14 @@ struct HastyWitness : Mutator {
     explicit HastyWitness(std::uint64_t) {}
     bool witness_skips_wait() override { return true; }
 };
+struct TwinWitness : Mutator {
+    explicit TwinWitness(std::uint64_t) {}
+    bool witnesses_look_alike() override { return true; }
+};
+struct ForgetWitnessKey : Mutator {
+    explicit ForgetWitnessKey(std::uint64_t) {}
+    bool forgets_witness_key() override { return true; }
+};
 struct SkipTrial : Mutator {
     explicit SkipTrial(std::uint64_t) {}
     bool skips_trial() override { return true; }
@@ -341,7 +349,7 @@ struct Mutant {
     std::uint64_t first = 1;         // seed
 };
 constexpr bool kRare = true;
-constexpr std::uint64_t kLeaseSeedsInCi = 200;   // as in more_seeds.sh
+constexpr std::uint64_t kFurtherSeedsInCi = 200;   // of leases and of witnesses, as in more_seeds.sh
 
 template <class T>
 Mutant mutant(const char* name, std::set<std::string> fitting, bool rare = false) {
@@ -352,6 +360,13 @@ template <class T>
 Mutant lease_mutant(const char* name, const char* property) {
     Mutant made = mutant<T>(name, {property});
     made.first = kLeaseSeeds;
+    return made;
+}
+
+template <class T>
+Mutant witness_mutant(const char* name, const char* property) {
+    Mutant made = mutant<T>(name, {property});
+    made.first = kWitnessSeeds;
     return made;
 }
 
@@ -388,7 +403,9 @@ int main(int argc, char** argv) {
         mutant<WrongNode>("a message reaches one worker as another node's", {"B1", "O6", "S1", "S2", "B4"}),
         mutant<LongerLeases>("a vote is counted after its lease has ended", {"Order"}),
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
-        mutant<HastyWitness>("a witness does not wait after its restart", {"Order"}, kRare),
+        witness_mutant<HastyWitness>("a witness does not wait after its restart", "Order"),
+        witness_mutant<TwinWitness>("nodes take the votes of two witnesses", "Order"),
+        witness_mutant<ForgetWitnessKey>("a node that boots has forgotten its key for the witness", "Availability"),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
         lease_mutant<ForgetLength>("a node that boots has forgotten its longer token", "Order"),
         lease_mutant<Without<doubt>>("a node that boots is told that nobody else can be quorate", "Order"),
@@ -408,7 +425,7 @@ int main(int argc, char** argv) {
         if (m.rare && std::getenv("MOTET_SIM_SEEDS") != nullptr) continue;
         std::uint64_t seed = m.first;
         std::string property, evidence;
-        for (; seed < m.first + (m.first == 1 ? seeds_max : kLeaseSeedsInCi) && property.empty(); ++seed) {
+        for (; seed < m.first + (m.first == 1 ? seeds_max : kFurtherSeedsInCi) && property.empty(); ++seed) {
             const auto mutator = m.make(seed);
             const Verdict v = run_plan(draw_plan(seed), mutator.get());
             for (const Violation& x : v.violations)

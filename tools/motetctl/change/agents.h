@@ -52,6 +52,9 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool running = false, quorate = false, device_votes = false;
     bool knows_witnesses = false;  // its membership process does
     bool tries_links = false;      // likewise
+    // Of its witness. Up to release 0.5 a node tells none of these, and a witness has no identity.
+    std::string witness_identity, witness_key;  // the fingerprint of the key that has last worked
+    bool changes_witness_key = false;           // the witness answers, and an earlier key has access
     NodeId id = 0;
     NodeIds ring;
     Settings in_force, loaded;  // the second has what waits for a restart, too
@@ -163,8 +166,11 @@ public:
     virtual ~Agents() = default;
     // All at once, to different hosts. `waiting` is shown if that takes long.
     virtual std::vector<Reply> ask(const std::vector<Call>& calls, const std::string& waiting) = 0;
-    // Sees to it that the witness of these settings has the key that follows from the cluster's, and answers.
-    virtual Status introduce(const Contents& /*files*/) { return Done{}; }
+    virtual Words addresses_of(const std::string& /*witness*/) { return {}; }
+    // Whether the witness of these settings answers to the key that follows from the cluster's.
+    virtual bool has_key(const Contents& /*files*/) { return true; }
+    // Sees to it that it does, and to no other key. `used`: the fingerprints of those that have worked there.
+    virtual Status introduce(const Contents& /*files*/, const Words& /*used*/) { return Done{}; }
     virtual void pause(std::chrono::milliseconds time, const std::string& waiting) = 0;
     virtual std::chrono::milliseconds now() = 0;
 };

@@ -194,8 +194,10 @@ int print_witness_key(const Invocation& invocation) {
     const std::string fault = !here.error.empty()   ? here.error
                               : !file.fault.empty() ? file.fault
                                                     : "this node's file names no witness; see motetctl witness add";
-    const Result<std::string> line =
-        file.settings && change::has_witness(*file.settings) ? witness_key({{}, *file.settings, file.key}) : Error{fault};
+    const Words used = here.seen.witness_key.empty() ? Words() : Words{here.seen.witness_key};
+    const Result<std::string> line = file.settings && change::has_witness(*file.settings)
+                                         ? witness_key({{}, *file.settings, file.key}, used)
+                                         : Error{fault};
     if (!line) return refuse(invocation, "witness key", line.error().text);
     const std::string text =
         invocation.json ? dumped({{"schema", kSchema}, {"command", "witness key"}, {"line", *line}}) + "\n" : *line;

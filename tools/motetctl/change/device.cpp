@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tools/motetctl/change/witness.h"
+
 namespace motet::change {
 namespace {
 
@@ -60,7 +62,8 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
 void plan_device(const Survey& survey, const Indexes& machines, const Settings& before, const Settings& after, Plan& plan) {
     const auto is_marked = [](const Machine& one) { return !one.seen.unfinished.empty(); };
     if (!has_arbiter(after)) {
-        if (has_arbiter(before)) retire_device(survey, machines, plan);
+        // An interrupted change to a witness has taken the device out of the file already.
+        if (has_arbiter(before) || has_witness(after)) retire_device(survey, machines, plan);
         return;
     }
     const bool renewed =

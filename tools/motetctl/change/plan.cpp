@@ -325,7 +325,9 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     stage.undo.insert(stage.undo.end(), {reload, step_for(who.leaving, {.verb = Verb::undo},
                                                           "Starting " + survey_.names(who.leaving) + " again")});
     plan_.stages.push_back(stage);
-    plan_witness(survey_, before, wanted, present_, new_key, plan_);
+    Presence presence{present_, present_};
+    for (const Index machine : who.joining) presence.staying.erase(who.ids.at(machine));
+    plan_witness(survey_, before, wanted, presence, new_key, plan_);
     // Only now: a removal that is called off must leave a node that boots into its cluster.
     if (!only_leaving.empty())
         plan_.stages.push_back(

@@ -87,6 +87,7 @@ private:
     Words going_on_, stranded_;      // by the last prediction
     std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
     Words flaws_;                    // that the command has not caused, or was allowed to
+    std::optional<Verdict> left_to_witness_;
     Indexes marked_;
     bool quiet_ = false, links_carry_ = false;
 };
@@ -246,7 +247,7 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
 }
 
 Status Run::introduce(const Contents& files) {
-    Status good = agents_.introduce(files);
+    Status good = agents_.introduce(files, request_.action == Action::create ? Words() : keys_used_at_witness(survey_));
     if (good) console_.say(List::done, "The witness " + files.settings.get(kWitnessHost) + " has its key, and answers.");
     return good;
 }
@@ -329,9 +330,9 @@ Status Run::await(const Step& step) {
 Status Run::take(const Step& step) {
     if (step.checks_prediction && (request_.allows(Risk::drop_resources) || request_.allows(Risk::lose_quorum)))
         return Done{};
-    // To run the command again would make yet another key.
+    // The other steps need not wait for it. To run the command again would make yet another key.
     if (const Status good = step.introduces ? introduce(*step.introduces) : Done{}; !good)
-        plan_.missed.push_back("Not reached: " + good.error().text);
+        left_to_witness_ = end(Kind::unfinished, good.error().text, {{kHere, witness_command(step.introduces->settings)}});
     if (Status good = await_takers(step); !good) return good;
     const auto replies = ask(step);
     if (!replies) return replies.error();
@@ -503,8 +504,9 @@ Verdict Run::go() {
     const bool was_marked =
         !survey_.those(marked_, [](const Machine& one) { return !one.seen.unfinished.empty(); }).empty();
     if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
-    if (verdict.error.empty()) tell_rest();
-    return verdict;
+    if (!verdict.error.empty()) return verdict;
+    tell_rest();
+    return left_to_witness_.value_or(verdict);
 }
 
 }  // namespace
@@ -513,6 +515,7 @@ Verdict carry_out(Agents& agents, Console& console, Request request) {
     Result<Survey> survey = Survey::take(agents, request);
     if (!survey) return {Kind::refused, survey.error().text};
     survey->examine(agents, request);
+    look_at_witness(agents, request, *survey);
     return Run(agents, console, std::move(request), std::move(*survey)).go();
 }
 

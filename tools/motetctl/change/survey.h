@@ -38,6 +38,9 @@ public:
     // Whose configuration is the cluster's: a quorate node, else that with the highest version.
     Index reference = kHere;
     bool assumed = false;  // some machines were not seen; see by_hand.h
+    // Of the witness that the command is about, as far as it matters; see look_at_witness().
+    Words witness_addresses;
+    bool witness_has_key = true;
 
     const Machine& operator[](Index index) const { return machines.at(index); }
     const Seen& here() const { return machines.at(kHere).seen; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/config/address.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::change {
@@ -41,7 +42,94 @@ void guard_change(const Survey& survey, const Settings& before, const Settings& 
                                 "motetctl witness add or remove"});
 }
 
+// Each member of a cluster without quorum, too.
+bool any_running(const Survey& survey, bool (*test)(const Seen&)) {
+    return std::ranges::any_of(survey.machines,
+                               [&](const Machine& one) { return one.ours && one.seen.running && test(one.seen); });
+}
+
+bool is_loopback(const std::string& text) {
+    const auto address = config::parse_address(text);
+    return address && address->loopback();
+}
+
+// With all addresses that their machines have.
+std::vector<Node> nodes_as_seen(const Survey& survey, const Settings& settings) {
+    std::vector<Node> nodes = settings.nodes();
+    for (Node& node : nodes)
+        for (const std::string& address : survey[survey.machine_of(node)].seen.addresses)
+            if (!is_loopback(address)) node.addresses.push_back(address);
+    return nodes;
+}
+
+// The same in every run, so that a key which was carried there in between is the right one.
+std::string next_id(const Survey& survey, const Request& request, const Settings& before) {
+    constexpr std::size_t kIdDigits = 8;
+    std::string source = survey[survey.reference].seen.key_in_force + request.witness + request.witness_port;
+    for (const Node& node : before.nodes()) source += node.first_address();
+    const std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kId);
+    if (!last.starts_with(stem)) return stem;
+    const bool interrupted = before.get(kWitnessHost).empty();
+    return interrupted ? last : stem + "-" + fingerprint_of(last).substr(0, kIdDigits);
+}
+
+// Nodes that keep the earlier key lose nothing. The others have no vote from the reload until the key has arrived.
+void guard_new_key(const Survey& survey, const ctl::Rule& rule, const Presence& present, Plan& plan) {
+    const auto rests_on_it = [&](const NodeIds& nodes) {
+        return ctl::is_quorum(rule, nodes, true) && !ctl::is_quorum(rule, nodes, false);
+    };
+    const bool older_node = any_running(survey, [](const Seen& seen) { return seen.witness_key.empty(); });
+    const bool older_witness = survey[survey.reference].seen.witness_identity.empty();
+    if ((older_node && rests_on_it(present.staying)) || ((older_node || older_witness) && rests_on_it(present.afterwards)))
+        plan.dangers.push_back(
+            {Risk::lose_quorum,
+             std::string("quorum rests on the witness, which has no vote until it has the new key; upgrade ") +
+                 (older_node ? "and restart the nodes" : "the witness") + " first"});
+}
+
 }  // namespace
+
+Words witness_command(const Settings& settings) {
+    Words words{"witness", "add", settings.get(kWitnessHost)};
+    if (!settings.get(kPort).empty()) words.push_back("--port=" + settings.get(kPort));
+    return words;
+}
+
+void look_at_witness(Agents& agents, const Request& request, Survey& survey) {
+    const Action action = request.action;
+    if (action == Action::witness && !request.witness.empty()) {
+        survey.witness_addresses = agents.addresses_of(request.witness);
+        const std::string key = key_on_a_disk(survey, survey[survey.reference].seen.key_in_force);
+        if (request.witness != survey.settings().get(kWitnessHost)) return;
+        survey.witness_has_key =
+            any_running(survey, [](const Seen& seen) { return seen.changes_witness_key; }) ||
+            agents.has_key({{}, survey.settings(), key.empty() ? source_of(survey, request).key : key});
+    } else if (action == Action::create || action == Action::apply || action == Action::add || action == Action::replace) {
+        const std::string host = source_of(survey, request).settings.value_or(Settings()).get(kWitnessHost);
+        if (!host.empty()) survey.witness_addresses = agents.addresses_of(host);
+    }
+}
+
+Words keys_used_at_witness(const Survey& survey) {
+    Words keys;
+    for (const Machine& one : survey.machines) {
+        if (!one.ours || !one.seen.running || std::ranges::count(keys, one.seen.witness_key) != 0) continue;
+        if (one.seen.witness_key.empty()) return {};
+        keys.push_back(one.seen.witness_key);
+    }
+    return keys;
+}
+
+std::string is_a_node(const std::string& host, const Words& addresses, const std::vector<Node>& nodes) {
+    for (const Node& node : nodes) {
+        const bool here = !addresses.empty() && std::ranges::all_of(addresses, is_loopback) &&
+                          !is_loopback(node.addresses.empty() ? "" : node.addresses[0]);
+        if (node.name == host || node.has_any({host}) || node.has_any(addresses) || here)
+            return "the witness " + host +
+                   " would be a node of this cluster, whose failure would take two votes; use another machine";
+    }
+    return "";
+}
 
 bool has_witness(const Settings& settings) { return !settings.get(kWitnessHost).empty() || !settings.get(kId).empty(); }
 
@@ -62,6 +150,8 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
     }
     if (before.get("quorum.provider") != "corosync_votequorum")
         return Error{"a witness needs quorum.provider: corosync_votequorum"};
+    if (std::string why = is_a_node(request.witness, survey.witness_addresses, nodes_as_seen(survey, before)); !why.empty())
+        return Error{why};
     erase_below(after, "quorum.device.");
     after.set(kWitnessHost, request.witness);
     after.set(kPort, request.witness_port);
@@ -70,13 +160,9 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
         after.set(kPrefer, std::to_string(node->id));
     else if (!request.prefer.empty())
         return Error{request.prefer + " is no node of this cluster; motetctl members lists them"};
-    if (is_same_witness(before, after)) return std::vector{after};
-
-    // The same in every run, so that a key which was carried there in between is the right one.
-    constexpr std::size_t kIdDigits = 8;
-    std::string source = survey[survey.reference].seen.key_in_force + request.witness + request.witness_port;
-    for (const Node& node : before.nodes()) source += node.first_address();
-    after.set(kId, "w" + fingerprint_of(source).substr(0, kIdDigits));
+    // A machine that lacks the key may be a second one beside the present witness, which must not keep its vote.
+    if (is_same_witness(before, after) && survey.witness_has_key) return std::vector{after};
+    after.set(kId, next_id(survey, request, before));
     if (!has_outside_voter(before)) return std::vector{after};
     // In between, no node asks anybody.
     Settings between = after;
@@ -84,7 +170,7 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
     return std::vector{between, after};
 }
 
-void plan_witness(const Survey& survey, const Settings& before, const Wanted& wanted, const NodeIds& present, bool new_key,
+void plan_witness(const Survey& survey, const Settings& before, const Wanted& wanted, const Presence& present, bool new_key,
                   Plan& plan) {
     const Settings& after = wanted.settings;
     const bool changes = !before.nodes().empty() && !is_same_witness(before, after);
@@ -94,6 +180,13 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
                              name_at_witness(before));
     if (after.get(kWitnessHost).empty()) return;
 
+    const std::string host = after.get(kWitnessHost);
+    const bool was_a_node = host == before.get(kWitnessHost) &&
+                            !is_a_node(host, survey.witness_addresses, nodes_as_seen(survey, before)).empty();
+    if (const std::string why = is_a_node(host, survey.witness_addresses, nodes_as_seen(survey, after));
+        !why.empty() && !was_a_node)
+        plan.refusal = why;
+
     const ctl::Rule rule = ctl::rule_of(after.snapshot());
     const Contents files{{}, after, wanted.key};
     if (rule.device_votes == 0 && (changes || ctl::rule_of(before.snapshot()).device_votes != 0))
@@ -101,10 +194,7 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
     if (new_key) {
         // Afterwards, as a key that the witness has got cannot be taken back.
         plan.stages.push_back({.steps = {{.doing = "Giving the witness its key", .introduces = files}}});
-        if (!before.nodes().empty() && survey.quorate() && ctl::is_quorum(rule, present, true) &&
-            !ctl::is_quorum(rule, present, false))
-            plan.dangers.push_back(
-                {Risk::lose_quorum, "quorum rests on the witness, which has no vote until it has the new key"});
+        if (!before.nodes().empty() && survey.quorate()) guard_new_key(survey, rule, present, plan);
     } else if (changes) {
         plan.witness = files;
         const Indexes voting = survey.those(survey.machines_of(after), [&](const Machine& one) {

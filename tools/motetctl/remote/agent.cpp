@@ -113,6 +113,10 @@ Status Agent::look_at_engine(Seen& seen) {
     seen.device_votes = votes("device") || votes("witness");
     seen.tries_links = flag_of(membership, "tries_links", false);
     seen.knows_witnesses = membership.contains("witness");
+    const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
+    seen.witness_identity = text_of(witness, "identity");
+    seen.witness_key = text_of(witness, "key");
+    seen.changes_witness_key = flag_of(witness, "changes_key", false);
     for (const Json& member : list_of(membership, "members"))
         if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
@@ -369,7 +373,10 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
         case Verb::stop: return stop(order, seen);
         case Verb::start: return start(order, seen);
         case Verb::restart: remember_units(seen); return systemctl("restart", kEngineUnit);
-        case Verb::retire: return files_.retire(seen.disk);
+        case Verb::retire:
+            // It has the key for the witness.
+            unlink((state_dir_ + "/witness_" + std::to_string(seen.disk.self)).c_str());
+            return files_.retire(seen.disk);
         case Verb::purge: return purge(seen.disk);
         default: {
             const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), 0);

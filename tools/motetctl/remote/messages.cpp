@@ -109,6 +109,8 @@ struct Fields {
                                          {"key_in_force", &seen.key_in_force},
                                          {"not_in_force", &seen.not_in_force},
                                          {"held_mounts", &seen.held_mounts},
+                                         {"witness_identity", &seen.witness_identity},
+                                         {"witness_key", &seen.witness_key},
                                          {"ignored_config", &seen.ignored_config}})
             plain(name, *text);
         for (const auto& [name, flag] : {std::pair("proxmox", &seen.proxmox),
@@ -117,6 +119,7 @@ struct Fields {
                                          {"device", &seen.device_votes},
                                          {"knows_witnesses", &seen.knows_witnesses},
                                          {"tries_links", &seen.tries_links},
+                                         {"changes_witness_key", &seen.changes_witness_key},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
                                          {"primary", &seen.has_primary},

@@ -1,7 +1,6 @@
 #include "tools/motetctl/remote/sessions.h"
 
 #include <poll.h>
-#include <pwd.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -13,7 +12,6 @@
 #include <cstring>
 
 #include "libs/base/text.h"
-#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/messages.h"
 
@@ -33,18 +31,6 @@ std::chrono::seconds limit_of(Verb verb) {
     return services ? 2 * kServiceLimit : 300s;
 }
 
-bool could_prompt(const std::string& error) {
-    return std::ranges::any_of(fixed::kSshDenials,
-                               [&](std::string_view words) { return error.find(words) != std::string::npos; });
-}
-
-// Who has started this command by sudo; else null.
-const passwd* sudo_user() {
-    const char* const name = geteuid() == 0 ? secure_getenv("SUDO_USER") : nullptr;
-    const passwd* const user = name == nullptr ? nullptr : getpwnam(name);
-    return user != nullptr && user->pw_uid != 0 ? user : nullptr;
-}
-
 }  // namespace
 
 std::chrono::milliseconds Sessions::now() {
@@ -53,10 +39,7 @@ std::chrono::milliseconds Sessions::now() {
 
 void Sessions::open(const std::string& host, Login login) {
     Session& session = sessions_[host] = Session();
-    Program program = over_ssh(host, lasting_ ? "agent session" : "agent", login == Login::with_prompt);
-    if (const passwd* user = login == Login::as_sudo_user ? sudo_user() : nullptr)
-        program.words.insert(program.words.begin(), {"setpriv", "--reuid=" + std::to_string(user->pw_uid),
-                                                     "--regid=" + std::to_string(user->pw_gid), "--init-groups"});
+    Program program = ssh_by(login, host, lasting_ ? "agent session" : "agent");
     if (host.empty()) program = {{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "agent"}};
     std::array<int, 2> ends{-1, -1};
     session.errors = UniqueFd(memfd_create("errors", MFD_CLOEXEC));
@@ -85,7 +68,7 @@ void Sessions::close(const std::string& host, const std::string& why) {
         session.ended = {Reply::Failure::older, "its motetctl is of an older release; upgrade all nodes first"};
     else if (outcome.status == kNotFound)
         session.ended = {Reply::Failure::missing, "motetctl is not found there; install Motet"};
-    else if (outcome.status == kSshFailed && could_prompt(session.ended.error))
+    else if (outcome.status == kSshFailed && is_denial(session.ended.error))
         session.ended.error += " (does \"ssh " + host + "\" work without a question?)";
 }
 
@@ -156,14 +139,14 @@ void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiti
 // On a terminal ssh may ask about a host key or for a password, one machine at a time.
 std::vector<Reply> Sessions::ask(const std::vector<Call>& calls, const std::string& waiting) {
     exchange(calls, waiting, Login::plain);
+    const std::vector<Login> further = further_logins();
     std::vector<Reply> replies;
     for (const Call& call : calls) {
         Session& session = sessions_[call.host];
-        const auto denied = [&] { return !session.reply && !session.has_answered && could_prompt(session.ended.error); };
-        if (denied() && sudo_user() != nullptr) exchange({call}, waiting, Login::as_sudo_user);
-        if (denied() && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0)
-            exchange({call}, waiting, Login::with_prompt);
-        if (denied() && sudo_user() != nullptr) session.ended.failure = Reply::Failure::sudo;
+        const auto denied = [&] { return !session.reply && !session.has_answered && is_denial(session.ended.error); };
+        for (const Login login : further)
+            if (denied()) exchange({call}, waiting, login);
+        if (denied() && std::ranges::count(further, Login::as_sudo_user) != 0) session.ended.failure = Reply::Failure::sudo;
         session.has_answered = session.has_answered || session.reply;
         replies.push_back(session.reply.value_or(session.ended));
     }

@@ -6,7 +6,7 @@
 #include "libs/base/unique_fd.h"
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
-#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/logins.h"
 #include "tools/motetctl/remote/witness.h"
 
 namespace motet::ctl {
@@ -15,7 +15,11 @@ class Sessions final : public change::Agents {
 public:
     // Not `lasting`: a connection for each order, which the agents of older releases serve too.
     Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
-    Status introduce(const change::Contents& files) override { return introduce_to_witness(files); }
+    change::Words addresses_of(const std::string& witness) override { return addresses_of_witness(witness); }
+    bool has_key(const change::Contents& files) override { return witness_has_key(files); }
+    Status introduce(const change::Contents& files, const change::Words& used) override {
+        return introduce_to_witness(files, used, *this);
+    }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
     void pause(std::chrono::milliseconds time, const std::string& waiting) override;
@@ -24,9 +28,6 @@ public:
     bool wait_for_input(int fd, std::chrono::milliseconds limit);
 
 private:
-    // How ssh is run, in the order in which it is tried.
-    enum class Login : std::uint8_t { plain, as_sudo_user, with_prompt };
-
     struct Session {
         pid_t pid = 0;
         UniqueFd socket, errors;

@@ -11,83 +11,123 @@
 #include "libs/witness/messages.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/files.h"
-#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/logins.h"
 
 namespace motet::ctl {
 namespace {
 
-constexpr std::chrono::seconds kSshLimit{120};  // it may ask for a password
+using namespace std::chrono_literals;
+
+constexpr std::chrono::seconds kSshLimit = 120s;  // it may ask for a password
+constexpr std::chrono::seconds kOldAccessLimit = 30s;
 constexpr int kCallMs = 150, kCallsBefore = 6, kCallsAfter = 30;
 constexpr const char* kInstall =
     R"(sh -c 'S="sudo -n"; [ $(id -u) != 0 ] || S=; $S motet-witness --add - && $S systemctl restart motet-witness && $S systemctl -q enable motet-witness')";
 
-Result<witness::KeySource> keys_of(const change::Contents& files) {
+Result<std::string> key_of(const change::Contents& files) {
     if (files.key.empty()) return Error{"the cluster's key cannot be read; run the command as root"};
-    return witness::KeySource::make(as_bytes(files.key.substr(0, config::kKeyBytesMax)));
-}
-
-std::string label_of(const change::Contents& files) {
     const config::TotemSettings settings = config::derive(files.settings.snapshot());
-    return witness::key_label(settings.cluster_name, settings.witness.id);
+    const Result<witness::KeySource> keys = witness::KeySource::make(as_bytes(files.key.substr(0, config::kKeyBytesMax)));
+    return keys ? keys->key_for(witness::key_label(settings.cluster_name, settings.witness.id)) : keys.error();
 }
 
-// A request without an echo is answered, and changes nothing there.
-Result<bool> answers(const change::Contents& files, int calls) {
-    const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
-    const Result<witness::KeySource> keys = keys_of(files);
-    if (!keys) return keys.error();
-    addrinfo hints{}, *list = nullptr;
-    hints.ai_socktype = SOCK_DGRAM;
-    if (const int why = getaddrinfo(where.host.c_str(), nullptr, &hints, &list); why != 0)
-        return Error{"the witness " + where.host + ": " + gai_strerror(why) + "; correct the name, or give an address"};
-    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(list, freeaddrinfo);
-    witness::Request request;
-    request.ring = request.reached = {0};
-    for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
-        std::array<char, NI_MAXHOST> text{};
-        (void)getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-        const Result<witness::Caller> caller = witness::Caller::open(*keys, label_of(files), text.data(), where.port);
-        for (int call = 0; caller && call < calls; ++call) {
-            caller->send(witness::encode(request));
-            if (pollfd ready{caller->descriptor(), POLLIN, 0}; poll(&ready, 1, kCallMs) > 0 && caller->receive())
-                return true;
-        }
+// At all addresses at once.
+std::optional<witness::Answer> call(const change::Words& addresses, std::uint16_t port, const std::string& key, int calls) {
+    witness::Caller caller(port, "");
+    if (addresses.empty() || !caller.aim(addresses, key)) return std::nullopt;
+    std::vector<pollfd> sockets;
+    for (const int fd : caller.descriptors()) sockets.push_back({fd, POLLIN, 0});
+    for (int i = 0; i < calls; ++i) {
+        caller.send(witness::probe());
+        poll(sockets.data(), sockets.size(), kCallMs);
+        if (const auto answers = caller.receive(); !answers.empty()) return witness::decode_answer(answers[0].answer);
     }
-    return false;
+    return std::nullopt;
+}
+
+Outcome install(const std::string& host, const std::string& line) {
+    const auto run = [&](Login login) {
+        Program ssh = ssh_by(login, host, "");
+        ssh.words.back() = is_host(host) ? kInstall : "false";
+        ssh.input = line;
+        return run_one(ssh, kSshLimit);
+    };
+    Outcome done = run(Login::plain);
+    for (const Login login : further_logins())
+        if (done.status != 0 && is_denial(done.errors)) done = run(login);
+    return done;
+}
+
+Error to_carry(const std::string& why, const std::string& path, const std::string& line) {
+    if (const Status written = write_secret(path, line); !written)
+        return Error{why + "\nNor can it be saved for carrying: " + written.error().text + "; run the command as root"};
+    return Error{why + "\nInstall motet-witness there, carry " + path +
+                 " to that machine, and run there:\n  motet-witness --add " + path.substr(path.rfind('/') + 1) +
+                 " && systemctl restart motet-witness"};
 }
 
 }  // namespace
 
-Result<std::string> witness_key(const change::Contents& files) {
-    const Result<witness::KeySource> keys = keys_of(files);
-    const Result<std::string> key = keys ? keys->key_for(label_of(files)) : keys.error();
-    return key ? Result<std::string>(change::name_at_witness(files.settings) + " " + *key + "\n") : key;
+Result<std::string> witness_key(const change::Contents& files, const change::Words& used) {
+    const Result<std::string> key = key_of(files);
+    if (!key) return key.error();
+    return change::name_at_witness(files.settings) + " " + *key + (used.empty() ? "" : " " + change::joined(used, ",")) +
+           "\n";
 }
 
-Status introduce_to_witness(const change::Contents& files) {
-    const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
-    const std::string name = change::name_at_witness(files.settings) + ".key", path = state_dir_at_rest() + "/" + name;
-    const Result<std::string> line = witness_key(files);
-    Result<bool> heard = line ? answers(files, kCallsBefore) : line.error();
-    if (heard && !*heard) {
-        Program ssh = over_ssh(where.host, "", isatty(STDIN_FILENO) != 0);
-        ssh.words.back() = is_host(where.host) ? kInstall : "false";
-        ssh.input = *line;
-        if (const Outcome done = run_one(ssh, kSshLimit); done.status != 0) {
-            if (const Status written = write_secret(path, *line); !written) return written.error();
-            return Error{"the witness " + where.host + " does not answer on UDP port " + std::to_string(where.port) +
-                         ", and ssh cannot deliver the witness's key: " + done.complaint() +
-                         "\nInstall the package motet-witness there, carry " + path +
-                         " to that machine, and run there:\n  motet-witness --add " + name +
-                         " && systemctl restart motet-witness"};
-        }
-        heard = answers(files, kCallsAfter);
+change::Words addresses_of_witness(const std::string& host) {
+    addrinfo hints{}, *list = nullptr;
+    hints.ai_socktype = SOCK_DGRAM;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return {};
+    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(list, freeaddrinfo);
+    change::Words found;
+    for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
+        std::array<char, NI_MAXHOST> text{};
+        if (getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0)
+            found.emplace_back(text.data());
     }
-    if (!heard) return heard.error();
-    if (!*heard)
-        return Error{"the witness " + where.host + " has its key and does not answer; let UDP port " +
-                     std::to_string(where.port) + " through to it"};
+    return found;
+}
+
+bool witness_has_key(const change::Contents& files) {
+    const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
+    const Result<std::string> key = key_of(files);
+    return key && call(addresses_of_witness(where.host), where.port, *key, kCallsBefore);
+}
+
+Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents) {
+    const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
+    const std::string who = "the witness " + where.host, port = std::to_string(where.port);
+    const std::string path = state_dir_at_rest() + "/" + change::name_at_witness(files.settings) + ".key";
+    const Result<std::string> key = key_of(files), line = witness_key(files, used);
+    if (!key || !line) return key ? line.error() : key.error();
+    const change::Words addresses = addresses_of_witness(where.host);
+    if (addresses.empty()) return Error{"the name of " + who + " does not resolve; correct it, or give an address"};
+
+    std::optional<witness::Answer> heard = call(addresses, where.port, *key, kCallsBefore);
+    if (!heard || heard->earlier_key) {
+        if (const Outcome done = install(where.host, *line); done.status != 0)
+            return to_carry(who + " does not answer to this key on UDP port " + port +
+                                ", and ssh cannot deliver the key: " + done.complaint(),
+                            path, *line);
+        heard = call(addresses, where.port, *key, kCallsAfter);
+    }
+    if (!heard && where.port != config::kWitnessPort && call(addresses, config::kWitnessPort, *key, kCallsBefore))
+        return Error{who + " listens on UDP port " + std::to_string(config::kWitnessPort) +
+                     "; leave the port out, or write MOTET_WITNESS_OPTIONS=\"--port " + port +
+                     "\" into /etc/default/motet-witness there, and restart it"};
+    if (!heard)
+        return Error{who + " has its key and does not answer; see systemctl status motet-witness there, and let UDP port " +
+                     port + " through to it"};
     unlink(path.c_str());
+    for (const auto until = agents.now() + kOldAccessLimit; !heard || heard->several_keys;) {
+        if (agents.now() > until)
+            return Error{who +
+                         " has the new key, and the earlier one still has access; that ends when all members of a quorate "
+                         "ring reach the witness"};
+        agents.pause(250ms, "Waiting for the nodes to use the new key at the witness");
+        heard = call(addresses, where.port, *key, kCallsBefore);
+    }
     return Done{};
 }
 

@@ -4,10 +4,15 @@
 
 namespace motet::ctl {
 
-// The line that "motet-witness --add" takes.
-Result<std::string> witness_key(const change::Contents& files);
+// The line that "motet-witness --add" takes. `used`: the fingerprints of the keys that have worked there.
+Result<std::string> witness_key(const change::Contents& files, const change::Words& used);
 
-// Over ssh, unless it answers already. Otherwise the error names a file to carry there.
-Status introduce_to_witness(const change::Contents& files);
+// Numeric; none if the name does not resolve.
+change::Words addresses_of_witness(const std::string& host);
+bool witness_has_key(const change::Contents& files);
+
+// Over ssh, unless it has the key already. Otherwise the error names a file to carry there. Then it waits until no other
+// key has access.
+Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents);
 
 }  // namespace motet::ctl

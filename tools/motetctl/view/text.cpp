@@ -21,7 +21,11 @@ std::string witness_line(const Answer& answer) {
     const Json quorum = section(answer, "quorum");
     if (host.empty() || !quorum.is_object()) return "";
     const Json witness = quorum.value("witness", Json());
-    return line("Witness", host + (!flag_of(witness, "answers", false)       ? ", does NOT answer"
+    std::string addresses;
+    for (const Json& one : list_of(section(answer, "membership").value("witness_state", Json()), "addresses"))
+        if (const std::string address = text_of(one, "address"); address != host)
+            addresses += (addresses.empty() ? " (" : ", ") + address + (flag_of(one, "answers", false) ? "" : " is silent");
+    return line("Witness", host + (addresses.empty() ? "" : addresses + ")") + (!flag_of(witness, "answers", false)       ? ", does NOT answer"
                                    : !flag_of(witness, "has_vote", false)    ? ", has no vote beside an odd number of votes"
                                    : flag_of(witness, "votes_for_us", false) ? ", votes for this part"
                                                                              : ", does not vote for this part"));

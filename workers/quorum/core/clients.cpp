@@ -231,8 +231,10 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
     if (voter == nullptr) return answer(conn, request, kNotExist, bytes_of(info));
     std::uint32_t flags = voter->id == self() ? votes_.flags() : voter->flags;
     // Corosync's interface has one place for a voter that is no node. pcs reads it to tell whether a node may stop.
-    if (rule().has_witness()) flags |= wire_vq::kQdeviceRegistered;
-    if (votes_.local().witness_grants) flags |= wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote;
+    // A device that still runs after the change to a witness has no vote.
+    constexpr std::uint32_t kVoting = wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote;
+    if (rule().has_witness()) flags = (flags & ~kVoting) | wire_vq::kQdeviceRegistered;
+    if (votes_.local().witness_grants) flags |= kVoting;
     const std::string device = rule().has_witness() ? "Witness" : votes_.device_name();
     info.node_id = voter->id;
     info.node_state = static_cast<std::uint32_t>(voter->state);

@@ -172,7 +172,7 @@ std::vector<std::string> Core::troubles() const {
     const Rule& r = rule();
     const NodeId own = self();
     if (r.has_votes() && r.nodes.size() == 2 && r.expected_votes == 2 * r.votes_of({&own, 1}) && !r.two_node && !r.breaks_ties() && !r.has_device())
-        out.emplace_back("a pair without a tie breaker: either node's failure stops both; set quorum.two_node, or add a quorum device");
+        out.emplace_back("a pair without a tie breaker: either node's failure stops both; run motetctl witness add HOST, or else add a quorum device or set quorum.two_node");
     return out;
 }
 
