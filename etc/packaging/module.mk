@@ -58,6 +58,7 @@ uninstall-local:
 	for file in $(manual_files); do rm -f "$(DESTDIR)$(docdir)/$$file"; done
 
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
+EXTRA_DIST += etc/packaging/oci_image.py etc/packaging/static_libraries
 
 # The version of this build. Only the programs that print it are linked again after a commit.
 build_version = $(srcdir)/etc/packaging/version '$(PACKAGE_VERSION)'

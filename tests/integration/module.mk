@@ -5,6 +5,7 @@ quick_scripts = \
 	tests/integration/libraries/abi_built.sh \
 	tests/integration/membership/ring.py \
 	tests/integration/quorum/quorum_tracking.py \
+	tests/integration/quorum/witness_directory.py \
 	tests/integration/quorum/witness_vote.py \
 	tests/integration/reload/workers_after_reload.py \
 	tests/integration/sam/sam_restart.py \
@@ -54,6 +55,8 @@ cluster_scripts = \
 	tests/integration/pacemaker/fencing.py \
 	tests/integration/pacemaker/pacemaker.py \
 	tests/integration/quorum/pair_with_witness.py \
+	tests/integration/quorum/witness_changes.py \
+	tests/integration/security/small_machines.py \
 	tests/integration/quorum/lease_waits.py \
 	tests/integration/quorum/promises.py \
 	tests/integration/quorum/quorum_conformance.py \
@@ -130,6 +133,7 @@ EXTRA_DIST += \
 	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \
 	tests/integration/harness/outside_voter.py \
+	tests/integration/harness/own_witness.py \
 	tests/integration/harness/namespaces.py \
 	tests/integration/harness/node.py \
 	tests/integration/harness/pacemaker.py \

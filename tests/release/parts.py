@@ -23,6 +23,7 @@ PARTS = {
     "ci": "git clean -qxdf -e /packages && .ci/run",
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
     "lint": "tools/prepare check-release && CI=1 tests/lint/new_files.py --all",
+    "witness": "make check-witness",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
     "models": "make model",
