@@ -13,7 +13,7 @@ MACHINES = (FIRST, SECOND, THIRD, *WITNESSES)
 
 def voting(checks: Checks, host: str) -> None:
     """For both nodes."""
-    look = f"motetctl status | grep '{host}, votes for this part'"
+    look = f"motetctl status | grep '{host} (.*), votes for this part'"
     checks.soon(f"{host} votes", lambda: all(succeeds(one, look) and votes(one) == "3 3" for one in (FIRST, SECOND)), 30, evidence(FIRST))
 
 

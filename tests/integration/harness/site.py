@@ -41,6 +41,11 @@ while IFS= read -r request; do moment; printf '%s\\n' "$request"; moment; done |
 """
 SYSTEMCTL = """#!/bin/sh
 home=$SITE/$MACHINE
+if [ "$*" = "restart motet-witness" ]; then
+    [ ! -e $home/witness.pid ] || { kill $(cat $home/witness.pid); sleep 0.2; }
+    setsid motet-witness </dev/null >>$home/log 2>&1 &
+    echo $! >$home/witness.pid
+fi
 [ "${2:-motet}" = motet ] || exit 0
 case $1 in stop | restart)
     if [ -e $home/pid ]; then
@@ -75,6 +80,7 @@ class Site:
         programs.mkdir()
         built = ("motet", "motetctl", "corosync-cfgtool", "corosync-blackbox")
         wrappers = {name: f'#!/bin/sh\nexec {binary(name)} "$@"\n' for name in built}
+        wrappers["motet-witness"] = f'#!/bin/sh\nexec {binary("motet-witness")} --directory $SITE/$MACHINE/witness "$@"\n'
         for name, text in {"on": ON, "ssh": SSH, "systemctl": SYSTEMCTL, "journalctl": "#!/bin/sh\n", **wrappers}.items():
             (programs / name).write_text(text)
             (programs / name).chmod(0o755)

@@ -117,19 +117,16 @@ int start(const CreateOptions& options, const Invocation& invocation, const std:
     return run_change(invocation, "create", request);
 }
 
-// Two sites may be made by the same command, so the id is drawn. A command that is repeated finds it in its file.
-Status name_at_witness(config::NewCluster& cluster, const std::string& file) {
+// Two sites may be made by the same command, so the id is drawn.
+Status take_witness(config::NewCluster& cluster) {
     constexpr std::size_t kIdBytes = 6;
     std::vector<change::Node> nodes;
     for (const config::NewNode& node : cluster.nodes) nodes.push_back({0, node.name, node.addresses, node.addresses});
     if (std::string why = change::is_a_node(cluster.witness, addresses_of_witness(cluster.witness), nodes); !why.empty())
         return Error{why};
-    const Result<std::string> present = read_file(file), random = new_key();
+    const Result<std::string> random = new_key();
     if (!random) return random.error();
-    const std::string bare = config::motet_yaml(cluster), front = bare.substr(0, bare.size() - 1);
-    const bool repeated = present && present->starts_with(front);
-    cluster.witness_id = repeated ? present->substr(front.size(), present->find('\n', front.size()) - front.size())
-                                  : "w" + hex(random->substr(0, kIdBytes));
+    cluster.witness_id = "w" + hex(random->substr(0, kIdBytes));
     return Done{};
 }
 
@@ -153,7 +150,7 @@ int create(const CreateOptions& options, const Invocation& invocation) {
                             ") has none of these addresses; run this command on one of the nodes, or name a folder for the "
                             "files with --directory");
 
-    if (const Status named = cluster.witness.empty() ? Done{} : name_at_witness(cluster, directory + "/motet.yaml"); !named)
+    if (const Status named = cluster.witness.empty() ? Done{} : take_witness(cluster); !named)
         return complain(kFailed, named.error().text);
     const std::string text = config::motet_yaml(cluster);
     if (options.start) return start(options, invocation, text);

@@ -260,7 +260,11 @@ Result<std::vector<Wanted>> Course::run() {
     Status good = Done{};
     if (const File& given = survey_.here().given; request_.action == Action::create) {
         if (!given.settings) return Error{given.fault};
-        all_.push_back({*given.settings, "", false, given.settings->nodes()});
+        // A command that is repeated has drawn another id for the witness.
+        Settings repeated = *given.settings;
+        const std::optional<Settings>& found = survey_.here().disk.settings;
+        if (found && has_witness(repeated)) repeated.set(kWitnessId, found->get(kWitnessId));
+        all_.push_back({found == repeated ? repeated : *given.settings, "", false, given.settings->nodes()});
     }
     if (request_.action == Action::apply) good = apply();
     if (request_.action == Action::remove) good = remove();

@@ -8,7 +8,7 @@
 namespace motet::change {
 namespace {
 
-constexpr const char *kId = "quorum.witness.id", *kPort = "quorum.witness.port", *kPrefer = "quorum.witness.prefer";
+constexpr const char *kPort = "quorum.witness.port", *kPrefer = "quorum.witness.prefer";
 
 void erase_below(Settings& settings, std::string_view section) {
     std::erase_if(settings.keys, [&](const auto& each) { return each.first.starts_with(section); });
@@ -67,7 +67,7 @@ std::string next_id(const Survey& survey, const Request& request, const Settings
     constexpr std::size_t kIdDigits = 8;
     std::string source = survey[survey.reference].seen.key_in_force + request.witness + request.witness_port;
     for (const Node& node : before.nodes()) source += node.first_address();
-    const std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kId);
+    const std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kWitnessId);
     if (!last.starts_with(stem)) return stem;
     const bool interrupted = before.get(kWitnessHost).empty();
     return interrupted ? last : stem + "-" + fingerprint_of(last).substr(0, kIdDigits);
@@ -131,7 +131,9 @@ std::string is_a_node(const std::string& host, const Words& addresses, const std
     return "";
 }
 
-bool has_witness(const Settings& settings) { return !settings.get(kWitnessHost).empty() || !settings.get(kId).empty(); }
+bool has_witness(const Settings& settings) {
+    return !settings.get(kWitnessHost).empty() || !settings.get(kWitnessId).empty();
+}
 
 std::string name_at_witness(const Settings& settings) {
     constexpr std::size_t kPartMax = 64;
@@ -162,7 +164,7 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
         return Error{request.prefer + " is no node of this cluster; motetctl members lists them"};
     // A machine that lacks the key may be a second one beside the present witness, which must not keep its vote.
     if (is_same_witness(before, after) && survey.witness_has_key) return std::vector{after};
-    after.set(kId, next_id(survey, request, before));
+    after.set(kWitnessId, next_id(survey, request, before));
     if (!has_outside_voter(before)) return std::vector{after};
     // In between, no node asks anybody.
     Settings between = after;

@@ -5,7 +5,7 @@
 
 namespace motet::change {
 
-inline constexpr const char* kWitnessHost = "quorum.witness.host";
+inline constexpr const char *kWitnessHost = "quorum.witness.host", *kWitnessId = "quorum.witness.id";
 
 bool has_witness(const Settings& settings);
 // What the witness calls this cluster.
