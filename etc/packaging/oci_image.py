@@ -49,22 +49,31 @@ def described(kind: str, blob: bytes) -> dict[str, object]:
 
 def image(program: bytes, arch: str, version: str) -> bytes:
     tag = re.sub(r"[^\w.-]", "-", version)
-    platform = {**PLATFORMS[arch], "os": "linux"}
-    layer = archive([("motet-witness", program, 0o755, 0), ("var", None, 0o755, 0), ("var/lib", None, 0o755, 0), (DIRECTORY, None, 0o700, USER)])
-    process = {"User": f"{USER}:{USER}", "Entrypoint": ["/motet-witness"], "Volumes": {"/" + DIRECTORY: {}}, "ExposedPorts": {"5402/udp": {}}}
+    platform: dict[str, object] = {**PLATFORMS[arch], "os": "linux"}
+    folders: list[tuple[str, bytes | None, int, int]] = [("var", None, 0o755, 0), ("var/lib", None, 0o755, 0)]
+    layer = archive([("motet-witness", program, 0o755, 0), *folders, (DIRECTORY, None, 0o700, USER)])
+    process = {
+        "User": f"{USER}:{USER}",
+        "Entrypoint": ["/motet-witness"],
+        "Volumes": {"/" + DIRECTORY: {}},
+        "ExposedPorts": {"5402/udp": {}},
+    }
     layers = [described("layer.v1.tar", layer)]
     config = encoded({**platform, "config": process, "rootfs": {"type": "layers", "diff_ids": [layers[0]["digest"]]}})
     kind = "application/vnd.oci.image.manifest.v1+json"
     manifest = encoded({"schemaVersion": 2, "mediaType": kind, "config": described("config.v1+json", config), "layers": layers})
     names = {"org.opencontainers.image.ref.name": tag, "io.containerd.image.name": "localhost/motet-witness:" + tag}
-    index = {"schemaVersion": 2, "manifests": [{**described("manifest.v1+json", manifest), "platform": platform, "annotations": names}]}
+    listed = described("manifest.v1+json", manifest)
+    listed.update(platform=platform, annotations=names)
+    index = {"schemaVersion": 2, "manifests": [listed]}
     files = {
         "oci-layout": encoded({"imageLayoutVersion": "1.0.0"}),
         "index.json": encoded(index),
         "manifest.json": encoded([{"Config": path_of(config), "RepoTags": ["localhost/motet-witness:" + tag], "Layers": [path_of(layer)]}]),
         **{path_of(blob): blob for blob in (layer, config, manifest)},
     }
-    return archive([("blobs", None, 0o755, 0), ("blobs/sha256", None, 0o755, 0), *((name, data, 0o644, 0) for name, data in files.items())])
+    folders = [("blobs", None, 0o755, 0), ("blobs/sha256", None, 0o755, 0)]
+    return archive([*folders, *((name, data, 0o644, 0) for name, data in files.items())])
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ Result<std::string> enter_room(Entering how) {
         const bool borrows = type == CLONE_NEWNS && how == Entering::rest;
         const UniqueFd files(borrows ? open("/", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1);
         if (setns(fd, type) != 0) return error("entering the %s namespace: %s", name_of(type), std::strerror(errno));
-        if (borrows && (fchdir(files.get()) != 0 || chroot(".") != 0))
+        if (borrows && (fchdir(files.get()) != 0 || chroot(".") != 0 || chdir("/") != 0))
             return error("keeping the root: %s", std::strerror(errno));
         close(fd);
     }

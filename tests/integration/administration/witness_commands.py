@@ -43,8 +43,8 @@ with Site(4) as site:
     unreachable = site.dir / "4" / "off"
     unreachable.touch()
     rotated = site.report(1, "key", "rotate")
-    advice = [f"motetctl witness add {WITNESS}"]
-    checks.that("a key that is not delivered leaves the command unfinished", (rotated["result"], rotated["advice"]) == ("unfinished", advice), rotated)
+    verdict = ("unfinished", [f"motetctl witness add {WITNESS}"])
+    checks.that("a key that is not delivered leaves the command unfinished", (rotated["result"], rotated["advice"]) == verdict, rotated)
     checks.that("Health says so", "lacks the cluster's new key" in site.troubles(2), site.troubles(2))
     site.off(2)
     site.wait_ring(1, 1)
@@ -62,7 +62,7 @@ with Site(4) as site:
     shutil.rmtree(site.dir / "4" / "witness")
     before = site.ctl(1, "witness", "key").stdout.split()[0]
     done = site.ctl(1, "witness", "add", WITNESS)
-    checks.that("a witness that lacks the key gets a new id", done.returncode == 0 and not entries(site).startswith(before + ":"), (done, before))
+    checks.that("a witness that lacks the key gets a new id", done.returncode == 0 and not entries(site).startswith(before + ":"), done)
     wait_vote(site, 1, 3)
     file = site.file(1).read_text()
     checks.that("and then keeps it", site.ctl(1, "witness", "add", WITNESS).returncode == 0 and site.file(1).read_text() == file)

@@ -37,8 +37,9 @@ class OwnWitness:
     def start(self, address: str) -> None:
         """In the place of one that runs."""
         self.stop()
+        place = ["--address", address, "--port", str(self.cluster.network.port)]
         with self.log.open("a") as log:
-            self.process = subprocess.Popen([*self.command, "--address", address, "--port", str(self.cluster.network.port)], stderr=log, text=True)
+            self.process = subprocess.Popen([*self.command, *place], stderr=log, text=True)
         self.cluster.clients.append(self.process)
 
     def stop(self) -> None:

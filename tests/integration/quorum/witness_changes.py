@@ -106,8 +106,8 @@ def addresses_and_keys():
         two.start()
         wait_votes(cluster)
         is_well(one)
-        identity = (second.directory / "identity").read_text()
-        checks.that("a whole ring does", all(identity.strip() == node.report("status")["membership"]["witness_state"]["identity"] for node in (one, two)))
+        chosen = {node.report("status")["membership"]["witness_state"]["identity"] for node in cluster.nodes}
+        checks.that("a whole ring does", chosen == {(second.directory / "identity").read_text().strip()}, chosen)
 
 
 def copies():

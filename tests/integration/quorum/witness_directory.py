@@ -26,7 +26,8 @@ with tempfile.TemporaryDirectory() as name:
     folder = Path(name)
 
     def run(*words, line=""):
-        return subprocess.run([binary("motet-witness"), "--directory", name, *words], input=line, text=True, capture_output=True, timeout=60)
+        command = [binary("motet-witness"), "--directory", name, *words]
+        return subprocess.run(command, input=line, text=True, capture_output=True, timeout=60)
 
     def add(line):
         return run("--add", "-", line=line + "\r\n")

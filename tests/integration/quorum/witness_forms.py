@@ -30,7 +30,8 @@ def static(arch):
 def from_image(cluster):
     """As a container engine would start it: in the image's root, as its user."""
     layout, bundle = cluster.file("layout"), cluster.file("bundle")
-    subprocess.run(["skopeo", "copy", "-q", f"oci-archive:{BUILT}/motet-witness-{OWN}.oci.tar", f"oci:{layout}:one"], check=True, timeout=120)
+    archive = BUILT / f"motet-witness-{OWN}.oci.tar"
+    subprocess.run(["skopeo", "copy", "-q", f"oci-archive:{archive}", f"oci:{layout}:one"], check=True, timeout=120)
     subprocess.run(["umoci", "unpack", "--image", f"{layout}:one", bundle], check=True, timeout=120)
     process = json.loads(Path(bundle, "config.json").read_text())["process"]
     files = [path.name for path in Path(bundle, "rootfs").rglob("*") if not path.is_dir()]
@@ -51,7 +52,8 @@ def serves(form, command, directory="", emulated=False):
         two.kill()
         wait_together(clients[:1], 60)
         checks.steady(f"{form} keeps the survivor quorate", not upsets(clients[:1], began), clients[0].words)
-        checks.that("and records that", ": node 1\n" in witness.listed() and "refused" not in witness.log.read_text(), witness.log.read_text())
+        log = witness.log.read_text()
+        checks.that("and records that", ": node 1\n" in witness.listed() and "refused" not in log, log)
         if not emulated:
             kib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{witness.process.pid}/status").read_text())[1])
             checks.that(f"in less than 8 MiB: {kib} KiB", kib < 8192)

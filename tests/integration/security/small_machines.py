@@ -23,6 +23,7 @@ os.setgroups([]), os.setgid(65534), os.setuid(65534)
 assert seccomp.seccomp_load(rules) == 0
 os.execv(sys.argv[1], sys.argv[1:])
 """
+FILE = "totem {\nversion: 2\ncluster_name: a\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n"
 PLACES = {
     "as root without capabilities": (["setpriv", "--bounding-set=-all", "--inh-caps=-all"], "own namespaces"),
     "with one user": (["unshare", "--user", "--map-root-user"], "own user"),
@@ -49,7 +50,7 @@ def says_once(log, missing):
 with Cluster(1, start=False) as cluster:
     os.chmod(cluster.dir, 0o755)
     witness, reader = (shutil.copy(binary(name), cluster.dir) for name in ("motet-witness", "motet-config"))
-    plain = cluster.write("plain.conf", "totem {\nversion: 2\ncluster_name: a\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n")
+    plain = cluster.write("plain.conf", FILE)
     os.chmod(plain, 0o644)
     for place, (front, missing) in PLACES.items():
         folder = cluster.file(place)
@@ -57,7 +58,8 @@ with Cluster(1, start=False) as cluster:
         os.chmod(folder, 0o777)
         serve = [*front, witness, "--directory", folder]
         subprocess.run([*serve, "--add", "-"], input="a " + "1" * 64, text=True, check=True, timeout=30, stdout=subprocess.DEVNULL)
-        process, log = launch(cluster, "witness", [*serve, "--address", "127.0.0.1", "--port", str(cluster.network.port)], "clusters served")
+        serve += ["--address", "127.0.0.1", "--port", str(cluster.network.port)]
+        process, log = launch(cluster, "witness", serve, "clusters served")
         checks.that(f"the witness serves {place}", process.poll() is None and says_once(log.read_text(), missing), log.read_text())
         process.terminate()
         process.wait(30)
@@ -68,8 +70,10 @@ for ids, missing in ((1, "own user"), (1000, "the free id"), (0, "no CAP_SYS_PTR
     with Cluster(1, start=False) as cluster:
         node = cluster.node(1)
         gate = cluster.file("mapped")
-        waits = ["unshare", "--user", "--net", "--mount", "sh", "-c", f'echo waits; until [ -e {gate} ]; do sleep 0.1; done; exec "$@"', "sh"]
-        front = [*waits, "sh", "-c", 'ip link set lo up; exec "$@"', "sh"] if ids else ["setpriv", "--bounding-set=-sys_ptrace", "--inh-caps=-all"]
+        script = f'echo waits; until [ -e {gate} ]; do sleep 0.1; done; exec sh -c \'ip link set lo up; exec "$@"\' sh "$@"'
+        front = ["unshare", "--user", "--net", "--mount", "sh", "-c", script, "sh"]
+        if not ids:
+            front = ["setpriv", "--bounding-set=-sys_ptrace", "--inh-caps=-all"]
         process, log = launch(cluster, "engine", [*front, *node.command("--foreground")], "waits" if ids else "not enforced")
         for name, text in (("uid_map", f"0 0 {ids}"), ("gid_map", f"0 0 {ids}")) if ids else ():
             Path(f"/proc/{process.pid}/{name}").write_text(text)

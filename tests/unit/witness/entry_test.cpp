@@ -14,7 +14,7 @@ protected:
     void start(bool earlier_keys) { entry_ = Entry({7, {4, {1, 2}, kLease}, earlier_keys, kSession, {}}); }
 
     // Of a quorate node in a ring that is counted, or that asks for half of the votes.
-    Request request(NodeId node, std::vector<NodeId> ring) {
+    Request request(NodeId node, const std::vector<NodeId>& ring) {
         now_ = now_ + milliseconds(100);
         Request made{node, {node, now_}, {kSession, now_ - milliseconds(1)}, ++number_, kLease, ring.size() == 2 ? 4U : 8U,
                      ring, ring};

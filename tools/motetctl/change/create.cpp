@@ -121,6 +121,7 @@ int start(const CreateOptions& options, const Invocation& invocation, const std:
 Status take_witness(config::NewCluster& cluster) {
     constexpr std::size_t kIdBytes = 6;
     std::vector<change::Node> nodes;
+    nodes.reserve(cluster.nodes.size());
     for (const config::NewNode& node : cluster.nodes) nodes.push_back({0, node.name, node.addresses, node.addresses});
     if (std::string why = change::is_a_node(cluster.witness, addresses_of_witness(cluster.witness), nodes); !why.empty())
         return Error{why};

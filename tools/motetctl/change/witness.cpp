@@ -67,7 +67,7 @@ std::string next_id(const Survey& survey, const Request& request, const Settings
     constexpr std::size_t kIdDigits = 8;
     std::string source = survey[survey.reference].seen.key_in_force + request.witness + request.witness_port;
     for (const Node& node : before.nodes()) source += node.first_address();
-    const std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kWitnessId);
+    std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kWitnessId);
     if (!last.starts_with(stem)) return stem;
     const bool interrupted = before.get(kWitnessHost).empty();
     return interrupted ? last : stem + "-" + fingerprint_of(last).substr(0, kIdDigits);
