@@ -105,7 +105,7 @@ std::string about_held(const std::string& pid, const std::string& points) {
     if (points.empty()) return {};
     return "motet-membership from before the upgrade may keep " + points +
            " mounted after an umount, and a failover would then lose data. Move nothing yet: as root, run nsenter -t " +
-           pid + " -m umount -l MOUNTPOINT, or restart Motet in Pacemaker's maintenance mode";
+           pid + " -m umount -l MOUNTPOINT, or, unless DLM runs here, restart Motet in Pacemaker's maintenance mode";
 }
 
 // The host's table is read again for each mount: the host may unmount one at any time.

@@ -71,8 +71,11 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool has_cib = false, pacemaker_tools = false;
     Words resources;                          // that its CIB defines
     std::map<NodeId, std::string> cib_nodes;  // their names
+    Words remote_nodes;                       // and guests
+    Words lockspaces;                         // of DLM, that it is in
     // Only for a look with names.
     bool has_primary = false;
+    bool pacemaker_ends_dlm = false;            // its orderly stop here is likely to end the lockspaces
     std::map<std::string, Fencers> fencers;     // empty where no device is needed
     std::map<std::string, std::string> device;  // the settings that corosync-qdevice runs with, below quorum.device
 
@@ -102,12 +105,14 @@ struct Units {
 
 // Those behind `lock` are refused unless the same connection holds the lock.
 enum class Verb : std::uint8_t {
-    look,     // `flag`: with secrets; `text`: a file that is to be read as well; `names`: who can fence these
-    report,   // the files of this node's part of a report
-    events,   // one file, as motetctl --json events prints it
-    lock,     // for the command in `text`, until the connection ends
-    check,    // whether `node` could go on with `contents`; `flag`: start with them
-    predict,  // the resources and primaries that would run nowhere without the nodes in `names`; `flag`: for a restart
+    look,    // `flag`: with secrets; `text`: a file that is to be read as well; `names`: who can fence these
+    report,  // the files of this node's part of a report
+    events,  // one file, as motetctl --json events prints it
+    lock,    // for the command in `text`, until the connection ends
+    check,   // whether `node` could go on with `contents`; `flag`: start with them
+    // The resources and primaries that would run nowhere without the nodes in `names`; `flag`: for a restart. With
+    // `units` those are all nodes, and only an obstacle matters
+    predict,
     fetch,    // Pacemaker's key and the quorum device's certificates
     propose,  // writes `contents` beside the files in force
     mark,     // `text` becomes the mark of an unfinished change; empty: none
@@ -153,7 +158,8 @@ struct Reply {
     Seen seen = {};
     Words names = {};
     Files files = {};
-    Words resources = {};  // of a prediction: the instances and primaries that run now and would go on
+    Words resources = {};       // of a prediction: the instances and primaries that run now and would go on
+    std::string obstacle = {};  // likewise: why Pacemaker would not get through that stop
 };
 
 class Agents {

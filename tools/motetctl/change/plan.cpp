@@ -5,6 +5,7 @@
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/node_files.h"
 #include "tools/motetctl/change/services.h"
+#include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
 
@@ -291,6 +292,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
             plan_.refusal =
                 survey_[machine].called() + " would become another node; run the command on a node that keeps its id";
     guard(wanted, who);
+    if (!creates_) guard_names(survey_, before, wanted.settings, plan_);
     count_votes(before, wanted, who, stage);
     guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
     const bool new_key = std::exchange(key_, fingerprint_of(wanted.key)) != fingerprint_of(wanted.key);
@@ -548,6 +550,7 @@ Plan plan_for(const Survey& survey, const Request& request) {
         if (!course) plan.refusal = course.error().text;
     }
     guard_stops_under_sbd(survey, plan);
+    guard_lockspaces(survey, plan);
     guard_held_mounts(survey, plan);
     return plan;
 }

@@ -35,6 +35,7 @@ struct Step {
     Goal goal = {};
     // Its orders stop Pacemaker on these nodes, so it is asked first whether their resources find another.
     Words emptied = {};
+    Words shut_down = {};            // or on these, which are all
     bool returns = false;            // they only restart
     bool checks_prediction = false;  // its orders wait for the resources that were to go on after the last such stop
     std::optional<Contents> introduces = {};  // their witness gets its key, if it can be reached

@@ -4,6 +4,7 @@
 
 #include "libs/base/assert.h"
 #include "tools/motetctl/change/by_hand.h"
+#include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
 
@@ -15,7 +16,7 @@ using Kind = Verdict::Kind;
 using List = Console::List;
 
 // A node whose membership process has hung stays alone for 30 s, and a ring may wait as long for its quorum device.
-constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s;
+constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s, kLockspaceLimit = 5s;
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
@@ -61,6 +62,7 @@ private:
     Verdict leave_to_hand();
     Status resources_move(const Step& step);
     Status await_takers(const Step& step);
+    Status await_end_of_dlm(const Step& step);
     void predict();
     std::optional<Verdict> get_permission(bool may_ask);
     bool has_work() const;
@@ -148,6 +150,10 @@ Status Run::resources_move(const Step& step) {
     stranded_ = replies ? replies->at(0).names : Words();
     if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
     going_on_ = replies->at(0).resources;
+    if (const std::string& obstacle = replies->at(0).obstacle; !obstacle.empty()) {
+        stranded_.clear();
+        return Error{obstacle};
+    }
     if (replies->at(0).names.empty()) return Done{};
     return Error{"without " + joined(step.emptied) + " these resources " + (step.returns ? "" : "are not managed or ") +
                  "can run on no other node: " + joined(replies->at(0).names)};
@@ -167,6 +173,21 @@ Status Run::await_takers(const Step& step) {
     }
 }
 
+// Where Pacemaker has stopped, and was to end the lockspaces.
+Status Run::await_end_of_dlm(const Step& step) {
+    for (const auto& [machine, order] : step.orders) {
+        if (!ends_engine(order) || survey_[machine].seen.lockspaces.empty() || request_.allows(Risk::allow_fencing))
+            continue;
+        for (const auto until = agents_.now() + kLockspaceLimit;; agents_.pause(kLockspaceLimit / 10, step.doing)) {
+            now_.look(agents_, {machine}, step.doing);
+            const std::string why = about_lockspaces(now_[machine]);
+            if (why.empty() || now_[machine].seen.pacemaker.active) break;
+            if (agents_.now() > until) return Error{why};
+        }
+    }
+    return Done{};
+}
+
 // As things stand now, which says nothing of the stops after a further node has got its Pacemaker.
 void Run::predict() {
     const auto adds_pacemaker = [this](const auto& each) {
@@ -178,6 +199,12 @@ void Run::predict() {
     for (const Stage& stage : plan_.stages)
         for (const Step& step : stage.steps) {
             outdated = outdated || std::ranges::any_of(step.orders, adds_pacemaker);
+            if (!step.shut_down.empty()) {
+                const Order order{.verb = Verb::predict, .units = {.pacemaker = true}, .names = step.shut_down};
+                const auto replies = ask(step_for({step.orders.at(0).first}, order, "Asking Pacemaker"));
+                if (replies && !replies->at(0).obstacle.empty())
+                    plan_.dangers.push_back({Risk::drop_resources, replies->at(0).obstacle});
+            }
             if (step.emptied.empty()) continue;
             if (outdated)
                 return console_.say(List::notes, "Whether the resources can leave " + joined(step.emptied) +
@@ -334,6 +361,7 @@ Status Run::take(const Step& step) {
     if (const Status good = step.introduces ? introduce(*step.introduces) : Done{}; !good)
         left_to_witness_ = end(Kind::unfinished, good.error().text, {{kHere, witness_command(step.introduces->settings)}});
     if (Status good = await_takers(step); !good) return good;
+    if (Status good = await_end_of_dlm(step); !good) return good;
     const auto replies = ask(step);
     if (!replies) return replies.error();
     for (std::size_t i = 0; i < replies->size(); ++i) {
@@ -344,7 +372,7 @@ Status Run::take(const Step& step) {
                 console_.say(List::done, "Pacemaker has forgotten " + name + ".");
             else
                 plan_.notes.push_back("Pacemaker has not seen " + name +
-                                      " stop. When it is fenced, run this command again.");
+                                      " stop. When it is fenced, run motetctl node remove " + ctl::quoted(name) + ".");
         }
     }
     if (!step.reload.empty())
@@ -397,7 +425,8 @@ Status Run::look_back() {
         Expected expected = expected_after(plan_, was);
         if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
-            const bool borne = flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing));
+            const bool borne = flaw.kind == Flaw::Kind::name ||
+                               (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
         if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tools/motetctl/change/device.h"
+#include "tools/motetctl/change/stack_guards.h"
 
 namespace motet::change {
 namespace {
@@ -27,10 +28,12 @@ std::vector<Step> stop_steps(const Survey& survey, const Indexes& machines) {
     const Indexes running = survey.those(machines, [](const Machine& one) { return one.seen.running; });
     Words ids;
     for (const Index machine : managed) ids.push_back(std::to_string(survey[machine].seen.id));
-    return {step_for(managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids},
-                     "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + "."),
-            step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
-                     "Stopped: " + survey.names(running) + ".")};
+    Step pacemaker =
+        step_for(managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids}, "Stopping the resources and Pacemaker",
+                 "Pacemaker is stopped: " + survey.names(managed) + ".");
+    pacemaker.shut_down = pacemaker_names(survey, managed);
+    return {pacemaker, step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
+                                "Stopped: " + survey.names(running) + ".")};
 }
 
 // No Pacemaker starts before all are in the ring, or it would fence those that it has not seen.
@@ -331,11 +334,7 @@ void guard_stops_under_sbd(const Survey& survey, Plan& plan) {
         return one.ours && one.seen.diskless_sbd && one.seen.ring.size() == 2 &&
                one.seen.in_force.get("quorum.two_node") == "1";
     };
-    const auto stops_member = [&](const auto& each) {
-        const Order& order = each.second;
-        return survey.is_member(each.first) &&
-               (order.verb == Verb::restart || (order.verb == Verb::stop && order.units.engine));
-    };
+    const auto stops_member = [&](const auto& each) { return survey.is_member(each.first) && ends_engine(each.second); };
     const auto stops_one = [&](const Stage& stage) {
         return std::ranges::any_of(stage.steps,
                                    [&](const Step& step) { return std::ranges::count_if(step.orders, stops_member) == 1; });

@@ -42,6 +42,12 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expect
         name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
         out.push_back({Kind::fencing, "no device can fence " + name->second +
                                           ", so its resources would not fail over; add it to a fence device"});
+    const std::string own = node.loaded.node(node.id).value_or(Node()).name;
+    if (const auto name = node.cib_nodes.find(node.id);
+        name != node.cib_nodes.end() && !own.empty() && name->second != own && node.pacemaker.active)
+        out.push_back({Kind::name, "Pacemaker knows " + own + " as " + name->second +
+                                       ", and would stall at this node's next start; put the old name back, or run "
+                                       "motetctl cluster stop and start"});
     if (has_arbiter(node.loaded)) add_of_device(node, expected, out);
     return out;
 }

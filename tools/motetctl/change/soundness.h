@@ -10,7 +10,7 @@ struct Expected {
 };
 
 struct Flaw {
-    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, device } kind;
+    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, name, device } kind;
     std::string text;
 };
 

@@ -174,6 +174,7 @@ void Survey::examine(Agents& agents, const Request& request) {
         machines[asked[i]].seen.fencers = replies[i].seen.fencers;
         machines[asked[i]].seen.device = replies[i].seen.device;
         machines[asked[i]].seen.has_primary = replies[i].seen.has_primary;
+        machines[asked[i]].seen.pacemaker_ends_dlm = replies[i].seen.pacemaker_ends_dlm;
     }
 }
 

@@ -121,6 +121,14 @@ Status Agent::look_at_engine(Seen& seen) {
         if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string()) seen.waiting.push_back(key.get<std::string>());
+    for (const Json& group : list_of(section(*status, "cpg"), "groups")) {
+        constexpr std::string_view kLockspace = "dlm:ls:";
+        const std::string name = text_of(group, "name");
+        const auto is_here = [&](const Json& member) { return number_of(member, "node") == seen.id; };
+        // DLM's names end with a zero byte.
+        if (name.starts_with(kLockspace) && std::ranges::any_of(list_of(group, "members"), is_here))
+            seen.lockspaces.push_back(name.substr(kLockspace.size(), name.find_first_of("?\\") - kLockspace.size()));
+    }
     const health::Diagnosis diagnosis = health::diagnose(*status);
     seen.health = static_cast<int>(diagnosis.health);
     seen.troubles = diagnosis.troubles;
@@ -321,7 +329,10 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
     };
     switch (order.verb) {
         case Verb::lock: return lock(order.text);
-        case Verb::predict: return answer(pacemaker::stranded(order.names, order.flag, reply.resources));
+        case Verb::predict:
+            reply.obstacle = pacemaker::obstacle_to_stop(order.names, order.units.pacemaker);
+            return order.units.pacemaker ? Status(Done{})
+                                         : answer(pacemaker::stranded(order.names, order.flag, reply.resources));
         case Verb::forget: return answer(pacemaker::forget(order.names));
         case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? order.resources : resources_);
         case Verb::reload: return reload_ring(invocation_.runtime_dir, order.flag);
@@ -357,6 +368,8 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
                                    seen.loaded.nodes().size() == 2);
         if (!order.names.empty()) examine(seen, order.names, kExamineLimit);
         seen.has_primary = !order.names.empty() && seen.pacemaker.active && pacemaker::runs_primary(seen.id);
+        seen.pacemaker_ends_dlm = !order.names.empty() && seen.pacemaker.active && !seen.lockspaces.empty() &&
+                                  !unit_state("dlm").active && pacemaker::may_end_dlm(seen.id);
         const bool secrets = order.flag && lock_;
         if (secrets) known_text_ = text_;
         for (File* file : {&seen.disk, &seen.given})

@@ -123,12 +123,15 @@ struct Fields {
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
                                          {"primary", &seen.has_primary},
+                                         {"pacemaker_ends_dlm", &seen.pacemaker_ends_dlm},
                                          {"diskless_sbd", &seen.diskless_sbd},
                                          {"pacemaker_tools", &seen.pacemaker_tools}})
             plain(name, *flag);
         for (const auto& [name, words] : {std::pair("addresses", &seen.addresses),
                                           {"waiting", &seen.waiting},
                                           {"troubles", &seen.troubles},
+                                          {"remote_nodes", &seen.remote_nodes},
+                                          {"lockspaces", &seen.lockspaces},
                                           {"resources", &seen.resources}})
             plain(name, *words);
         plain("node", seen.id);
@@ -150,6 +153,7 @@ struct Fields {
         if (reading || !reply.error.empty()) plain("error", reply.error);
         plain("names", reply.names);
         plain("going_on", reply.resources);
+        plain("obstacle", reply.obstacle);
         (*this)("files", reply.files);
         seen(reply.seen);
     }

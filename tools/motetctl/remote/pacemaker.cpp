@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <ctime>
 #include <thread>
 
 #include "tools/motetctl/files.h"
@@ -67,6 +68,44 @@ bool node_is(std::string_view xml, const std::string& name, const char* state) {
     });
 }
 
+// An attribute of the node on which an active resource runs.
+std::string of_its_node(std::string_view xml, std::string_view tag, const std::string& name) {
+    return attribute(xml.substr(static_cast<std::size_t>(tag.data() - xml.data()) + tag.size()), name);
+}
+
+Words managed_on(std::string_view xml, const Words& nodes) {
+    Words out;
+    for (const std::string_view tag : tags(xml, "resource"))
+        if (attribute(tag, "active") == "true" && attribute(tag, "managed") == "true" &&
+            std::ranges::count(nodes, of_its_node(xml, tag, "name")) != 0)
+            out.push_back(attribute(tag, "id"));
+    return out;
+}
+
+// Option --node-down would erase the node's history, and so schedule no stop that could be blocked.
+Result<Words> left_by_shutdown(const Words& nodes) {
+    constexpr int kTransitionsMax = 3;
+    const Scratch scratch;
+    const Result<std::string> cib = tool({"cibadmin", "--query"});
+    const std::string copy = scratch.path() + "/cib.xml";
+    if (!cib || scratch.path().empty() || !replace_file(copy, *cib, 0600)) return Error{"the CIB cannot be copied"};
+    for (const std::string& node : nodes)
+        if (run_one({{"env", "CIB_file=" + copy, "/usr/sbin/crm_attribute", "--type=status", "--node=" + node,
+                      "--name=shutdown", "--update=" + std::to_string(std::time(nullptr))}},
+                    kToolLimit)
+                .status != 0)
+            return Error{"the copy of the CIB cannot be changed"};
+    Words left;
+    for (int transition = 0; transition < kTransitionsMax && (transition == 0 || !left.empty()); ++transition) {
+        Result<std::string> xml =
+            tool({"crm_simulate", "--xml-file=" + copy, "--simulate", "--quiet", "--save-output=" + copy});
+        if (xml) xml = tool({"crm_simulate", "--xml-file=" + copy, "--output-as=xml"});
+        if (!xml) return xml.error();
+        left = managed_on(*xml, nodes);
+    }
+    return left;
+}
+
 bool is_online() {
     const Result<std::string> name = tool({"crm_node", "--name"}), xml = name ? status() : name;
     if (!xml) return false;
@@ -111,6 +150,11 @@ void look_at_cib(change::Seen& seen) {
     if (!cib) return;
     for (const char* kind : {"primitive", "bundle"})
         for (const std::string_view tag : tags(*cib, kind)) seen.resources.push_back(attribute(tag, "id"));
+    for (const std::string_view tag : tags(*cib, "primitive"))
+        if (attribute(tag, "type") == "remote" && attribute(tag, "provider") == "pacemaker")
+            seen.remote_nodes.push_back(attribute(tag, "id"));
+    for (const std::string_view tag : tags(*cib, "nvpair"))
+        if (attribute(tag, "name") == "remote-node") seen.remote_nodes.push_back(attribute(tag, "value"));
     for (const std::string_view tag : tags(*cib, "node"))
         if (const auto id = std::strtoul(attribute(tag, "id").c_str(), nullptr, 10); id != 0)
             seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
@@ -119,9 +163,7 @@ void look_at_cib(change::Seen& seen) {
 bool runs_primary(NodeId node) {
     const Result<std::string> xml = tool({"crm_mon", "--output-as=xml"}, kBriefLimit);
     return xml && std::ranges::any_of(tags(*xml, "resource"), [&](std::string_view tag) {
-               const std::string_view rest =
-                   std::string_view(*xml).substr(static_cast<std::size_t>(tag.data() - xml->data()) + tag.size());
-               return is_promoted(tag) && attribute(rest, "id") == std::to_string(node);
+               return is_promoted(tag) && of_its_node(*xml, tag, "id") == std::to_string(node);
            });
 }
 
@@ -145,6 +187,37 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     for (const std::string& name : then)
         if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
     return lost(now, then, false);
+}
+
+// A simulation lets every fencing succeed.
+std::string obstacle_to_stop(const Words& nodes, bool all) {
+    const Result<std::string> xml = status();
+    if (!xml) return "";
+    for (const std::string_view tag : tags(*xml, "node"))
+        if (const std::string name = attribute(tag, "name");
+            attribute(tag, "unclean") == "true" && (all || std::ranges::count(nodes, name) == 0))
+            return all ? ""
+                       : "Pacemaker starts no resource until " + name +
+                             " is fenced; mend the fence device, or make sure that the node is off and run stonith_admin "
+                             "--confirm " +
+                             quoted(name);
+    const Result<Words> left = left_by_shutdown(nodes);
+    if (!left || left->empty()) return "";
+    return "Pacemaker cannot shut down on " + change::joined(nodes) + ", as it cannot stop " + change::joined(*left) +
+           "; a resource that depends on that is not managed, or has failed to stop; see crm_mon -1";
+}
+
+bool may_end_dlm(NodeId node) {
+    const Result<std::string> xml = tool({"crm_mon", "--output-as=xml"}, kBriefLimit);
+    if (!xml) return true;
+    bool manages = false;
+    for (const std::string_view tag : tags(*xml, "resource")) {
+        if (attribute(tag, "active") != "true" || of_its_node(*xml, tag, "id") != std::to_string(node)) continue;
+        const bool managed = attribute(tag, "managed") == "true";
+        if (!managed && attribute(tag, "resource_agent").ends_with(":controld")) return false;
+        manages = manages || managed;
+    }
+    return manages;
 }
 
 // In one update, and in the status, which ends with the cluster. If that fails the nodes still stop in order.

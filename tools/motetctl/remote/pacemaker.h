@@ -16,6 +16,10 @@ bool runs_primary(NodeId node);
 Result<change::Words> active();
 // Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
 Result<change::Words> stranded(const change::Words& nodes, bool return_soon, change::Words& going_on);
+// Why the orderly shutdown of these nodes would hang, or leave resources stopped; "" also if Pacemaker cannot tell.
+std::string obstacle_to_stop(const change::Words& nodes, bool all);
+// False in maintenance mode, and while the resource of dlm_controld is not managed.
+bool may_end_dlm(NodeId node);
 // For nodes that stop together: the last to ask for its shutdown would get the resources of the others.
 void stand_by(const change::Words& ids);
 // After such a stop was interrupted.

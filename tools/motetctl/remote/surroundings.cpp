@@ -11,6 +11,7 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker.h"
+#include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl {
 namespace {
@@ -57,6 +58,10 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
     pacemaker::look_at_cib(seen);
+    // Asking systemd takes a program, and matters only then.
+    if (const auto own = seen.loaded.node(seen.id);
+        own && seen.cib_nodes.contains(seen.id) && seen.cib_nodes.at(seen.id) != own->name)
+        seen.pacemaker = unit_state(kPacemakerUnit);
     examine(seen, seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
             kHealthLimit);
     change::Words troubles;
