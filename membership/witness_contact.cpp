@@ -95,11 +95,6 @@ WitnessContact::Lookup WitnessContact::lookup(const node::Node& node, Instant no
     return Lookup::now;
 }
 
-bool WitnessContact::changes_key(const node::Node& node, Instant now) const {
-    return node.hears_witness(now) &&
-           (caller_->routes().kept() != caller_->routes().key() || node.witness().last_answer().several_keys);
-}
-
 std::vector<std::string> WitnessContact::find_troubles(const node::Node& node, Instant now) const {
     const std::string& host = where_.host;
     const witness::Answer last = node.hears_witness(now) ? node.witness().last_answer() : witness::Answer();
@@ -121,12 +116,11 @@ std::vector<std::string> WitnessContact::find_troubles(const node::Node& node, I
         "a copy of this cluster also calls the witness " + host +
             ", so the next failure may cost quorum; stop the copy, or run motetctl witness remove there");
     const bool lacks_key = caller_->routes().kept() != caller_->routes().key() || last.earlier_key;
-    say(changes_key(node, now) && lacks_key,
+    say(node.hears_witness(now) && lacks_key,
         "the witness " + host +
             " lacks the cluster's new key, and the earlier key still has access there; run motetctl witness add " + host);
-    say(changes_key(node, now) && !lacks_key,
-        "another key of this cluster still has access to the witness " + host +
-            "; that ends when all members of a quorate ring reach it with the newest key");
+    say(last.several_keys && !lacks_key, "another key of this cluster still has access to the witness " + host +
+                                             "; that ends when all members of a quorate ring reach it with the newest key");
     say(last.failing_disk,
         "the witness " + host + " cannot write to its disk, so a node that is behind may start alone; look at its log");
     say(last.slow_disk && !last.failing_disk,
@@ -145,7 +139,8 @@ void WitnessContact::write_status(JsonWriter& out, const node::Node& node, Insta
     const witness::Routes& routes = caller_->routes();
     out.open("witness_state", '{');
     out.key("identity").value(choice.identity > witness::kAnonymous ? witness::in_digits(choice.identity) : "", kTextMax);
-    out.key("key").value(witness::fingerprint(routes.kept()), kTextMax).field("changes_key", changes_key(node, now));
+    out.key("key").value(witness::fingerprint(routes.kept()), kTextMax).field("lacks_key", routes.kept() != routes.key());
+    out.field("cluster_copy", node.hears_witness(now) && node.witness().last_answer().cluster_copy);
     out.open("addresses", '[');
     for (const witness::Routes::Route& route : routes.all()) {
         if (route.key != routes.kept()) continue;

@@ -40,7 +40,6 @@ public:
 
 private:
     std::vector<std::string> find_troubles(const node::Node& node, Instant now) const;
-    bool changes_key(const node::Node& node, Instant now) const;
 
     std::optional<WitnessFile> file_;
     std::optional<witness::KeySource> keys_;

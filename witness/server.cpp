@@ -1,5 +1,7 @@
 #include "witness/server.h"
 
+#include <sys/resource.h>
+
 #include <cerrno>
 
 #include "libs/base/log.h"
@@ -42,6 +44,11 @@ Error serve(const Directory& directory, const std::string& address, std::uint16_
     Result<UniqueFd> socket = listen_at(address.empty() ? "::" : address, port);
     if (!socket && address.empty()) socket = listen_at("0.0.0.0", port);
     if (!socket) return socket.error();
+    // A cluster may have two files open.
+    if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+        files.rlim_cur = files.rlim_max;
+        (void)::setrlimit(RLIMIT_NOFILE, &files);
+    }
     // Never destroyed, as its threads outlive this function.
     static Clusters* const clusters = new Clusters;
     if (const Status loaded = clusters->load(directory); !loaded) return loaded.error();

@@ -70,11 +70,12 @@ bool WitnessChoice::follow(std::size_t whole, Duration timeout, Instant now) {
     for (const auto& [node, member] : members_)
         if (member.report) reports.push_back(*member.report);
 
-    std::set<std::uint64_t> sessions;
+    std::map<std::uint64_t, Instant> sessions;
     for (const WitnessReport& one : reports)
-        for (const WitnessReport::Heard& heard : one.heard) sessions.insert(heard.session);
-    several_since_ = sessions.size() > 1 ? std::min(several_since_, now) : kNever;
-    several_ = sessions.size() > 1 && now - several_since_ > timeout * 2;
+        for (const WitnessReport::Heard& heard : one.heard)
+            sessions[heard.session] = heard_since_.contains(heard.session) ? heard_since_[heard.session] : now;
+    heard_since_ = std::move(sessions);
+    several_ = std::ranges::count_if(heard_since_, [&](const auto& each) { return now - each.second > timeout * 2; }) > 1;
 
     if (members_.size() + 1 != whole) return false;
     if (const Identity best = best_of(reports); best != choice_.identity) {

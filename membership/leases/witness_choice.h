@@ -60,8 +60,9 @@ private:
     bool asks_ = false, several_ = false;
     Choice choice_;
     witness::Identity stored_ = 0;
-    Instant chosen_at_, several_since_ = kNever;
-    std::vector<Sighting> sightings_;  // at most kHeardMax; the one that has been silent longest makes room
+    Instant chosen_at_;
+    std::map<std::uint64_t, Instant> heard_since_;  // by session: the processes that a member hears
+    std::vector<Sighting> sightings_;               // at most kHeardMax; the one that has been silent longest makes room
     std::map<NodeId, Member> members_;
 };
 

@@ -107,7 +107,9 @@ private:
         if (std::ranges::count(losers_, plan_.prefer) != 0) {
             const std::uint32_t way = number(0, 2);
             const bool lossy = chance_.percent(30);
-            for (const NodeId node : losers_) lose(node, lossy ? 0 : way, lossy ? kEvery * 3 / 4 : kEvery);
+            // Three requests of four are lost, on all paths together.
+            const std::uint32_t loss = two_paths_ ? kEvery * 87 / 100 : kEvery * 3 / 4;
+            for (const NodeId node : losers_) lose(node, lossy ? 0 : way, lossy ? loss : kEvery);
         }
         if (plan_.nodes == 2 && chance_.percent(40)) {
             const Ids ends = shuffled(up_to(2));

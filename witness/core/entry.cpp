@@ -20,7 +20,8 @@ void Entry::note_key(const Request& request) {
 }
 
 std::optional<Answer> Entry::on_request(const Request& request, bool newest_key, Instant now) {
-    if (!newest_key && earlier_ != Earlier::have_access) return std::nullopt;
+    // Once a node has the newest key, whoever has its id and an earlier key is the machine that it has replaced.
+    if (!newest_key && (earlier_ != Earlier::have_access || with_newest_key_.contains(request.node))) return std::nullopt;
     if (request.echo.session == session_) copies_.on_request(request, now);
     Answer answer = voter_.on_request(request, now);
     if (newest_key && earlier_ == Earlier::have_access && answer.verdict != Verdict::stale) note_key(request);

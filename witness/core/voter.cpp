@@ -78,16 +78,28 @@ bool Voter::has_lost(const Request& request, Instant now) const {
 // given a lease here too.
 bool Voter::may_confirm(const Request& request, Instant now) const {
     if (now < started_ + quorum::binding(std::max(earlier_lease_, request.lease))) return false;
-    bool up_to_date = false;
+    bool current = false;
     for (const NodeId member : request.ring) {
         const Request* const other = recent(member, now);
         if (other == nullptr || !other->asks || other->ring_seq != request.ring_seq || other->ring != request.ring)
             return false;
-        up_to_date = up_to_date || other->quorate || has(record_.ring, member);
+        current = current || other->quorate || has(record_.ring, member);
     }
-    return up_to_date && std::ranges::none_of(clients_, [&](const auto& each) {
+    return current && std::ranges::none_of(clients_, [&](const auto& each) {
                return !has(request.ring, each.first) && each.second.granted_until > now;
            });
+}
+
+// A member that has not called from this ring may be a new machine that lacks the key, while the old one with its id has
+// it.
+std::vector<NodeId> Voter::up_to_date(const Request& request, Instant now) const {
+    std::vector<NodeId> nodes = request.ring;
+    std::erase_if(nodes, [&](NodeId node) {
+        const Request* const other = recent(node, now);
+        return !has(record_.ring, node) &&
+               (other == nullptr || other->ring_seq != request.ring_seq || other->ring != request.ring);
+    });
+    return nodes;
 }
 
 void Voter::note_lease(Client& client, Instant now) {
@@ -110,8 +122,8 @@ Answer Voter::on_request(const Request& request, Instant now) {
 
 Answer Voter::judge(Client& client, Answer answer, Instant now) {
     const Request& request = client.last;
-    const bool newest =
-        request.ring_seq > record_.ring_seq || (request.ring_seq == record_.ring_seq && request.ring == record_.ring);
+    const bool recorded = !record_.ring.empty() && std::ranges::includes(request.ring, record_.ring);
+    const bool newest = request.ring_seq > record_.ring_seq || (request.ring_seq == record_.ring_seq && recorded);
     if (may_confirm(request, now))
         answer.verdict = newest ? Verdict::confirmed : Verdict::behind;
     else
@@ -123,7 +135,7 @@ Answer Voter::judge(Client& client, Answer answer, Instant now) {
     // No node of a whole ring is behind, also if all have lost their sequences.
     if (answer.verdict == Verdict::confirmed ||
         (request.counted && (request.ring_seq >= record_.ring_seq || request.whole))) {
-        record_.ring = request.ring;
+        record_.ring = up_to_date(request, now);
         record_.ring_seq = std::max(record_.ring_seq, request.ring_seq);
     }
     return answer;

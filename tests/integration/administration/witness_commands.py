@@ -21,6 +21,10 @@ def wait_vote(site, *machines):
     wait_for("the vote of the witness", votes, 40, lambda: site.troubles(machines[0]))
 
 
+def switch_off(site):
+    os.kill(int((site.dir / "4" / "witness.pid").read_text()), signal.SIGTERM)
+
+
 def entries(site):
     return site.run(4, "motet-witness", "--list").stdout
 
@@ -58,7 +62,15 @@ with Site(4) as site:
     checks.that("the dead node is replaced", done.returncode == 0 and "earlier key" not in entries(site), done)
     wait_vote(site, 1, 3)
 
-    os.kill(int((site.dir / "4" / "witness.pid").read_text()), signal.SIGTERM)
+    unreachable.touch()
+    site.ctl(1, "key", "rotate")
+    unreachable.unlink()
+    switch_off(site)
+    wait_for("the silence of the witness", lambda: "does not answer" in site.troubles(1), 40)
+    done = site.ctl(1, "witness", "add", WITNESS)
+    checks.that("a witness that was only down keeps no earlier key", done.returncode == 0 and entries(site).count("\n") == 1, done)
+
+    switch_off(site)
     shutil.rmtree(site.dir / "4" / "witness")
     before = site.ctl(1, "witness", "key").stdout.split()[0]
     done = site.ctl(1, "witness", "add", WITNESS)

@@ -83,6 +83,19 @@ TEST_F(ChoiceOfWitness, ANodeAloneTakesNoOther) {
     EXPECT_TRUE(hears(node, 5));
 }
 
+TEST_F(ChoiceOfWitness, RestartsAreNoCopies) {
+    WitnessChoice node(true, {5, true});
+    for (std::uint64_t request = 0; request < 200; ++request, now_ = now_ + kTimeout / 16) {
+        witness::Answer answer;
+        answer.identity = 5;
+        answer.sent.session = request < 50 ? 1 : request / 8;
+        answer.echo.at = now_;
+        node.hears(answer, kTimeout, now_);
+        node.follow(0, kTimeout, now_);
+        EXPECT_FALSE(node.hears_several());
+    }
+}
+
 TEST_F(ChoiceOfWitness, AnUpgradeOfTheWitnessIsFollowedAlone) {
     WitnessChoice node(true, {});
     EXPECT_TRUE(hears(node, witness::kAnonymous));

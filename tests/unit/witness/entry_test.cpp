@@ -97,6 +97,24 @@ TEST_F(WitnessEntry, TheEarlierKeyEndsWhenAQuorateRingUsesTheNewest) {
     EXPECT_FALSE(ask(request(1, {1, 2})).several_keys);
 }
 
+TEST_F(WitnessEntry, AReplacedMachineIsNotTakenForItsSuccessor) {
+    start(true);
+    ask(request(1, {1}), false);
+    const auto of_whole_ring = [this](NodeId node) {
+        Request one = request(node, {1, 2});
+        one.ring_seq = 12;
+        return one;
+    };
+    Request old_machine = request(2, {2});
+    old_machine.quorate = old_machine.renews = false;
+    ask(old_machine, false);
+    ask(of_whole_ring(1), false);
+    EXPECT_EQ(entry_.record().ring, std::vector<NodeId>{1});
+    ask(of_whole_ring(2));
+    EXPECT_EQ(entry_.record().ring, (std::vector<NodeId>{1, 2}));
+    EXPECT_FALSE(entry_.on_request(request(2, {2}), false, now_));
+}
+
 TEST_F(WitnessEntry, EachCopyOfARequestGetsTheAnswer) {
     const Request one = request(1, {1, 2});
     const Bytes first = encode(ask(one));

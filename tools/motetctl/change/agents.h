@@ -54,7 +54,9 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool tries_links = false;      // likewise
     // Of its witness. Up to release 0.5 a node tells none of these, and a witness has no identity.
     std::string witness_identity, witness_key;  // the fingerprint of the key that has last worked
-    bool changes_witness_key = false;           // the witness answers, and an earlier key has access
+    Words witness_at;                           // the addresses that answer
+    bool witness_lacks_key = false;             // the key in force has not worked there yet
+    bool witness_sees_copy = false;             // of the cluster
     NodeId id = 0;
     NodeIds ring;
     Settings in_force, loaded;  // the second has what waits for a restart, too
@@ -173,9 +175,10 @@ public:
     // All at once, to different hosts. `waiting` is shown if that takes long.
     virtual std::vector<Reply> ask(const std::vector<Call>& calls, const std::string& waiting) = 0;
     virtual Words addresses_of(const std::string& /*witness*/) { return {}; }
-    // Whether the witness of these settings answers to the key that follows from the cluster's.
-    virtual bool has_key(const Contents& /*files*/) { return true; }
-    // Sees to it that it does, and to no other key. `used`: the fingerprints of those that have worked there.
+    // The identity of the witness that answers to the key of these files; empty: it has none. Nothing: none answers.
+    virtual std::optional<std::string> call_witness(const Contents& /*files*/) { return ""; }
+    // Sees to it that it answers to that key, and to no other key. `used`: the fingerprints of those that have worked
+    // there.
     virtual Status introduce(const Contents& /*files*/, const Words& /*used*/) { return Done{}; }
     virtual void pause(std::chrono::milliseconds time, const std::string& waiting) = 0;
     virtual std::chrono::milliseconds now() = 0;

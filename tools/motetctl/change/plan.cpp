@@ -329,6 +329,8 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     plan_.stages.push_back(stage);
     Presence presence{present_, present_};
     for (const Index machine : who.joining) presence.staying.erase(who.ids.at(machine));
+    presence.reuses_id =
+        std::ranges::any_of(who.joining, [&](Index machine) { return before.node(who.ids.at(machine)).has_value(); });
     plan_witness(survey_, before, wanted, presence, new_key, plan_);
     // Only now: a removal that is called off must leave a node that boots into its cluster.
     if (!only_leaving.empty())

@@ -16,7 +16,8 @@ using Kind = Verdict::Kind;
 using List = Console::List;
 
 // A node whose membership process has hung stays alone for 30 s, and a ring may wait as long for its quorum device.
-constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s, kLockspaceLimit = 5s;
+constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s, kLockspaceLimit = 5s,
+                                    kWitnessLimit = 20s;
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
@@ -275,6 +276,22 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
 
 Status Run::introduce(const Contents& files) {
     Status good = agents_.introduce(files, request_.action == Action::create ? Words() : keys_used_at_witness(survey_));
+    // It may be another machine than the one whose vote the nodes take.
+    const bool in_force =
+        request_.action != Action::create && files.settings.get(kWitnessId) == survey_.settings().get(kWitnessId);
+    const Indexes members = survey_.those(
+        survey_.all(), [&](const Machine& one) { return in_force && one.locked && survey_.is_member(one.index); });
+    for (const auto until = agents_.now() + kWitnessLimit; good && !members.empty();
+         agents_.pause(250ms, "Waiting for the witness")) {
+        now_.look(agents_, members, "Waiting for the witness");
+        const Indexes lacking =
+            now_.those(members, [](const Machine& one) { return one.seen.running && one.seen.witness_lacks_key; });
+        if (lacking.empty()) break;
+        if (agents_.now() > until)
+            good = Error{"a witness answers as " + files.settings.get(kWitnessHost) + " with the new key, but " +
+                         now_.names(lacking) +
+                         " does not use that key; the node does not reach it, or knows another machine as the witness"};
+    }
     if (good) console_.say(List::done, "The witness " + files.settings.get(kWitnessHost) + " has its key, and answers.");
     return good;
 }

@@ -40,7 +40,7 @@ public:
     bool assumed = false;  // some machines were not seen; see by_hand.h
     // Of the witness that the command is about, as far as it matters; see look_at_witness().
     Words witness_addresses;
-    bool witness_has_key = true;
+    bool knows_witness = true;  // it is the one whose vote the nodes take
 
     const Machine& operator[](Index index) const { return machines.at(index); }
     const Seen& here() const { return machines.at(kHere).seen; }

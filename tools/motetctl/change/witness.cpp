@@ -73,6 +73,19 @@ std::string next_id(const Survey& survey, const Request& request, const Settings
     return interrupted ? last : stem + "-" + fingerprint_of(last).substr(0, kIdDigits);
 }
 
+// Whether the name still leads to the machine whose vote the nodes take.
+bool leads_to_present_one(Agents& agents, const Request& request, const Survey& survey) {
+    const Seen& reference = survey[survey.reference].seen;
+    const std::string key = key_on_a_disk(survey, reference.key_in_force);
+    if (const auto identity =
+            agents.call_witness({{}, survey.settings(), key.empty() ? source_of(survey, request).key : key}))
+        return reference.witness_identity.empty() || identity->empty() || *identity == reference.witness_identity;
+    // One that is only down must get the new key, or the earlier one would keep its access there.
+    const Words& heard_at = reference.witness_at;
+    return any_running(survey, [](const Seen& seen) { return seen.witness_lacks_key; }) &&
+           (heard_at.empty() || Node{0, "", {}, heard_at}.has_any(survey.witness_addresses));
+}
+
 // Nodes that keep the earlier key lose nothing. The others have no vote from the reload until the key has arrived.
 void guard_new_key(const Survey& survey, const ctl::Rule& rule, const Presence& present, Plan& plan) {
     const auto rests_on_it = [&](const NodeIds& nodes) {
@@ -85,6 +98,11 @@ void guard_new_key(const Survey& survey, const ctl::Rule& rule, const Presence& 
             {Risk::lose_quorum,
              std::string("quorum rests on the witness, which has no vote until it has the new key; upgrade ") +
                  (older_node ? "and restart the nodes" : "the witness") + " first"});
+    if (older_witness && !older_node && present.reuses_id)
+        plan.dangers.push_back(
+            {Risk::lose_quorum,
+             "a witness without an identity would take the old machine for the new one until it has the new key, and both "
+             "could be quorate; upgrade the witness first, or give the new node another name"});
 }
 
 }  // namespace
@@ -99,11 +117,8 @@ void look_at_witness(Agents& agents, const Request& request, Survey& survey) {
     const Action action = request.action;
     if (action == Action::witness && !request.witness.empty()) {
         survey.witness_addresses = agents.addresses_of(request.witness);
-        const std::string key = key_on_a_disk(survey, survey[survey.reference].seen.key_in_force);
-        if (request.witness != survey.settings().get(kWitnessHost)) return;
-        survey.witness_has_key =
-            any_running(survey, [](const Seen& seen) { return seen.changes_witness_key; }) ||
-            agents.has_key({{}, survey.settings(), key.empty() ? source_of(survey, request).key : key});
+        if (request.witness == survey.settings().get(kWitnessHost))
+            survey.knows_witness = leads_to_present_one(agents, request, survey);
     } else if (action == Action::create || action == Action::apply || action == Action::add || action == Action::replace) {
         const std::string host = source_of(survey, request).settings.value_or(Settings()).get(kWitnessHost);
         if (!host.empty()) survey.witness_addresses = agents.addresses_of(host);
@@ -162,8 +177,8 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
         after.set(kPrefer, std::to_string(node->id));
     else if (!request.prefer.empty())
         return Error{request.prefer + " is no node of this cluster; motetctl members lists them"};
-    // A machine that lacks the key may be a second one beside the present witness, which must not keep its vote.
-    if (is_same_witness(before, after) && survey.witness_has_key) return std::vector{after};
+    // Another machine under that name gets another id, so that the present one has no vote any more.
+    if (is_same_witness(before, after) && survey.knows_witness) return std::vector{after};
     after.set(kWitnessId, next_id(survey, request, before));
     if (!has_outside_voter(before)) return std::vector{after};
     // In between, no node asks anybody.
@@ -178,7 +193,9 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
     const bool changes = !before.nodes().empty() && !is_same_witness(before, after);
     if (changes) guard_change(survey, before, after, plan);
     if (!before.get(kWitnessHost).empty() && after.get(kWitnessHost).empty())
-        plan.notes.push_back("If " + before.get(kWitnessHost) + " stays in use, run there: motet-witness --remove " +
+        plan.notes.push_back("If " + before.get(kWitnessHost) +
+                             " stays in use, and neither another cluster nor a copy of this one has that entry, run there: "
+                             "motet-witness --remove " +
                              name_at_witness(before));
     if (after.get(kWitnessHost).empty()) return;
 
@@ -191,6 +208,10 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
 
     const ctl::Rule rule = ctl::rule_of(after.snapshot());
     const Contents files{{}, after, wanted.key};
+    if (new_key && any_running(survey, [](const Seen& seen) { return seen.witness_sees_copy; }))
+        plan.dangers.push_back({Risk::lose_quorum,
+                                "a copy of this cluster calls the witness too, and the new key would take its vote; stop "
+                                "the copy, or run motetctl witness remove if this is the copy"});
     if (rule.device_votes == 0 && (changes || ctl::rule_of(before.snapshot()).device_votes != 0))
         plan.notes.emplace_back("The witness has no vote while the nodes have an odd number of votes.");
     if (new_key) {

@@ -116,7 +116,10 @@ Status Agent::look_at_engine(Seen& seen) {
     const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
     seen.witness_identity = text_of(witness, "identity");
     seen.witness_key = text_of(witness, "key");
-    seen.changes_witness_key = flag_of(witness, "changes_key", false);
+    seen.witness_lacks_key = flag_of(witness, "lacks_key", false);
+    seen.witness_sees_copy = flag_of(witness, "cluster_copy", false);
+    for (const Json& one : list_of(witness, "addresses"))
+        if (flag_of(one, "answers", false)) seen.witness_at.push_back(text_of(one, "address"));
     for (const Json& member : list_of(membership, "members"))
         if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
     for (const Json& key : list_of(supervisor, "restart_needed_for"))

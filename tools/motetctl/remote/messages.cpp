@@ -119,7 +119,8 @@ struct Fields {
                                          {"device", &seen.device_votes},
                                          {"knows_witnesses", &seen.knows_witnesses},
                                          {"tries_links", &seen.tries_links},
-                                         {"changes_witness_key", &seen.changes_witness_key},
+                                         {"witness_lacks_key", &seen.witness_lacks_key},
+                                         {"witness_sees_copy", &seen.witness_sees_copy},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
                                          {"primary", &seen.has_primary},
@@ -132,6 +133,7 @@ struct Fields {
                                           {"troubles", &seen.troubles},
                                           {"remote_nodes", &seen.remote_nodes},
                                           {"lockspaces", &seen.lockspaces},
+                                          {"witness_at", &seen.witness_at},
                                           {"resources", &seen.resources}})
             plain(name, *words);
         plain("node", seen.id);

@@ -16,7 +16,7 @@ public:
     // Not `lasting`: a connection for each order, which the agents of older releases serve too.
     Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
     change::Words addresses_of(const std::string& witness) override { return addresses_of_witness(witness); }
-    bool has_key(const change::Contents& files) override { return witness_has_key(files); }
+    std::optional<std::string> call_witness(const change::Contents& files) override { return identity_of_witness(files); }
     Status introduce(const change::Contents& files, const change::Words& used) override {
         return introduce_to_witness(files, used, *this);
     }

@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include <memory>
+#include <sstream>
 
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
@@ -89,10 +90,20 @@ change::Words addresses_of_witness(const std::string& host) {
     return found;
 }
 
-bool witness_has_key(const change::Contents& files) {
+std::optional<std::string> identity_of_witness(const change::Contents& files) {
     const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
     const Result<std::string> key = key_of(files);
-    return key && call(addresses_of_witness(where.host), where.port, *key, kCallsBefore);
+    const auto heard = key ? call(addresses_of_witness(where.host), where.port, *key, kCallsBefore) : std::nullopt;
+    if (!heard) return std::nullopt;
+    return heard->identity == witness::kAnonymous ? "" : witness::in_digits(heard->identity);
+}
+
+change::Words keys_used_at_rest(const change::Contents& files, NodeId self) {
+    const Result<std::string> stored = read_file(state_dir_at_rest() + "/witness_" + std::to_string(self)),
+                              own = key_of(files);
+    std::string label, key;
+    std::istringstream(stored ? *stored : "") >> label >> key;
+    return {witness::fingerprint(key.empty() && own ? *own : key)};
 }
 
 Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents) {

@@ -9,7 +9,10 @@ Result<std::string> witness_key(const change::Contents& files, const change::Wor
 
 // Numeric; none if the name does not resolve.
 change::Words addresses_of_witness(const std::string& host);
-bool witness_has_key(const change::Contents& files);
+// As Agents::call_witness().
+std::optional<std::string> identity_of_witness(const change::Contents& files);
+// For a node that does not tell: the fingerprint of the key that it has stored, or else of that of these files.
+change::Words keys_used_at_rest(const change::Contents& files, NodeId self);
 
 // Over ssh, unless it has the key already. Otherwise the error names a file to carry there. Then it waits until no other
 // key has access.

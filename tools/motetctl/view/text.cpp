@@ -22,10 +22,13 @@ std::string witness_line(const Answer& answer) {
     if (host.empty() || !quorum.is_object()) return "";
     const Json witness = quorum.value("witness", Json());
     std::string addresses;
+    const Json troubles = list_of(section(answer, "membership").value("witness_state", Json()), "troubles");
+    const bool other = std::ranges::any_of(troubles, [](const Json& one) { return one.is_string() && one.get<std::string>().starts_with("another witness"); });
     for (const Json& one : list_of(section(answer, "membership").value("witness_state", Json()), "addresses"))
         if (const std::string address = text_of(one, "address"); address != host)
             addresses += (addresses.empty() ? " (" : ", ") + address + (flag_of(one, "answers", false) ? "" : " is silent");
-    return line("Witness", host + (addresses.empty() ? "" : addresses + ")") + (!flag_of(witness, "answers", false)       ? ", does NOT answer"
+    return line("Witness", host + (addresses.empty() ? "" : addresses + ")") + (other ? ", is ANOTHER witness"
+                                   : !flag_of(witness, "answers", false)     ? ", does NOT answer"
                                    : !flag_of(witness, "has_vote", false)    ? ", has no vote beside an odd number of votes"
                                    : flag_of(witness, "votes_for_us", false) ? ", votes for this part"
                                                                              : ", does not vote for this part"));
