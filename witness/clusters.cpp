@@ -78,6 +78,7 @@ void Clusters::follow_disk() {
 
 void Clusters::tell(Cluster& cluster, const Request& request, const Answer& answer, const std::string& from) {
     constexpr std::size_t kCopiesTold = 16;
+    constexpr std::string_view kOverIpv4 = "::ffff:";
     const char* const name = cluster.name.c_str();
     const Answer before = std::exchange(cluster.told, answer);
     if (answer.slow_disk && !before.slow_disk)
@@ -88,7 +89,8 @@ void Clusters::tell(Cluster& cluster, const Request& request, const Answer& answ
     if (!answer.cluster_copy && before.cluster_copy) MOTET_LOG(notice, "%s: only one copy of this cluster calls now", name);
     if (!answer.cluster_copy) return cluster.copies.clear();
     if (request.node != 0 && cluster.copies.size() < kCopiesTold && cluster.copies.insert(request.sent.session).second)
-        MOTET_LOG(warning, "%s: node %u calls from %s", name, request.node, from.c_str());
+        MOTET_LOG(warning, "%s: node %u calls from %s", name, request.node,
+                  from.c_str() + (from.starts_with(kOverIpv4) ? kOverIpv4.size() : 0));
 }
 
 Bytes Clusters::answer_to(ByteView datagram, const std::string& from) {

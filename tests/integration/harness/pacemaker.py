@@ -60,8 +60,8 @@ class Pacemaker:
         return found
 
     def pids(self) -> dict[str, int]:
-        """{daemon or worker: pid}"""
-        return {name: pid for pid, name in self.processes().items() if name in DAEMONS or name in WORKERS}
+        """{daemon or worker: pid}; not of the child in which pacemaker-based writes the CIB."""
+        return {name: pid for pid, name in sorted(self.processes().items(), reverse=True) if name in DAEMONS or name in WORKERS}
 
     def namespace(self) -> str:
         return os.readlink(f"/proc/{self.cluster.node(self.number).init()}/ns/pid")

@@ -4,7 +4,9 @@
 our workers, moves the resource when a node dies, stops it without quorum and leaves in order. Then over knet, on a ring with a corosync
 node, which is what a cluster is while it is moved from one to the other. Skipped where it is not installed."""
 import grp
+import json
 import os
+import shlex
 import signal
 import sys
 import time
@@ -120,6 +122,28 @@ def begin(checks, cluster, name):
     return parts, everyone
 
 
+def blocked_shutdown(checks, parts):
+    """What motetctl asks a node before it stops a member."""
+    one = parts[0]
+
+    def obstacle():
+        orders = [{"protocol": 1, "do": "lock"}, {"protocol": 1, "do": "predict", "names": [p.name for p in parts], "pacemaker": True}]
+        lines = " ".join(shlex.quote(json.dumps(order)) for order in orders)
+        return json.loads(one.must("sh", "-c", f"printf '%s\\n' {lines} | {binary('motetctl')} agent").splitlines()[-1])["obstacle"]
+
+    members = "".join(f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy"/>' for name in ("lower", "upper"))
+    one.must("cibadmin", "-o", "resources", "-C", "-X", f'<group id="both">{members}</group>')
+    one.run("crm_resource", "--wait", timeout=PATIENCE)
+    for unmanaged, blocks in (("dummy", False), ("upper", True)):
+        one.must("crm_resource", "-r", unmanaged, "--meta", "-p", "is-managed", "-v", "false")
+        said = obstacle()
+        right = "cannot stop lower" in said if blocks else not said
+        checks.that(f"motetctl knows whether an unmanaged {unmanaged} blocks a shutdown", right, said)
+        one.must("crm_resource", "-r", unmanaged, "--meta", "-d", "is-managed")
+    one.must("cibadmin", "-D", "-X", '<group id="both"/>')
+    one.run("crm_resource", "--wait", timeout=PATIENCE)
+
+
 def move_away(checks, name, parts, place):
     """Standby of the node that has the resource."""
     one = parts[0]
@@ -182,6 +206,7 @@ def motet(checks):
 def mixed(checks):
     with Cluster("cmm", transport="knet", crypto="aes256/sha256", token=1000, rr="no") as cluster:
         parts, everyone = begin(checks, cluster, "mixed")
+        blocked_shutdown(checks, parts[1:] + parts[:1])
         checks.that("mixed: a value of a corosync node reaches all, and one of a Motet node", through(parts[0], parts, "from-corosync") and through(parts[1], parts, "from-motet"), "")
         for target in ("n1", "n2"):   # onto corosync, then away from it
             place = parts[0].status()[2].get("dummy")

@@ -31,6 +31,10 @@ def warns(node, text):
     wait_for(f'"{text}" on node {node.number}', lambda: text in node.ctl("status").stdout, 40, lambda: node.ctl("status").stdout)
 
 
+def state_of(node):
+    return node.report("status")["membership"]["witness_state"]
+
+
 def is_well(node):
     wait_for(f"the health of node {node.number}", lambda: node.ctl("health").returncode == 0, 40, lambda: node.ctl("status").stdout)
 
@@ -74,7 +78,8 @@ def addresses_and_keys():
         warns(one, "gamma (127.0.0.8, 127.0.0.9 is silent), votes")
         name_has(7)
         witness.start("127.0.0.7")
-        warns(one, "gamma (127.0.0.7), votes")
+        wait_for("the new address", lambda: {"address": "127.0.0.7", "answers": True} in state_of(one)["addresses"], 40)
+        time.sleep(T)
         checks.steady("the survivor follows the witness to other addresses", not upsets(clients[:1], began), clients[0].words)
 
         old_line = one.ctl("witness", "key").stdout
@@ -106,7 +111,7 @@ def addresses_and_keys():
         two.start()
         wait_votes(cluster)
         is_well(one)
-        chosen = {node.report("status")["membership"]["witness_state"]["identity"] for node in cluster.nodes}
+        chosen = {state_of(node)["identity"] for node in cluster.nodes}
         checks.that("a whole ring does", chosen == {(second.directory / "identity").read_text().strip()}, chosen)
 
 

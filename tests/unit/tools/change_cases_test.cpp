@@ -131,6 +131,41 @@ TEST_F(ChangeCases, ANodeOfAPairIsNotLeftAloneWithAnSbdThatWouldResetIt) {
     EXPECT_EQ(run(a, {"node", "remove", b.name}).kind, Kind::done);
 }
 
+TEST_F(ChangeCases, NoEngineStopsUnderALockspace) {
+    start({&a, &b, &c});
+    bool maintenance = true, stays = false;
+    b.shows = [&](Seen& seen) {
+        if (b.pacemaker || stays) seen.lockspaces = {"shared"};
+        seen.pacemaker_ends_dlm = !maintenance;
+    };
+    expect_refusal(a, {"cluster", "restart"}, "--allow-fencing");
+    expect_refusal(a, {"cluster", "stop"}, "--allow-fencing");
+    maintenance = false;
+    EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
+    stays = true;
+    served = [&](const Host& host, const Order& order) { EXPECT_FALSE(&host == &b && order.verb == Verb::restart); };
+    const Verdict verdict = run(a, {"cluster", "restart"});
+    EXPECT_TRUE(verdict.kind == Kind::unfinished && verdict.error.find("lockspaces shared") != std::string::npos)
+        << verdict.error;
+}
+
+TEST_F(ChangeCases, PacemakerGetsNoNameThatItCannotTake) {
+    start({&a, &b});
+    for (Host* host : {&a, &b})
+        host->shows = [&](Seen& seen) {
+            seen.has_cib = true;
+            seen.remote_nodes = {c.name};
+        };
+    expect_refusal(a, {"node", "add", c.name}, "--drop-resources");
+    edit(a, [&](Settings& file) {
+        Node renamed = file.node(2).value_or(Node());
+        renamed.name = "another";
+        file.remove(2);
+        file.add(renamed);
+    });
+    expect_refusal(a, {"apply"}, "--drop-resources");
+}
+
 TEST_F(ChangeCases, AnArbiterIsNotSlowerThanTheWatchdog) {
     start({&a, &b, &c});
     a.diskless_sbd = b.diskless_sbd = c.diskless_sbd = true;

@@ -30,7 +30,8 @@ struct Host {
     int lag = 0;                                         // so often Pacemaker is asked before this replica can be promoted
     bool standby = false, copy = false, broken = false;  // a clone's copy runs here; its next start fails
     bool fenceable = true;
-    std::string arbiter = {};  // that its quorum device asks
+    std::function<void(Seen&)> shows = {};  // what the model has no rules for
+    std::string arbiter = {};               // that its quorum device asks
     bool takes_resources() const { return pacemaker && !standby; }
     void start_device() {
         if (arbiter.empty()) arbiter = loaded.get("quorum.device.net.host");
@@ -189,6 +190,7 @@ struct World {
         seen.loaded = host.loaded;
         seen.key_in_force = fingerprint_of(host.key);
         seen.health = 0;
+        if (host.shows) host.shows(seen);
         seen.waiting = needing_restart(host.in_force, host.loaded);
         for (const Host* member : ring_of(host)) seen.ring.insert(member->id_in(member->loaded));
         return seen;
