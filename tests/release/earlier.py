@@ -8,6 +8,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 from harness import Checks, Cluster, binary, check_traffic, load, wait_for
+from harness.own_witness import OwnWitness, has_vote, name_witness
+from harness.witness import Witness, upsets, wait_together
 
 CONFIG = "quorum: {provider: corosync_votequorum, expected_votes_tracking: 1}\n"
 TOOLS = {
@@ -110,6 +112,36 @@ def locks():
         checks.that("tokens rise with either motetctl on either node", tokens == sorted(set(tokens)), tokens)
 
 
+def witness():
+    """Its directory has the key and the record, and no identity. The node that is not upgraded is away meanwhile."""
+    with Cluster(2, "udps", token=1000, start=False) as cluster:
+        one, two = cluster.nodes
+        name_witness(cluster, "127.0.0.3")
+        two.program = old("motet")
+        clients = [Witness(cluster, node.start().number) for node in cluster.nodes]
+        wait_together(clients)
+        voter = OwnWitness(cluster, "witness", [old("motet-witness")])
+        voter.add(one.ctl("witness", "key").stdout).check_returncode()
+        voter.start("127.0.0.3")
+        wait_for("the vote of its witness", lambda: has_vote(one) and has_vote(two), 60)
+        began = wait_together(clients)
+        two.kill()
+        wait_together(clients[:1])
+        record = voter.listed()
+        voter.command[0] = binary("motet-witness")
+        checks.that("our witness reads its record", voter.listed() == record and ": node 1" in record, (record, voter.listed()))
+        voter.start("127.0.0.3")
+        wait_for("the identity", lambda: one.report("status")["membership"]["witness_state"]["identity"], 60)
+        client = Witness(cluster, two.start().number)
+        wait_together([clients[0], client])
+        checks.steady("a lone survivor keeps quorum through the upgrade of the witness", not upsets(clients[:1], began), clients[0].words)
+        wait_for("the vote of our witness", lambda: has_vote(two), 60)
+        began = wait_together([clients[0], client])
+        one.kill()
+        wait_together([client])
+        checks.steady("its node goes on with our witness", not upsets([client], began), client.words)
+
+
 if __name__ == "__main__":
     tree = Path(os.path.abspath(sys.argv[1]))
     state()
@@ -118,4 +150,6 @@ if __name__ == "__main__":
         replicas()
     if (tree / "tools/motetctl/lock/contender.cpp").exists():
         locks()
+    if (tree / "witness").is_dir():
+        witness()
     checks.end()

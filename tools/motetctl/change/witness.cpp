@@ -42,7 +42,6 @@ void guard_change(const Survey& survey, const Settings& before, const Settings& 
                                 "motetctl witness add or remove"});
 }
 
-// Each member of a cluster without quorum, too.
 bool any_running(const Survey& survey, bool (*test)(const Seen&)) {
     return std::ranges::any_of(survey.machines,
                                [&](const Machine& one) { return one.ours && one.seen.running && test(one.seen); });
