@@ -155,6 +155,7 @@ TEST_F(ChangeCases, PacemakerGetsNoNameThatItCannotTake) {
         host->shows = [&](Seen& seen) {
             seen.has_cib = true;
             seen.remote_nodes = {c.name};
+            seen.cib_nodes = {{1, a.name}, {2, b.name}};
         };
     expect_refusal(a, {"node", "add", c.name}, "--drop-resources");
     edit(a, [&](Settings& file) {
