@@ -10,6 +10,7 @@ build, o the one that MOTET_OTHER_BUILD names, c Corosync. Only this build makes
 from __future__ import annotations
 
 import itertools
+import math
 import random
 import subprocess
 import sys
@@ -73,6 +74,17 @@ def touches_one_node(deaf: Graph) -> bool:
     return any(all(node in link for link in deaf) for node in range(1, NODES + 1))
 
 
+def worked_until(witnesses: list[Witness], begin: float) -> float:
+    """The promise counts from when the ring stops working: when the first member gets nothing more from one of the others."""
+    last = {(witness.node, sender): begin for witness in witnesses for sender in range(1, NODES + 1)}
+    for witness in witnesses:
+        changed = min((word.read for word in story([witness], begin)), default=math.inf)
+        for delivery in witness.deliveries:
+            if begin < delivery.at < changed and delivery.group_size == NODES:
+                last[witness.node, delivery.sender] = delivery.at
+    return min(last.values())
+
+
 def judge_progress(checks: Checks, name: str, witnesses: list[Witness], begin: float) -> None:
     def ring() -> list[Witness]:
         words = [w.last() for w in witnesses]
@@ -81,8 +93,10 @@ def judge_progress(checks: Checks, name: str, witnesses: list[Witness], begin: f
         return [witnesses[word.node - 1] for word in quorate] if agreed and len(quorate) >= NODES - 1 else []
 
     verdict.wait_for(f"{name}: a quorate ring of all but one", ring, 30, lambda: story(witnesses, begin))
-    changes = story(ring(), begin + 2 * TIMEOUT)
-    checks.steady(f"{name}: a ring of all but one stands within twice the time-out, and stays", not changes, (begin, changes))
+    stopped = worked_until(witnesses, begin)
+    print(f"# {name}: the whole ring worked for {stopped - begin:.1f} s")
+    changes = story(ring(), min(stopped, begin + TIMEOUT) + 2 * TIMEOUT)  # one that has worked for longer has to go on
+    checks.steady(f"{name}: a ring of all but one stands within twice the time-out, and stays", not changes, (stopped, changes))
 
 
 def main() -> None:

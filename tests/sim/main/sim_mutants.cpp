@@ -405,7 +405,7 @@ int main(int argc, char** argv) {
         mutant<ForgetGrants>("a node that boots has forgotten its grants", {"Order"}, kRare),
         witness_mutant<HastyWitness>("a witness does not wait after its restart", "Order"),
         witness_mutant<TwinWitness>("nodes take the votes of two witnesses", "Order"),
-        witness_mutant<ForgetWitnessKey>("a node that boots has forgotten its key for the witness", "Availability"),
+        witness_mutant<ForgetWitnessKey>("a node that boots has forgotten its key for the witness", "Patience"),
         mutant<ShorterLeases>("leases are granted for a third of the time", {"Patience"}),
         lease_mutant<ForgetLength>("a node that boots has forgotten its longer token", "Order"),
         lease_mutant<Without<doubt>>("a node that boots is told that nobody else can be quorate", "Order"),
