@@ -42,7 +42,7 @@ motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/clie
 motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/files.cpp tools/motetctl/files.h \
 	tools/motetctl/change/commands.cpp tools/motetctl/change/commands.h \
-	tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h \
+	tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h tools/motetctl/remote/agent_main.cpp \
 	tools/motetctl/remote/cfg_requests.cpp tools/motetctl/remote/cfg_requests.h \
 	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/own_files.cpp tools/motetctl/remote/own_files.h \

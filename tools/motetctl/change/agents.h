@@ -177,6 +177,8 @@ public:
     virtual Words addresses_of(const std::string& /*witness*/) { return {}; }
     // The identity of the witness that answers to the key of these files; empty: it has none. Nothing: none answers.
     virtual std::optional<std::string> call_witness(const Contents& /*files*/) { return ""; }
+    // Whether a key could be delivered to it, by the login that would be used. It changes nothing.
+    virtual Status reach_witness(const Contents& /*files*/) { return Done{}; }
     // Sees to it that it answers to that key, and to no other key. `used`: the fingerprints of those that have worked
     // there.
     virtual Status introduce(const Contents& /*files*/, const Words& /*used*/) { return Done{}; }

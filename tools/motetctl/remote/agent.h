@@ -2,9 +2,11 @@
 // and ends with that input. The orders are those of change/agents.h.
 #pragma once
 #include <chrono>
+#include <functional>
 #include <map>
 #include <string>
 
+#include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
 
 namespace motet::ctl {
@@ -13,6 +15,8 @@ inline constexpr std::chrono::seconds kAgentIdleLimit{60};  // without a line, b
 inline constexpr std::chrono::seconds kServiceLimit{1900};  // Pacemaker's unit has 30 minutes to stop its resources
 
 int run_agent(const Invocation& invocation);
+// Serves the orders of one connection. `invocation` has to outlive it.
+std::function<change::Reply(const change::Order&)> make_agent(const Invocation& invocation);
 
 // The files of this node's part of a report, by name.
 std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file);

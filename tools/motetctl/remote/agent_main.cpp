@@ -1,0 +1,55 @@
+// The process of motetctl agent: its privileges and its connection.
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/messages.h"
+
+namespace motet::ctl {
+namespace {
+
+using namespace change;
+
+constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
+
+// Returns if sudo does not allow that without a question; what needs root is then refused.
+void become_root(const Invocation& invocation) {
+    std::error_code ignored;
+    const std::string self = std::filesystem::read_symlink("/proc/self/exe", ignored);
+    if (geteuid() != 0 && invocation.runtime_dir == MOTET_RUNDIR &&
+        run_one({{"sudo", "-n", self, "--version"}}, std::chrono::seconds(10)).status == 0)
+        execlp("sudo", "sudo", "-n", self.c_str(), "agent", nullptr);
+}
+
+}  // namespace
+
+int run_agent(const Invocation& invocation) {
+    if ((!invocation.words.empty() && invocation.words != Words{"session"}) || isatty(STDIN_FILENO) != 0) {
+        std::fputs("motetctl: agent is run by motetctl on another node, not by hand\n", stderr);
+        return 2;
+    }
+    become_root(invocation);
+    // An order that has begun is finished, whatever becomes of the command.
+    for (const int ignored : {SIGINT, SIGHUP}) std::signal(ignored, [](int) {});
+    const auto serve = make_agent(invocation);
+    for (bool more = true; more;) {
+        alarm(static_cast<unsigned>(kAgentIdleLimit.count()));
+        std::string line;
+        int c = 0;
+        while (line.size() < kOrderMax && (c = std::getchar()) != EOF && c != '\n') line += static_cast<char>(c);
+        alarm(0);
+        more = c == '\n';
+        if (line.empty()) continue;
+        const std::optional<Order> order = order_in(line);
+        const Reply reply =
+            order ? serve(*order) : Reply{.error = "its motetctl is of another release; upgrade all nodes first"};
+        if (std::fputs(line_of(reply).c_str(), stdout) < 0 || std::fflush(stdout) != 0) return 1;
+    }
+    return 0;
+}
+
+}  // namespace motet::ctl
