@@ -2,13 +2,14 @@
 #include "workers/cpg/core.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "libs/base/json.h"
 #include "workers/cpg/core_state.h"
 
 namespace motet::cpg {
 
-std::string State::status_json() const {
+std::string State::status_json(Instant now) const {
     JsonWriter json;
     json.open('{').field("synchronised", synchronised_);
     json.field("ring", std::to_string(announced_ring_.rep) + "." + std::to_string(announced_ring_.seq));
@@ -18,7 +19,11 @@ std::string State::status_json() const {
     const std::vector<std::string> names = group_names();
     for (std::size_t i = 0; i < std::min(names.size(), kStatusGroupsMax); ++i) {
         const Group& group = groups_.find(names[i])->second;
-        json.open('{').field("name", names[i]).field("member_count", group.members.size()).open("members", '[');
+        std::uint64_t digest = announced_ring_.seq;
+        for (const Member& member : group.members) digest = digest * 1'000'003 + (std::uint64_t{member.node} << 32 | member.pid);
+        if (std::exchange(group.shown, digest) != digest) group.shown_since = now;
+        json.open('{').field("name", names[i]).field("changed_ms_ago", (now - group.shown_since).ms());
+        json.field("member_count", group.members.size()).open("members", '[');
         for (std::size_t m = 0; m < std::min(group.members.size(), kStatusMembersMax); ++m)
             json.open('{').field("node", group.members[m].node).field("pid", group.members[m].pid).close();
         json.close().close();
@@ -51,7 +56,7 @@ void Core::on_request(ConnId conn, wire::cpg_client::Request type, std::uint64_t
 void Core::on_disconnect(ConnId conn, Output& out) { state_->on_disconnect(conn, out); }
 
 bool Core::synchronised() const { return state_->synchronised(); }
-std::string Core::status_json() const { return state_->status_json(); }
+std::string Core::status_json(Instant now) const { return state_->status_json(now); }
 Holdings Core::holdings(ConnId conn) const { return state_->holdings(conn); }
 std::vector<ConnId> Core::lockspaces_losing_a_node() const { return state_->lockspaces_losing_a_node(); }
 wire::Fencers Core::fencers() const { return state_->fencers(); }

@@ -69,7 +69,7 @@ public:
     void on_disconnect(ConnId conn, Output& out);
 
     bool synchronised() const;      // clients may send
-    std::string status_json() const; // groups and members, bounded; for the status page
+    std::string status_json(Instant now = {}) const; // groups and members, bounded; for the status page
     Holdings holdings(ConnId conn) const;
     wire::Fencers fencers() const;
     // Before on_activate(): the connections of dlm_controld that will be told of a lost node. If it finds the news of quorum

@@ -69,6 +69,9 @@ struct Group {
     std::uint64_t born = 0;         // for "newest first"
     std::vector<Member> members;    // ascending by node, pid
     std::vector<ConnId> listeners;  // local members that have seen their own join and not yet their leave
+    // For the status page only: a digest of the ring and the members that it has last shown, and since when.
+    mutable std::uint64_t shown = 0;
+    mutable Instant shown_since = {};
 };
 struct Change {
     NodeId node = 0;
@@ -156,7 +159,7 @@ public:
     std::size_t processes() const { return processes_; }
     bool synchronised() const { return synchronised_; }
     std::uint64_t dropped() const { return dropped_; }
-    std::string status_json() const;
+    std::string status_json(Instant now) const;
 
 private:
     // Views: core_groups.cpp

@@ -34,7 +34,7 @@ public:
     std::vector<ConnId> awaited_readers() const override { return core_.lockspaces_losing_a_node(); }
     wire::Fencers fencers() const override { return core_.fencers(); }
     bool synchronised() const override { return core_.synchronised(); }
-    std::string status_json() override { return core_.status_json(); }
+    std::string status_json() override { return core_.status_json(clock_()); }
     bool snapshot(Bytes& out) const override { return core_.snapshot(out), true; }
     Status restore(ByteView state) override;
     bool is_pure(const feed::Message& message) const override { return core_.is_pure(message.body, message.foreign_order); }
