@@ -1,11 +1,11 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier check-witness witness witness-static help prepare
+.PHONY: all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness witness witness-static help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 
-all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-kernels check-architectures check-release check-earlier check-witness: prepare
+all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness: prepare
 	@$(MAKE) --no-print-directory -f GNUmakefile -j$(jobs) $@
 
 # These need neither the engine's libraries nor configure.
@@ -32,6 +32,7 @@ help:
 	@echo "make witness    only the witness; make witness-static: as one file and as an image, for three architectures"
 	@echo "make check-witness   a pair with each of these, the foreign ones emulated"
 	@echo "make check-machines  the packages on real systemd machines, an hour or two"
+	@echo "make check-administrator  random commands and mistakes on such machines; SEED=n replays one"
 	@echo "make check-kernels   storage clusters on emulated machines, some hours"
 	@echo "make check-architectures  a ring on arm64 and ppc64el, cross-built and emulated"
 	@echo "make check-release  all that a release needs, for many hours; it goes on where it was interrupted"

@@ -29,5 +29,6 @@ PARTS = {
     "models": "make model",
     "distcheck": "make distcheck",
     **{f"machines-{name}": f'make check-machines MACHINES_STEPS="--only {steps}"' for name, steps in MACHINES.items()},
+    "administrator": "make check-administrator SEEDS=4",
     **{f"kernels-{part}": f'{PACKAGES} && make check-kernels KERNELS="--packages packages --only {part}"' for part in KERNELS},
 }
