@@ -12,12 +12,14 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/node_files.cpp tools/motetctl/change/node_files.h \
 	tools/motetctl/change/services.cpp tools/motetctl/change/services.h \
 	tools/motetctl/change/soundness.cpp tools/motetctl/change/soundness.h \
+	tools/motetctl/change/harm.cpp tools/motetctl/change/harm.h \
 	tools/motetctl/change/device.cpp tools/motetctl/change/device.h \
 	tools/motetctl/change/stack_guards.cpp tools/motetctl/change/stack_guards.h tools/motetctl/change/witness.cpp tools/motetctl/change/witness.h \
 	tools/motetctl/change/by_hand.cpp tools/motetctl/change/by_hand.h \
 	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
 	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
+	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl

@@ -53,8 +53,9 @@ TEST(Migrate, SbdFollowsCorosyncAndWhatIsNoServiceIsNamed) {
     machine.clients = {{"sbd", "5", "sbd"}, {"dlm_controld", "6", "pacemaker"}, {"mine", "7", ""}};
     const Steps steps = steps_for(machine);
     EXPECT_EQ(steps.commands.front(), "systemctl stop pacemaker");
-    ASSERT_EQ(steps.notes.size(), 1U);
-    EXPECT_TRUE(steps.notes[0].starts_with("mine (pid 7)"));
+    ASSERT_EQ(steps.notes.size(), 2U);
+    EXPECT_TRUE(steps.notes[0].starts_with("Pacemaker has to stop DLM"));
+    EXPECT_TRUE(steps.notes[1].starts_with("mine (pid 7)"));
 }
 
 TEST(Migrate, AnAddressThatCorosyncDoesNotUseIsAnObstacle) {

@@ -58,7 +58,8 @@ struct World {
     std::vector<Host> hosts;
     unsigned keys = 0;
     int lag_after_stop = 0;
-    bool has_clone = false;
+    bool has_clone = false, witness_has_ssh = true;
+    Words unclean;
 
     explicit World(std::size_t count) {
         for (std::size_t i = 1; i <= count; ++i) hosts.push_back({"n" + std::to_string(i), "192.0.2." + std::to_string(i)});
@@ -154,6 +155,17 @@ struct World {
         host.lag = lag_after_stop;
     }
 
+    Managed status_on(const Host& host) {
+        Managed out{.activity = Managed::Activity::idle};
+        for (const Host* one : ring_of(host)) {
+            const NodeId id = one->id_in(one->loaded);
+            if (one->pacemaker) out.online[id] = one->name;
+            if (one->copy) out.instances["web"].push_back(id);
+            if (one->primary) out.instances["the primary of db"].push_back(id);
+        }
+        return out;
+    }
+
     Seen look(Host& host) {
         Seen seen;
         seen.host_name = host.name;
@@ -190,6 +202,7 @@ struct World {
         seen.loaded = host.loaded;
         seen.key_in_force = fingerprint_of(host.key);
         seen.health = 0;
+        if (host.pacemaker) seen.managed = status_on(host);
         if (host.shows) host.shows(seen);
         seen.waiting = needing_restart(host.in_force, host.loaded);
         for (const Host* member : ring_of(host)) seen.ring.insert(member->id_in(member->loaded));
@@ -243,6 +256,8 @@ public:
         }
         return replies;
     }
+    Status reach_witness(const Contents&) override { return world_.witness_has_ssh ? Status(Done{}) : Error{"no ssh"}; }
+    Status introduce(const Contents& files, const Words&) override { return reach_witness(files); }
     void pause(std::chrono::milliseconds time, const std::string&) override { now_ += 20 * time; }
     std::chrono::milliseconds now() override { return now_; }
 
@@ -314,7 +329,6 @@ private:
                     host.arbiter.clear();
                     break;
                 }
-                copies_ = world_.copies();
                 host.enabled = host.enabled && !order.flag;
                 world_.stop_pacemaker(host);
                 if (order.units.engine) host.halt();
@@ -326,9 +340,7 @@ private:
                 if (order.units.pacemaker) world_.start_pacemaker(host);
                 if (order.units.qdevice) host.start_device();
                 break;
-            case Verb::settle:
-                if (!order.names.empty() && world_.copies() < copies_) reply.error = "web runs on fewer nodes";
-                break;
+            case Verb::forget: reply.names = world_.unclean; break;
             case Verb::retire: host.disk = {}; break;
             case Verb::undo: undo(host, order); [[fallthrough]];
             case Verb::commit:
@@ -356,7 +368,6 @@ private:
     Request request_;
     std::map<Host*, Host> before_;
     std::set<Host*> stirred_;
-    std::ptrdiff_t copies_ = 0;  // before the last stop
     std::chrono::milliseconds now_{0};
 };
 

@@ -40,6 +40,19 @@ struct Fencers {
     Words possible = {};   // devices that do not run here, and tell their targets only when they are asked
 };
 
+// Pacemaker's status, as one node has it.
+struct Managed {
+    // Up to `electing` the rest means nothing.
+    enum class Activity : std::uint8_t { unknown, electing, working, looping, idle } activity = Activity::unknown;
+    std::map<NodeId, std::string> online = {};  // their names
+    NodeIds standby = {}, primaries = {};
+    std::set<std::string> unclean = {};
+    // The nodes of each resource but fence devices, and of its primaries under a name of their own; 0 is a remote node.
+    std::map<std::string, std::vector<NodeId>> instances = {};
+    std::set<std::string> disabled = {};  // of those names
+    bool starting = false;                // a node or a Pacemaker has come or gone lately
+};
+
 // What a machine says of itself.
 struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each machine, and ordered by subject
     std::string problem = "not asked";  // why it has said nothing, or not all
@@ -59,7 +72,8 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool witness_sees_copy = false;             // of the cluster
     NodeId id = 0;
     NodeIds ring;
-    Settings in_force, loaded;  // the second has what waits for a restart, too
+    std::map<std::pair<NodeId, unsigned>, bool> links;  // whether each is up, by peer and number
+    Settings in_force, loaded;                          // the second has what waits for a restart, too
     std::string key_in_force, not_in_force, ignored_config;
     std::string held_mounts;  // what Health says of file systems that its engine keeps mounted
     bool file_changed = false;
@@ -76,6 +90,7 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     Words remote_nodes;                       // and guests
     Words lockspaces;                         // of DLM, that it is in
     // Only for a look with names.
+    std::optional<Managed> managed;  // where Pacemaker runs and has its tools; not from release 0.5
     bool has_primary = false;
     bool pacemaker_ends_dlm = false;            // its orderly stop here is likely to end the lockspaces
     std::map<std::string, Fencers> fencers;     // empty where no device is needed
@@ -115,7 +130,7 @@ enum class Verb : std::uint8_t {
     // The resources and primaries that would run nowhere without the nodes in `names`; `flag`: for a restart. With
     // `units` those are all nodes, and only an obstacle matters
     predict,
-    fetch,    // Pacemaker's key and the quorum device's certificates
+    fetch,    // Pacemaker's key, booth's files, and the quorum device's certificates
     propose,  // writes `contents` beside the files in force
     mark,     // `text` becomes the mark of an unfinished change; empty: none
     write,    // `contents`
@@ -127,10 +142,11 @@ enum class Verb : std::uint8_t {
     start,    // `units`; `flag`: enables them; `for_now`: disables them
     restart,  // the engine
     // Waits until Pacemaker is online; `flag`: and idle, and runs `resources`; `names` not empty: and runs what ran before
-    // its stop here
+    // its stop here. Only release 0.5 asks for the last two
     settle,
     retire,  // puts every configuration and the CIB aside, and deletes the key
-    forget,  // Pacemaker forgets the nodes in `names`; answers with those that it has not seen stopped
+    // Pacemaker forgets the nodes in `names`; answers with those that it has not seen stopped. `flag`: none runs
+    forget,
     purge,   // deletes earlier keys
     commit,  // what has been done stays
     undo,    // takes back files and services since then; with `contents` those are written before anything starts

@@ -86,6 +86,16 @@ void plan_device(const Survey& survey, const Indexes& machines, const Settings& 
     plan.stages.push_back({.steps = {stop, start}});
 }
 
+void join_device_to_reload(const Survey& survey, Plan& plan) {
+    const std::vector<Step> restart = plan.stages.back().steps;
+    plan.stages.pop_back();
+    Stage& reload = plan.stages.back();
+    reload.steps.insert(reload.steps.end(), restart.begin(), restart.end());
+    reload.undo.insert(reload.undo.end(), restart.begin(), restart.end());
+    std::erase_if(reload.undo.back().orders, [&](const auto& each) { return !survey[each.first].seen.qdevice.active; });
+    reload.undo.back().goal = {};
+}
+
 void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,
                           Plan& plan) {
     const std::uint64_t watchdog = watchdog_s(survey);

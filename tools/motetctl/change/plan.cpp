@@ -297,6 +297,10 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
     const bool new_key = std::exchange(key_, fingerprint_of(wanted.key)) != fingerprint_of(wanted.key);
 
+    stage.new_key = new_key;
+    for (const Indexes* some : {&who.leaving, &who.joining})
+        plan_.renewed.insert(plan_.renewed.end(), some->begin(), some->end());
+
     Indexes only_leaving = who.leaving, only_coming = who.named;
     std::erase_if(only_leaving, [&](Index machine) { return among(who.joining, machine); });
     std::erase_if(only_coming, [&](Index machine) { return among(who.leaving, machine) || !among(who.joining, machine); });
@@ -340,7 +344,15 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     retiring_.insert(retiring_.end(), only_leaving.begin(), only_leaving.end());
     const Indexes with_device =
         survey_.those(who.staying, [&](const Machine& one) { return one.seen.running || !has_arbiter(wanted.settings); });
+    const std::size_t so_far = plan_.stages.size();
     if (!creates_ && &wanted == course_.data()) plan_device(survey_, with_device, before, wanted.settings, plan_);
+    // Where only settings change, the old files mend what the new ones have done.
+    if (request_.action == Action::apply && !new_key && who.gone.empty() && who.leaving.empty() && who.named.empty() &&
+        survey_.here().unfinished.empty()) {
+        if (plan_.stages.size() > so_far && has_arbiter(before) && has_arbiter(wanted.settings))
+            join_device_to_reload(survey_, plan_);
+        plan_.stages.back().steps.push_back({.doing = "Looking at the cluster", .judged = true});
+    }
     bring_up(wanted, who);
     restart(who);
 }
@@ -360,8 +372,8 @@ void Changes::bring_up(const Wanted& wanted, const Cast& cast) {
     for (const Index machine : cast.named) {
         const Machine& one = survey_[machine];
         if (managed && !one.seen.pacemaker.installed)
-            plan_.notes.push_back("Pacemaker is not installed on " + one.called() +
-                                  "; install it, and run motetctl cluster start.");
+            plan_.left.emplace_back("Pacemaker is not installed on " + one.called() + "; install it there",
+                                    Advice{kHere, {"cluster", "start"}});
         if (!managed && !creates_ && one.seen.pacemaker.active && among(cast.joining, machine))
             plan_.notes.push_back("Pacemaker stays stopped on " + one.called() +
                                   ", as the cluster does not run Pacemaker.");
@@ -435,15 +447,29 @@ void Changes::clean_up() {
             plan_.pacemaker = machine;
     std::vector<Node> gone = survey_.removed();
     gone.insert(gone.end(), removed_.begin(), removed_.end());
+    const Indexes stored = survey_.those(nodes, [&](const Machine& one) {
+        return one.seen.has_cib && one.seen.pacemaker.installed && !among(joined_, one.index);
+    });
+    const bool can_edit =
+        survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.pacemaker_tools; })
+            .empty();
     Words names;
-    for (const auto& [id, name] : survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes)
-        if (!creates_ && !last.node(id) && !last.node_called(name) && std::ranges::count(gone, id, &Node::id) != 0)
+    for (const auto& [id, name] : survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes) {
+        const auto node = std::ranges::find(gone, id, &Node::id);
+        if (creates_ || last.node(id) || last.node_called(name) || node == gone.end()) continue;
+        // Of a machine that does not answer, only its fencing shows that it runs no resource.
+        if (plan_.pacemaker || (can_edit && !stored.empty() && among(retiring_, survey_.machine_of(*node))))
             names.push_back(name);
-    if (!names.empty() && plan_.pacemaker)
-        stage.steps.push_back(step_for({*plan_.pacemaker}, {.verb = Verb::forget, .names = names}, "Telling Pacemaker"));
-    for (const std::string& name : plan_.pacemaker ? Words() : names)
-        plan_.notes.push_back("Pacemaker still knows " + name + "; when Pacemaker runs: crm_node --force --remove " +
-                              ctl::quoted(name));
+        else if (!stored.empty() && (!removed_.empty() || !request_.leaving.empty()))
+            plan_.left.emplace_back(
+                "Pacemaker still knows " + name +
+                    ", and may fence it at its start; it can be told only while it runs, and with its tools",
+                Advice{kHere, {"node", "remove", std::to_string(id)}});
+    }
+    if (!names.empty())
+        stage.steps.push_back(step_for(plan_.pacemaker ? Indexes{*plan_.pacemaker} : stored,
+                                       {.verb = Verb::forget, .flag = !plan_.pacemaker, .names = names},
+                                       "Telling Pacemaker"));
 
     const bool rekeyed =
         std::ranges::any_of(course_, &Wanted::rotated) || key_ != survey_[survey_.reference].seen.key_in_force;

@@ -35,9 +35,9 @@ struct Step {
     Goal goal = {};
     // Its orders stop Pacemaker on these nodes, so it is asked first whether their resources find another.
     Words emptied = {};
-    Words shut_down = {};            // or on these, which are all
-    bool returns = false;            // they only restart
-    bool checks_prediction = false;  // its orders wait for the resources that were to go on after the last such stop
+    Words shut_down = {};                     // or on these, which are all
+    bool returns = false;                     // they only restart
+    bool judged = false;                      // afterwards nothing may be worse than before the command
     std::optional<Contents> introduces = {};  // their witness gets its key, if it can be reached
 };
 
@@ -46,6 +46,7 @@ struct Stage {
     Words changes = {};
     std::string quorum = {};
     std::vector<Step> steps = {}, undo = {};
+    bool new_key = false;  // its reload puts one into force
 };
 
 struct Plan {
@@ -56,9 +57,11 @@ struct Plan {
     Step trial{"Trying the links"};   // has each member find its new links
     std::optional<Contents> witness;  // has to answer before anything is changed
     std::vector<Stage> stages;
-    Step last{""};  // when the marks have gone
-    Indexes nodes;  // of the cluster afterwards
+    Step last{""};    // when the marks have gone
+    Indexes nodes;    // of the cluster afterwards
+    Indexes renewed;  // that leave, or start as a new node
     Words notes, missed;
+    std::vector<std::pair<std::string, Advice>> left;  // to a person, so that the command is not finished
     bool offers_restart = false;
 
     std::optional<Index> pacemaker;  // a member that can tell it to forget nodes

@@ -26,8 +26,9 @@ enum class Action : std::uint8_t {
 };
 
 // Each is allowed by the option of its name, and all by --force.
-enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing };
-inline constexpr std::array kRiskOptions{"lose-quorum", "overwrite", "stop-members", "drop-resources", "allow-fencing"};
+enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing, carry_key };
+inline constexpr std::array kRiskOptions{"lose-quorum",    "overwrite",     "stop-members",
+                                         "drop-resources", "allow-fencing", "carry-key"};
 
 struct Request {
     Action action = Action::look;

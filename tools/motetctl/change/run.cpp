@@ -4,6 +4,7 @@
 
 #include "libs/base/assert.h"
 #include "tools/motetctl/change/by_hand.h"
+#include "tools/motetctl/change/harm.h"
 #include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
@@ -19,6 +20,8 @@ using List = Console::List;
 constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReloadPause = 2s, kLockspaceLimit = 5s,
                                     kWitnessLimit = 20s;
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
+// An agent may allow a promotion only at its next monitor. A ring without quorum must not wait as long for its old files.
+constexpr std::chrono::milliseconds kRingHarmLimit = 30s, kServiceHarmLimit = 60s, kActionsLimit = 1800s;
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
 constexpr int kCritical = 2;
@@ -71,12 +74,18 @@ private:
     Result<std::vector<Reply>> ask(const Step& step);
     Status check();
     void try_links();
+    void reach_witness();
     Status introduce(const Contents& files);
     Status reload(const Step& step);
     Status await(const Step& step);
+    Status judge(const Indexes& staying, const std::set<Risk>& allowed);
+    Status judge();
+    void tell_forgotten(const Words& names, const Words& kept);
     Status take(const Step& step);
     Status mark(bool finished, bool undone);
     Status look_back();
+    bool may_take_back(const Stage& stage) const;
+    Verdict take_back(const Stage& stage, const std::string& why);
     Verdict execute();
     void tell_rest();
 
@@ -87,16 +96,17 @@ private:
     Survey now_;
     Plan plan_;
     Files fetched_;
-    Words going_on_, stranded_;      // by the last prediction
+    Words stranded_;                 // by the last prediction
     std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
     Words flaws_;                    // that the command has not caused, or was allowed to
-    std::optional<Verdict> left_to_witness_;
+    Harm harm_;                      // by the last look
     Indexes marked_;
     bool quiet_ = false, links_carry_ = false;
+    bool reloaded_ = false;  // in this stage
 };
 
 Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice) const {
-    Verdict verdict{kind, std::move(error)};
+    Verdict verdict{.kind = kind, .error = std::move(error), .worse = harm_.all()};
     for (const Advice& one : advice)
         verdict.advice.push_back({one.machine == kHere ? "" : survey_[one.machine].called(), one.words});
     return verdict;
@@ -150,7 +160,6 @@ Status Run::resources_move(const Step& step) {
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
     stranded_ = replies ? replies->at(0).names : Words();
     if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
-    going_on_ = replies->at(0).resources;
     if (const std::string& obstacle = replies->at(0).obstacle; !obstacle.empty()) {
         stranded_.clear();
         return Error{obstacle};
@@ -263,8 +272,6 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
         MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
         calls.push_back({survey_[machine].host.value_or(""), order});
         if (order.verb == Verb::join) calls.back().order.files = fetched_;
-        if (step.checks_prediction) calls.back().order.resources = going_on_;
-        if (order.verb == Verb::settle && request_.allows(Risk::drop_resources)) calls.back().order.names.clear();
     }
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
@@ -327,6 +334,23 @@ void Run::try_links() {
             {Risk::lose_quorum, failed->names[0] + ". Mend that link or the file, and run the same command again"});
 }
 
+// A dead node has to go whether the witness can be reached or not, and a new cluster has nothing to lose.
+void Run::reach_witness() {
+    const bool repairs = std::ranges::any_of(survey_.machines_of(survey_.settings()), [&](Index machine) {
+        return !survey_.is_member(machine) &&
+               (std::ranges::count(plan_.nodes, machine) == 0 || std::ranges::count(plan_.renewed, machine) != 0);
+    });
+    for (const Stage& stage : plan_.stages)
+        for (const Step& step : stage.steps) {
+            const Status good = step.introduces ? agents_.reach_witness(*step.introduces) : Done{};
+            if (good) continue;
+            if (repairs || request_.action == Action::create || !survey_.quorate())
+                console_.say(List::notes, "The key will have to be carried: " + good.error().text);
+            else
+                plan_.dangers.push_back({Risk::carry_key, good.error().text});
+        }
+}
+
 // Once in each ring, the quorate one first: a node that has missed a change may be in one of its own.
 Status Run::reload(const Step& step) {
     now_.look(agents_, step.reload, step.doing);
@@ -371,12 +395,45 @@ Status Run::await(const Step& step) {
     }
 }
 
+// It waits while things may still get better.
+Status Run::judge(const Indexes& staying, const std::set<Risk>& allowed) {
+    for (auto began = agents_.now(), worked = began;; agents_.pause(1s, "Waiting, as " + harm_.all()[0])) {
+        now_.look(agents_, staying, "Looking at the cluster");
+        now_.examine(agents_, request_);
+        harm_ = harm_between(survey_, now_, staying, allowed);
+        if (harm_.all().empty()) return Done{};
+        const auto time = agents_.now();
+        if (harm_.pacemaker_works) worked = time;
+        if (time - began > (harm_.to_ring.empty() ? kActionsLimit : kRingHarmLimit) || time - worked > kServiceHarmLimit)
+            return Error{joined(harm_.all(), "\n")};
+    }
+}
+
+Status Run::judge() {
+    const auto stays = [&](const Machine& one) {
+        return request_.action != Action::stop && std::ranges::count(plan_.renewed, one.index) == 0;
+    };
+    return judge(survey_.those(plan_.nodes, stays), request_.allowed);
+}
+
+// What an earlier removal has left is not this command's to finish.
+void Run::tell_forgotten(const Words& names, const Words& kept) {
+    const bool removes = !request_.leaving.empty() || plan_.nodes.size() < survey_.settings().nodes().size();
+    for (const std::string& name : names) {
+        if (std::ranges::count(kept, name) == 0)
+            console_.say(List::done, "Pacemaker has forgotten " + name + ".");
+        else if (removes)
+            plan_.left.emplace_back(about_unclean(name), Advice{kHere, {"node", "remove", name}});
+        else
+            plan_.notes.push_back("Pacemaker has not seen " + name + " stop. When it is fenced, run motetctl node remove " +
+                                  ctl::quoted(name) + ".");
+    }
+}
+
 Status Run::take(const Step& step) {
-    if (step.checks_prediction && (request_.allows(Risk::drop_resources) || request_.allows(Risk::lose_quorum)))
-        return Done{};
     // The other steps need not wait for it. To run the command again would make yet another key.
     if (const Status good = step.introduces ? introduce(*step.introduces) : Done{}; !good)
-        left_to_witness_ = end(Kind::unfinished, good.error().text, {{kHere, witness_command(step.introduces->settings)}});
+        plan_.left.emplace_back(good.error().text, Advice{kHere, witness_command(step.introduces->settings)});
     if (Status good = await_takers(step); !good) return good;
     if (Status good = await_end_of_dlm(step); !good) return good;
     const auto replies = ask(step);
@@ -384,18 +441,15 @@ Status Run::take(const Step& step) {
     for (std::size_t i = 0; i < replies->size(); ++i) {
         const Order& order = step.orders[i].second;
         if (order.verb == Verb::fetch) fetched_ = (*replies)[i].files;
-        for (const std::string& name : order.verb == Verb::forget ? order.names : Words()) {
-            if (std::ranges::count((*replies)[i].names, name) == 0)
-                console_.say(List::done, "Pacemaker has forgotten " + name + ".");
-            else
-                plan_.notes.push_back("Pacemaker has not seen " + name +
-                                      " stop. When it is fenced, run motetctl node remove " + ctl::quoted(name) + ".");
-        }
+        if (order.verb == Verb::forget && i == 0) tell_forgotten(order.names, (*replies)[i].names);
     }
+    reloaded_ = reloaded_ || !step.reload.empty();
     if (!step.reload.empty())
         if (Status good = reload(step); !good) return good;
     if (!step.goal.watched.empty())
         if (Status good = await(step); !good) return good;
+    if (step.judged)
+        if (Status good = judge(); !good) return good;
     if (!step.done.empty() && !step.orders.empty() && !quiet_) console_.say(List::done, step.done);
     return Done{};
 }
@@ -431,7 +485,7 @@ Status Run::look_back() {
         survey_.those(plan_.nodes, [&](const Machine& one) { return std::ranges::count(marked_, one.index) != 0; });
     now_.look(agents_, plan_.nodes, "Looking at the nodes");
     for (const Index machine : own) now_.machines[machine].ours = true;
-    now_.examine(agents_, request_);
+    if (Status good = judge(); !good) return good;
     Words errors;
     for (const Index machine : own) {
         const Machine &was = survey_[machine], &is = now_[machine];
@@ -442,7 +496,7 @@ Status Run::look_back() {
         Expected expected = expected_after(plan_, was);
         if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
-            const bool borne = flaw.kind == Flaw::Kind::name ||
+            const bool borne = flaw.kind == Flaw::Kind::pacemaker ||
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
@@ -452,12 +506,37 @@ Status Run::look_back() {
     return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }
 
+// A resource may fail and a node may die at any time, and the old files would mend neither.
+bool Run::may_take_back(const Stage& stage) const {
+    if (harm_.all().empty() || !reloaded_) return !stage.undo.empty();
+    const auto is_lost = [&](const Machine& one) { return survey_.is_member(one.index) && !one.seen.reached(); };
+    return !stage.undo.empty() && !stage.new_key && !harm_.to_ring.empty() && now_.those(plan_.nodes, is_lost).empty();
+}
+
+Verdict Run::take_back(const Stage& stage, const std::string& why) {
+    const std::vector<Advice> again{{kHere, request_.with_options()}};
+    quiet_ = true;
+    for (const Step& step : stage.undo)
+        if (const Status back = take(step); !back)
+            return end(Kind::unfinished, why + "\nThe change could not be taken back: " + back.error().text, again);
+    for (const Step& step : stage.undo)
+        for (const auto& [machine, order] : step.orders)
+            if (order.contents)
+                console_.say(List::notes, "The file that was not in force on " + survey_[machine].called() +
+                                              " is kept as " + survey_[machine].seen.disk.path + ".old.");
+    if (&stage != plan_.stages.data()) return end(Kind::unfinished, why + "\nThe last step was taken back.", again);
+    if (const Status good = judge(survey_.all(), {}); !good)
+        return end(Kind::unfinished, why + "\nThe change was taken back, but this remains: " + good.error().text, again);
+    return mark(false, true) ? end(Kind::undone, why) : end(Kind::unfinished, why + "\nThe change was taken back.", again);
+}
+
 Verdict Run::execute() {
     const std::vector<Advice> again{{kHere, request_.with_options()}};
     if (const Status good = mark(false, false); !good)
         return mark(false, true) ? end(Kind::refused, good.error().text) : end(Kind::unfinished, good.error().text, again);
     for (const Stage& stage : plan_.stages) {
         Status good = Done{};
+        reloaded_ = false;
         for (const Step& step : stage.steps)
             if (good) good = take(step);
         if (good) {
@@ -465,19 +544,7 @@ Verdict Run::execute() {
             if (&stage != &plan_.stages.back()) (void)ask(step_for(marked_, {.verb = Verb::commit}, "Finishing"));
             continue;
         }
-        if (stage.undo.empty()) return end(Kind::unfinished, good.error().text, again);
-        quiet_ = true;
-        for (const Step& step : stage.undo)
-            if (const Status back = take(step); !back)
-                return end(Kind::unfinished,
-                           good.error().text + "\nThe change could not be taken back: " + back.error().text, again);
-        for (const Step& step : stage.undo)
-            for (const auto& [machine, order] : step.orders)
-                if (order.contents)
-                    console_.say(List::notes, "The file that was not in force on " + survey_[machine].called() +
-                                                  " is kept as " + survey_[machine].seen.disk.path + ".old.");
-        if (&stage == plan_.stages.data() && mark(false, true)) return end(Kind::undone, good.error().text);
-        return end(Kind::unfinished, good.error().text + "\nThe last step was taken back.", again);
+        return may_take_back(stage) ? take_back(stage, good.error().text) : end(Kind::unfinished, good.error().text, again);
     }
     Status unmarked = look_back();
     if (unmarked) unmarked = mark(true, false);
@@ -538,6 +605,7 @@ Verdict Run::go() {
     if (!plan_.refusal.empty()) return end(Kind::refused, plan_.refusal, plan_.advice);
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
     try_links();
+    reach_witness();
     predict();
     if (const std::optional<Verdict> refusal = get_permission(!request_.dry_run)) return *refusal;
     if (const Status good = plan_.witness && !request_.dry_run ? introduce(*plan_.witness) : Done{}; !good)
@@ -552,7 +620,13 @@ Verdict Run::go() {
     if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
     if (!verdict.error.empty()) return verdict;
     tell_rest();
-    return left_to_witness_.value_or(verdict);
+    Words left;
+    for (const auto& [what, advice] : plan_.left)
+        left.push_back(what + (plan_.left.size() > 1 || request_.dry_run ? "\nThen run " + line_of(advice.words) : ""));
+    if (left.empty()) return verdict;
+    if (!request_.dry_run) return end(Kind::unfinished, joined(left, "\n"), {plan_.left.back().second});
+    for (const std::string& line : left) console_.say(List::notes, line);
+    return verdict;
 }
 
 }  // namespace

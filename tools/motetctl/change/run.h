@@ -27,6 +27,7 @@ struct Verdict {
         Words words;
     };
     std::vector<Next> advice = {};  // any one of them leads on
+    Words worse = {};               // than before the command; `error` has them too
 };
 
 Verdict carry_out(Agents& agents, Console& console, Request request);

@@ -93,9 +93,9 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
     if (keeps_pacemaker(one)) {
         stage.steps.push_back(
             step_for(self, {.verb = Verb::start, .units = kPacemaker}, "Starting Pacemaker on " + one.called()));
-        stage.steps.push_back(
-            step_for(self, {.verb = Verb::settle, .flag = true, .names = {one.called()}}, "Waiting for the resources"));
+        stage.steps.push_back(step_for(self, {.verb = Verb::settle, .flag = true}, "Waiting for the resources"));
     }
+    stage.steps.back().judged = true;
     stage.steps.back().done = "Restarted: " + one.called() + ".";
     return stage;
 }
@@ -223,7 +223,7 @@ Step await_resources(const Survey& survey, const Indexes& staying) {
     });
     able.resize(std::min<std::size_t>(able.size(), 1));
     Step step = step_for(able, {.verb = Verb::settle, .flag = true}, "Waiting for the resources");
-    step.checks_prediction = true;
+    step.judged = true;
     return step;
 }
 

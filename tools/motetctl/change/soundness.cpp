@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "tools/motetctl/programs.h"
+
 namespace motet::change {
 namespace {
 
@@ -30,7 +32,50 @@ void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>
                                          : "the file names an arbiter; install corosync-qdevice and set it up"});
 }
 
+// A member that Pacemaker has not met yet is unclean, too.
+void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw>& out) {
+    for (const std::string& name : managed.unclean) {
+        const auto is_member = [&](const auto& known) { return known.second == name && node.ring.contains(known.first); };
+        if (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member))
+            out.push_back({Kind::pacemaker, about_unclean(name)});
+    }
+    if (managed.activity == Managed::Activity::looping)
+        out.push_back({Kind::pacemaker,
+                       "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
+    for (const std::string& stall : managed.starting ? Words() : stalls_of(node)) out.push_back({Kind::pacemaker, stall});
+}
+
 }  // namespace
+
+Words stalls_of(const Seen& node) {
+    if (!node.managed) return {};
+    if (node.managed->activity == Managed::Activity::unknown)
+        return {"Pacemaker does not answer; see crm_mon -1 and journalctl -u pacemaker"};
+    if (node.managed->activity == Managed::Activity::electing)
+        return {"Pacemaker does not end its election, and moves no resource; see crm_mon -1 and journalctl -u pacemaker"};
+    Words out;
+    for (const Node& member : node.loaded.nodes())
+        if (node.ring.contains(member.id) && !node.managed->online.contains(member.id) &&
+            !node.managed->standby.contains(member.id))
+            out.push_back("Pacemaker does not have " + (member.name.empty() ? member.first_address() : member.name) +
+                          " online, although that node is in the ring; see systemctl status pacemaker there");
+    return out;
+}
+
+std::string about_unclean(const std::string& name) {
+    return "Pacemaker starts no resource until " + name +
+           " is fenced; mend the fence device, or make sure that the node is off and run stonith_admin --confirm " +
+           ctl::quoted(name);
+}
+
+Words removal_from_stored_cib(const std::string& name) {
+    return {"env",
+            "CIB_file=/var/lib/pacemaker/cib/cib.xml",
+            "/usr/sbin/cibadmin",
+            "--delete-all",
+            "--force",
+            "--xpath=/cib/configuration/nodes/node[@uname=\"" + name + "\"]"};
+}
 
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected) {
     if (cluster.size() > 1 && node.unused())
@@ -45,9 +90,10 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expect
     const std::string own = node.loaded.node(node.id).value_or(Node()).name;
     if (const auto name = node.cib_nodes.find(node.id);
         name != node.cib_nodes.end() && !own.empty() && name->second != own && node.pacemaker.active)
-        out.push_back({Kind::name, "Pacemaker knows " + own + " as " + name->second +
-                                       ", and would stall at this node's next start; put the old name back, or run "
-                                       "motetctl cluster stop and start"});
+        out.push_back({Kind::pacemaker, "Pacemaker knows " + own + " as " + name->second +
+                                            ", and would stall at this node's next start; put the old name back, or run "
+                                            "motetctl cluster stop and start"});
+    if (node.managed) add_of_pacemaker(node, *node.managed, out);
     if (has_arbiter(node.loaded)) add_of_device(node, expected, out);
     return out;
 }

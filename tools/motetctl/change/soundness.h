@@ -10,7 +10,7 @@ struct Expected {
 };
 
 struct Flaw {
-    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, name, device } kind;
+    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, pacemaker, device } kind;
     std::string text;
 };
 
@@ -18,6 +18,12 @@ using Sights = std::vector<const Seen*>;
 
 // `cluster`: all of its nodes that were looked at, this one too.
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected = {});
+
+// What is wrong with its Pacemaker, unless an ordinary start or election is under way.
+Words stalls_of(const Seen& node);
+std::string about_unclean(const std::string& name);
+// The program that takes a node out of the CIB of a Pacemaker that does not run.
+Words removal_from_stored_cib(const std::string& name);
 
 // False only if Pacemaker would need to, and no device is left that might.
 bool can_be_fenced(const std::string& name, const Sights& cluster);

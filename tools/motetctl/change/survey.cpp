@@ -172,6 +172,7 @@ void Survey::examine(Agents& agents, const Request& request) {
     const std::vector<Reply> replies = agents.ask(calls, "Asking Pacemaker and the quorum device");
     for (std::size_t i = 0; i < asked.size(); ++i) {
         machines[asked[i]].seen.fencers = replies[i].seen.fencers;
+        machines[asked[i]].seen.managed = replies[i].seen.managed;
         machines[asked[i]].seen.device = replies[i].seen.device;
         machines[asked[i]].seen.has_primary = replies[i].seen.has_primary;
         machines[asked[i]].seen.pacemaker_ends_dlm = replies[i].seen.pacemaker_ends_dlm;

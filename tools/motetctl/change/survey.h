@@ -59,7 +59,7 @@ public:
     std::string names(const Indexes& which) const;
 
     void look(Agents& agents, const Indexes& which, const std::string& waiting);
-    // Adds what takes longer to learn: who can be fenced, where primaries run, and which arbiter is asked.
+    // Adds what takes longer to learn: who can be fenced, Pacemaker's status, and which arbiter is asked.
     void examine(Agents& agents, const Request& request);
     // The nodes of the cluster whose word on fencing counts, and this one.
     Sights sights(Index with) const;

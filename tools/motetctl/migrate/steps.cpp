@@ -43,6 +43,9 @@ std::string units_of(const Machine& machine, Steps& out) {
         if (client.program == "dlm_controld" && client.unit != "pacemaker")
             out.notes.emplace_back(
                 "first unmount GFS2 and stop lvmlockd's locks, until dlm_tool ls shows nothing; else this node is fenced");
+        else if (client.program == "dlm_controld")
+            out.notes.emplace_back(
+                "Pacemaker has to stop DLM, so it must not be in maintenance mode; else this node is fenced");
         if (!client.unit.empty() && client.unit != "corosync" && client.unit != "sbd") units.insert(client.unit);
     }
     std::string words;

@@ -117,8 +117,9 @@ Status Agent::look_at_engine(Seen& seen) {
     seen.witness_sees_copy = flag_of(witness, "cluster_copy", false);
     for (const Json& one : list_of(witness, "addresses"))
         if (flag_of(one, "answers", false)) seen.witness_at.push_back(text_of(one, "address"));
-    for (const Json& member : list_of(membership, "members"))
-        if (text_of(member, "state") == "joined") seen.ring.insert(static_cast<NodeId>(number_of(member, "id")));
+    seen.ring = ring_in(*status);
+    for (const Json& link : list_of(membership, "links"))
+        seen.links[{number_of(link, "node"), number_of(link, "link")}] = flag_of(link, "connected", false);
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string()) seen.waiting.push_back(key.get<std::string>());
     for (const Json& group : list_of(section(*status, "cpg"), "groups")) {
@@ -189,6 +190,7 @@ Status Agent::lock(const std::string& holder) {
 Status Agent::check(const Order& order, const Seen& seen) const {
     const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
     if (!files) return files.error();
+    if (Status good = can_write(*files); !good) return good;
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
     // A key that is missing or unfit is about to be replaced, and a look at the machine would fail over it.
     struct stat file {};
@@ -333,7 +335,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
             reply.obstacle = pacemaker::obstacle_to_stop(order.names, order.units.pacemaker);
             return order.units.pacemaker ? Status(Done{})
                                          : answer(pacemaker::stranded(order.names, order.flag, reply.resources));
-        case Verb::forget: return answer(pacemaker::forget(order.names));
+        case Verb::forget: return answer(pacemaker::forget(order.names, order.flag));
         case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? order.resources : resources_);
         case Verb::reload: return reload_ring(invocation_.runtime_dir, order.flag);
         case Verb::try_links: return try_links(reply);
@@ -366,8 +368,8 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
             seen.given =
                 read_configuration(order.text, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
                                    seen.loaded.nodes().size() == 2);
-        if (!order.names.empty()) examine(seen, order.names, kExamineLimit);
-        seen.has_primary = !order.names.empty() && seen.pacemaker.active && pacemaker::runs_primary(seen.id);
+        if (!order.names.empty()) examine(invocation_, seen, order.names, kExamineLimit);
+        seen.has_primary = seen.managed && seen.managed->primaries.contains(seen.id);
         seen.pacemaker_ends_dlm = !order.names.empty() && seen.pacemaker.active && !seen.lockspaces.empty() &&
                                   !unit_state("dlm").active && pacemaker::may_end_dlm(seen.id);
         const bool secrets = order.flag && lock_;

@@ -103,11 +103,7 @@ void look_at_sbd(change::Seen& seen) {
     seen.sbd = unit_state("sbd");
     if (!(seen.sbd.active || seen.sbd.enabled) || sbd_setting("SBD_DEVICE").find('/') != std::string::npos) return;
     seen.diskless_sbd = seen.sbd.active;
-    const std::string time = sbd_setting("SBD_WATCHDOG_TIMEOUT");
-    char* end = nullptr;
-    const auto number = static_cast<unsigned>(std::strtoul(time.c_str(), &end, 10));
-    const std::string_view unit = end;
-    seen.watchdog_s = unit.starts_with("ms") ? number / 1000 : unit.starts_with('m') ? number * 60 : number;
+    seen.watchdog_s = seconds_in(sbd_setting("SBD_WATCHDOG_TIMEOUT"));
     if (seen.watchdog_s == 0) seen.watchdog_s = kUsualWatchdog;
 }
 

@@ -56,6 +56,16 @@ struct Fields {
         in.plain("certain", fencers.certain);
         in.plain("possible", fencers.possible);
     }
+    void operator()(const char* name, Managed& managed) {
+        Fields in{json[name], reading};
+        in.plain("activity", managed.activity);
+        in.plain("online", managed.online);
+        in.plain("standby", managed.standby);
+        in.plain("unclean", managed.unclean);
+        in.plain("instances", managed.instances);
+        in.plain("disabled", managed.disabled);
+        in.plain("starting", managed.starting);
+    }
     void operator()(const char* name, Unit& unit) {
         Fields in{json[name], reading};
         in.plain("installed", unit.installed);
@@ -138,6 +148,8 @@ struct Fields {
             plain(name, *words);
         plain("node", seen.id);
         plain("ring", seen.ring);
+        plain("links", seen.links);
+        (*this)("managed", seen.managed);
         plain("health", seen.health);
         plain("cib_nodes", seen.cib_nodes);
         (*this)("in_force", seen.in_force);

@@ -24,6 +24,7 @@ using change::kAccessOf;
 using change::Settings;
 
 constexpr const char* kPacemakerKey = "/etc/pacemaker/authkey";
+constexpr const char* kBooth = "/etc/booth";
 constexpr int kEditRounds = 3;  // one edit may change defaults, which the next writes out
 
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
@@ -135,12 +136,28 @@ Result<Prepared> prepare(const File& own, const change::Contents& contents, Node
 
 change::Files companion_files() {
     change::Words paths = files_in(kCertificates);
+    for (const std::string& path : files_in(kBooth))
+        if (!path.ends_with(".example")) paths.push_back(path);
     paths.emplace_back(kPacemakerKey);
     change::Files out;
     for (const std::string& path : paths)
         if (const Result<std::string> contents = read_file(path))
             out.insert({{path, *contents}, {kAccessOf + path, access_to(path)}});
     return out;
+}
+
+// A file is replaced and not opened, so its own mode does not matter.
+Status can_write(const Prepared& files) {
+    const std::string key(files.snapshot.get_or(config::kKeyfile, ""));
+    for (const auto& [path, contents] : {std::pair(files.path, files.text), {key, files.key}}) {
+        if (const auto old = read_file(path); path.empty() || contents.empty() || (old && *old == contents)) continue;
+        std::error_code ignored;
+        const fs::path target = fs::weakly_canonical(path, ignored);
+        for (const fs::path& part : {target, target.parent_path()})
+            if (access(part.c_str(), W_OK) != 0 && (errno == EROFS || errno == EPERM))
+                return Error{failure(part).text + "; make it writable, and run the command again"};
+    }
+    return Done{};
 }
 
 Status OwnFiles::put(const std::string& path, const std::string& contents, bool secret, bool read_only) {
@@ -150,6 +167,8 @@ Status OwnFiles::put(const std::string& path, const std::string& contents, bool 
         return secret ? write_secret(path, text, read_only) : replace_file(path, text, 0644);
     };
     undo_.emplace_back([=]() -> Status {
+        // What has kept it from being written would keep it from being put back.
+        if (const auto now = read_file(path); old ? now && *now == *old : !exists(path)) return Done{};
         if (old) return write(*old);
         return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{}) : failure(path);
     });
@@ -197,10 +216,11 @@ Status OwnFiles::make_room(const File& own, const Prepared& files, const change:
     if (const Result<std::string> old = read_file(key); good && old && *old != files.key)
         good = put(key + ".old", *old, true);
     for (const auto& [path, contents] : companions) {
-        const bool known = path == kPacemakerKey || (fs::path(path).parent_path() == kCertificates && !path.ends_with("."));
+        const fs::path folder = fs::path(path).parent_path();
+        const bool known = path == kPacemakerKey || ((folder == kCertificates || folder == kBooth) && !path.ends_with("."));
         std::error_code ignored;
         if (!good || !known) continue;
-        fs::create_directories(fs::path(path).parent_path(), ignored);
+        fs::create_directories(folder, ignored);
         undo_.emplace_back([file = path, before = access_to(path)] { return give_access(file, before); });
         good = put(path, contents, true);
         if (good && companions.contains(kAccessOf + path)) good = give_access(path, companions.at(kAccessOf + path));

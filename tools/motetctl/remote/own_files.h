@@ -22,6 +22,8 @@ Result<Prepared> prepare(const change::File& own, const change::Contents& conten
 
 // Pacemaker's key and the certificates of the quorum device, which are the same on all nodes.
 change::Files companion_files();
+// Those of them that would change.
+Status can_write(const Prepared& files);
 
 class OwnFiles {
 public:

@@ -6,8 +6,10 @@
 #include <ctime>
 #include <thread>
 
+#include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/remote/fencing.h"
+#include "tools/motetctl/remote/pacemaker_status.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
 
@@ -23,32 +25,10 @@ constexpr std::size_t kCibMax = std::size_t{32} << 20;
 
 Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
 
-bool is_promoted(std::string_view tag) {
-    return attribute(tag, "role") == "Promoted" || attribute(tag, "role") == "Master";
-}
-
-// The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
-std::string name_of(std::string_view xml, std::string_view tag, const std::string& id) {
-    const std::string_view before = xml.substr(0, static_cast<std::size_t>(tag.data() - xml.data()));
-    const std::size_t opened = before.rfind("<bundle ");
-    if (opened == std::string_view::npos || before.find("</bundle>", opened) != std::string_view::npos) return id;
-    const std::string bundle = attribute(before.substr(opened), "id");
-    return id.starts_with(bundle + "-") ? bundle : id;
-}
-
-// A name for each instance that runs, and another for each that is promoted. Fence devices are often banned from a node,
-// and fence without running.
+// A name for each instance that runs, and another for each that is promoted.
 Words active_in(std::string_view xml, bool managed_only = false) {
     Words out;
-    for (const std::string_view tag : tags(xml, "resource")) {
-        if (attribute(tag, "active") != "true" || attribute(tag, "failed") == "true") continue;
-        if (attribute(tag, "resource_agent").starts_with("stonith:") ||
-            (managed_only && attribute(tag, "managed") == "false"))
-            continue;
-        const std::string id = attribute(tag, "id").substr(0, attribute(tag, "id").find(':'));
-        out.push_back(name_of(xml, tag, id));
-        if (is_promoted(tag)) out.push_back("the primary of " + id);
-    }
+    for (const auto& [name, nodes] : status_in(xml, managed_only).instances) out.insert(out.end(), nodes.size(), name);
     return out;
 }
 
@@ -66,11 +46,6 @@ bool node_is(std::string_view xml, const std::string& name, const char* state) {
     return std::ranges::any_of(tags(xml, "node"), [&](std::string_view tag) {
         return attribute(tag, "name") == name && attribute(tag, state) == "true";
     });
-}
-
-// An attribute of the node on which an active resource runs.
-std::string of_its_node(std::string_view xml, std::string_view tag, const std::string& name) {
-    return attribute(xml.substr(static_cast<std::size_t>(tag.data() - xml.data()) + tag.size()), name);
 }
 
 Words managed_on(std::string_view xml, const Words& nodes) {
@@ -133,6 +108,12 @@ Status remove_node(const std::string& node) {
     return known ? Error{"Pacemaker still lists " + node + "; see crm_node --list"} : known.error();
 }
 
+// Pacemaker would fence it at its next start.
+Status remove_from_stored_cib(const std::string& node) {
+    const Outcome done = run_one({change::removal_from_stored_cib(node)}, kToolLimit);
+    return done.status == 0 ? Status(Done{}) : Error{"cibadmin: " + done.complaint()};
+}
+
 }  // namespace
 
 Result<std::string> stored_cib() { return read_file(std::string(kCibFolder) + "/cib.xml", kCibMax); }
@@ -140,11 +121,11 @@ Result<std::string> stored_cib() { return read_file(std::string(kCibFolder) + "/
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
     look_at_sbd(seen);
-    seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     look_at_cib(seen);
 }
 
 void look_at_cib(change::Seen& seen) {
+    seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     const Result<std::string> cib = stored_cib();
     seen.has_cib = static_cast<bool>(cib);
     if (!cib) return;
@@ -158,13 +139,6 @@ void look_at_cib(change::Seen& seen) {
     for (const std::string_view tag : tags(*cib, "node"))
         if (const auto id = std::strtoul(attribute(tag, "id").c_str(), nullptr, 10); id != 0)
             seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
-}
-
-bool runs_primary(NodeId node) {
-    const Result<std::string> xml = tool({"crm_mon", "--output-as=xml"}, kBriefLimit);
-    return xml && std::ranges::any_of(tags(*xml, "resource"), [&](std::string_view tag) {
-               return is_promoted(tag) && of_its_node(*xml, tag, "id") == std::to_string(node);
-           });
 }
 
 Result<Words> active() {
@@ -193,14 +167,8 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
 std::string obstacle_to_stop(const Words& nodes, bool all) {
     const Result<std::string> xml = status();
     if (!xml) return "";
-    for (const std::string_view tag : tags(*xml, "node"))
-        if (const std::string name = attribute(tag, "name");
-            attribute(tag, "unclean") == "true" && (all || std::ranges::count(nodes, name) == 0))
-            return all ? ""
-                       : "Pacemaker starts no resource until " + name +
-                             " is fenced; mend the fence device, or make sure that the node is off and run stonith_admin "
-                             "--confirm " +
-                             quoted(name);
+    for (const std::string& name : status_in(*xml).unclean)
+        if (all || std::ranges::count(nodes, name) == 0) return all ? "" : change::about_unclean(name);
     const Result<Words> left = left_by_shutdown(nodes);
     if (!left || left->empty()) return "";
     return "Pacemaker cannot shut down on " + change::joined(nodes) + ", as it cannot stop " + change::joined(*left) +
@@ -245,9 +213,12 @@ Status settle(bool idle, const Words& resources) {
          std::this_thread::sleep_for(500ms))
         if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker is not online; see crm_mon -1"};
     if (!idle) return Done{};
-    const auto waited =
-        tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kIdleLimit.count()) + "s"}, kIdleLimit + kToolLimit);
-    if (!waited) return waited.error();
+    // That tool would also wait for a loop, and for actions that can never run. The command judges those.
+    for (const auto until = std::chrono::steady_clock::now() + kIdleLimit;;) {
+        const auto waited = tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kBriefLimit.count()) + "s"});
+        if (waited || observe(kBriefLimit).activity != change::Managed::Activity::working) break;
+        if (std::chrono::steady_clock::now() > until) return waited.error();
+    }
     // An agent may allow a promotion only at its next monitor, while Pacemaker is idle.
     for (const auto until = std::chrono::steady_clock::now() + kReturnLimit;; std::this_thread::sleep_for(2s)) {
         const Result<Words> running = active();
@@ -260,7 +231,10 @@ Status settle(bool idle, const Words& resources) {
     }
 }
 
-Result<Words> forget(const Words& nodes) {
+Result<Words> forget(const Words& nodes, bool stopped) {
+    for (const std::string& node : stopped ? nodes : Words())
+        if (const Status done = remove_from_stored_cib(node); !done) return done.error();
+    if (stopped) return Words();
     const Result<std::string> xml = status();
     if (!xml) return xml.error();
     Words kept;

@@ -11,7 +11,6 @@ Result<std::string> stored_cib();
 void look(change::Seen& seen);
 // The part of that which runs no program.
 void look_at_cib(change::Seen& seen);
-bool runs_primary(NodeId node);
 // The instances and primaries that run in the cluster, without fence devices.
 Result<change::Words> active();
 // Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
@@ -26,7 +25,7 @@ void stand_by(const change::Words& ids);
 void end_standby();
 // Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.
 Status settle(bool idle, const change::Words& resources);
-// The nodes that are kept, as they may still run resources.
-Result<change::Words> forget(const change::Words& nodes);
+// The nodes that are kept, as they may still run resources. `stopped`: no Pacemaker runs.
+Result<change::Words> forget(const change::Words& nodes, bool stopped);
 
 }  // namespace motet::ctl::pacemaker

@@ -23,6 +23,19 @@ inline std::string attribute(std::string_view tag, const std::string& name) {
     return std::string(tag.substr(0, tag.find('"')));
 }
 
+// An attribute of the node on which an active resource runs.
+inline std::string of_its_node(std::string_view xml, std::string_view tag, const std::string& name) {
+    return attribute(xml.substr(static_cast<std::size_t>(tag.data() - xml.data()) + tag.size()), name);
+}
+
+// "20", "20s", "2min" or "500ms".
+inline unsigned seconds_in(const std::string& time) {
+    char* end = nullptr;
+    const auto number = static_cast<unsigned>(std::strtoul(time.c_str(), &end, 10));
+    const std::string_view unit = end;
+    return unit.starts_with("ms") ? number / 1000 : unit.starts_with('m') ? number * 60 : number;
+}
+
 inline Result<std::string> tool(std::vector<std::string> words, std::chrono::seconds limit = kToolLimit) {
     const std::string name = words[0];
     words[0] = "/usr/sbin/" + name;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <thread>
 
 #include "libs/config/changes.h"
 #include "libs/health/health.h"
@@ -11,12 +12,16 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker.h"
+#include "tools/motetctl/remote/pacemaker_status.h"
+#include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl {
 namespace {
 
 constexpr std::chrono::seconds kHealthLimit{2};  // for each other program
+constexpr std::chrono::seconds kStartTime{40}, kUsualDeadtime{20};
+constexpr std::chrono::milliseconds kPublishTime{1200};  // of a status page
 using Texts = std::map<std::string, std::string>;
 
 // A line or a word that is not known here is left out. "HB interval" comes twice; the second is derived.
@@ -40,11 +45,46 @@ Texts device_settings(std::chrono::seconds limit) {
     return out;
 }
 
+// So long a Pacemaker that starts waits for a coordinator, before it calls an election.
+std::chrono::seconds deadtime_in(std::string_view cib) {
+    for (const std::string_view tag : pacemaker::tags(cib, "nvpair"))
+        if (pacemaker::attribute(tag, "name") == "dc-deadtime")
+            return std::chrono::seconds(pacemaker::seconds_in(pacemaker::attribute(tag, "value")));
+    return kUsualDeadtime;
+}
+
+// Pacemaker's controllers meet in this group, so each ordinary start and election follows a change of it.
+bool controllers_changed_within(const Invocation& invocation, std::chrono::milliseconds time) {
+    const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
+    for (const Json& group : list_of(status ? section(*status, "cpg") : Json(), "groups"))
+        if (const std::string name = text_of(group, "name"); name.substr(0, name.find_first_of("?\\")) == "crmd")
+            return number_of(group, "changed_ms_ago") < time.count();
+    return true;
+}
+
 }  // namespace
 
-void examine(change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit) {
+NodeIds ring_in(const Answer& status) {
+    NodeIds ring;
+    for (const Json& member : list_of(section(status, "membership"), "members"))
+        if (text_of(member, "state") == "joined") ring.insert(static_cast<NodeId>(number_of(member, "id")));
+    return ring;
+}
+
+void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit) {
     if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
-    if (const Result<std::string> cib = pacemaker::stored_cib()) seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
+    const Result<std::string> cib = pacemaker::stored_cib();
+    if (!cib) return;
+    seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
+    if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
+    change::Managed& managed = seen.managed.emplace(pacemaker::observe(limit));
+    const auto is_starting = [&] { return controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime); };
+    managed.starting = is_starting();
+    if (managed.starting || change::stalls_of(seen).empty()) return;
+    // The change may be too new to show, and a busy machine may have made a tool late.
+    std::this_thread::sleep_for(kPublishTime);
+    managed = pacemaker::observe(limit);
+    managed.starting = is_starting();
 }
 
 // The other programs of a machine use the node in the usual directory. One that hangs would hold their answers up.
@@ -58,12 +98,10 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
     pacemaker::look_at_cib(seen);
-    // Asking systemd takes a program, and matters only then.
-    if (const auto own = seen.loaded.node(seen.id);
-        own && seen.cib_nodes.contains(seen.id) && seen.cib_nodes.at(seen.id) != own->name)
-        seen.pacemaker = unit_state(kPacemakerUnit);
-    examine(seen, seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
-            kHealthLimit);
+    seen.ring = ring_in(status);
+    if (seen.has_cib) seen.pacemaker = unit_state(kPacemakerUnit);
+    examine(invocation, seen,
+            seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(), kHealthLimit);
     change::Words troubles;
     for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back(flaw.text);
     return {dumped({{"troubles", troubles}}), 0};

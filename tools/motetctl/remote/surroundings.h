@@ -6,8 +6,10 @@
 
 namespace motet::ctl {
 
-// Fills in `fencers` for these nodes, and `device`.
-void examine(change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit);
+NodeIds ring_in(const Answer& status);
+
+// Fills in `fencers` for these nodes, `managed` and `device`.
+void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit);
 
 // This node's flaws as the section "motetctl" of its status, for Health. What this user may not see is no flaw.
 Section own_flaws(const Invocation& invocation, const Answer& status);
