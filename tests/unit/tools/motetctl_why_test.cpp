@@ -36,6 +36,13 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 
+TEST(MotetctlWhy, AdvisesAllOnlyForANodeThatItWouldAsk) {
+    const std::string text = explain({here()}, {{1, "alpha"}, {2, "beta"}});
+    EXPECT_TRUE(has(text, "no longer in the nodelist")) << text;
+    EXPECT_FALSE(has(text, "--all")) << text;
+    EXPECT_TRUE(has(explain({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all fetches"));
+}
+
 TEST(MotetctlWhy, TellsADecisionBeforeTheRingFromOneAfterIt) {
     History history = here();
     history.events.push_back(event(501'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));

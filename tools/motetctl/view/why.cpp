@@ -89,8 +89,10 @@ std::string capital(std::string text) {
     return text;
 }
 
-std::string about_node(const std::vector<History>& all, std::int64_t node, std::int64_t time_ms) {
+std::string about_node(const std::vector<History>& all, std::int64_t node, std::int64_t time_ms, const Names& names) {
     const History* there = history_of(all, node);
+    if (there == nullptr && !names.empty() && !names.contains(node))  // --all asks only the nodes of the list
+        return "    That node is no longer in the nodelist. To see its events, run motetctl why there.\n";
     if (there == nullptr) return "    That node's events are not known here; motetctl why --all fetches them over ssh.\n";
     if (there->silent)
         return "    That node does not answer now. When it runs again, motetctl why --all shows its events.\n";
@@ -138,12 +140,12 @@ std::string explain_ring(const std::vector<History>& all, const Names& names) {
     out += ".\n";
     for (const Departure& one : change->left) {
         out += departure(all.front(), one, *change, names);
-        out += about_node(all, one.node, change->time_ms);
+        out += about_node(all, one.node, change->time_ms, names);
     }
     if (!change->joined.empty()) out += "  New in it: " + list(change->joined, names) + ".\n";
     for (const std::int64_t node : change->joined)
         if (node != all.front().node && change->left.empty() && history_of(all, node) != nullptr)
-            out += "  " + capital(called(node, names)) + ":\n" + about_node(all, node, change->time_ms);
+            out += "  " + capital(called(node, names)) + ":\n" + about_node(all, node, change->time_ms, names);
     for (const Json& event : all.front().events)
         if (event.contains("waits_for") && number_of(event, "time_ms") >= change->time_ms)
             out += "  At " + when(number_of(event, "time_ms")) + ": " + text_of(event, "text") + ".\n";
@@ -244,7 +246,7 @@ std::vector<Absence> absences(const std::vector<History>& all, const Names& name
         if (!change) continue;
         for (const Departure& one : change->left) {
             std::string why = "  " + departure(here, one, *change, names);
-            if (history_of(all, one.node) != nullptr) why += about_node(all, one.node, at);
+            if (history_of(all, one.node) != nullptr) why += about_node(all, one.node, at, names);
             begin(one.node, {at, -1, called(one.node, names) + " was away", why, one.node});
         }
         for (const std::int64_t node : change->members) end(node, at);
