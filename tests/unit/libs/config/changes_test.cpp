@@ -63,6 +63,23 @@ TEST(Merge, AKeyThatCannotChangeKeepsItsValueAndWaitsUntilItIsWrittenBack) {
     EXPECT_TRUE(waiting_for_restart(merge(merged.snapshot, cluster()).snapshot).empty());
 }
 
+TEST(Merge, AKeyWithoutEffectAsksForNoRestart) {
+    for (const Key& key : keys()) {
+        if (!key.has(kInert) && !key.has(kLater)) continue;
+        EXPECT_EQ(key.reload == Reload::never || key.reload == Reload::restart, key.name == "rrp_mode") << key.name;
+    }
+    const Snapshot file = with("totem.cluster_uuid", "new");
+    EXPECT_TRUE(merge(cluster(), file).findings.empty());
+    EXPECT_EQ(merge(cluster(), file).snapshot.entries(), file.entries());
+    EXPECT_EQ(merge(file, cluster()).snapshot.entries(), cluster().entries());
+}
+
+TEST(Merge, AgreesWithRelease05WhichHoldsAKeyWithoutEffectBack) {
+    const Snapshot file = with("totem.cluster_uuid", "new"), held = with("motet.restart.totem.cluster_uuid", "new");
+    EXPECT_EQ(shared_settings(merge(cluster(), file).snapshot), shared_settings(held));
+    EXPECT_EQ(merge(held, file).snapshot.entries(), file.entries()) << "after its upgrade a reload ends the wait";
+}
+
 TEST(Merge, AKeyThatIsGoneButCannotGoStays) {
     Snapshot fresh = cluster();
     fresh.erase("totem.cluster_name");
