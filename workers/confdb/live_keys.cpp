@@ -1,5 +1,6 @@
 #include "workers/confdb/live_keys.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "libs/base/log.h"
@@ -15,6 +16,8 @@ constexpr std::size_t kSubsystemKeysMax = 128;
 // Changes that wait for the supervisor. With all keys of an object that is destroyed they stay below config::kLiveMax.
 constexpr std::size_t kPendingMax = 48;
 constexpr std::size_t kToldMax = 24 * 1024;   // bytes of keys and values in one message to the supervisor
+// Each message starts a motet-config, so a flood gets one in kPause. After a quiet time so many go out without that wait.
+constexpr std::int64_t kBurst = 8;
 
 bool has_many_subsystem_keys(const Store& store) {
     std::size_t count = 0;
@@ -107,7 +110,7 @@ void LiveKeys::on_time(Instant now) {
         some.insert(pending_.extract(first));
     }
     shared_.host.tell(control::header_of(control::Type::change), config::encode(some));
-    next_ = now + kPause;
+    next_ = std::max(next_, now - kPause * (kBurst - 1)) + kPause;
 }
 
 void LiveKeys::save(Writer& out) const {

@@ -9,7 +9,7 @@ namespace motet::confdb {
 
 class LiveKeys final : public Gate, public Listener {
 public:
-    static constexpr Duration kPause = milliseconds(100);   // between two messages to the supervisor; what changes meanwhile goes together
+    static constexpr Duration kPause = milliseconds(100);   // between two messages to the supervisor in a flood; what changes meanwhile goes together
 
     explicit LiveKeys(const Shared& shared) : shared_(shared) { shared_.changes.add(*this); }
 

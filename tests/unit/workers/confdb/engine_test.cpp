@@ -291,6 +291,19 @@ TEST_F(Reload, WhatAClientHasChangedStaysWithASuccessor) {
     EXPECT_EQ(node->host.told.back().first.type, static_cast<std::uint32_t>(control::Type::change));
 }
 
+TEST_F(Reload, AFewChangesOfClientsAreToldAtOnceAndAFloodIsNot) {
+    node->synchronise();
+    node->pass(seconds(60));
+    node->host.told.clear();
+    for (std::uint32_t written = 1; written <= 50; ++written) {
+        ASSERT_EQ(node->set("totem.token", Value::u32(4000 + written)), kOk);
+        node->pass(milliseconds(1));
+        ASSERT_EQ(node->host.told.size(), std::min(written, 8U));
+    }
+    node->pass(LiveKeys::kPause);
+    EXPECT_EQ(node->host.told.size(), 9U);
+}
+
 // The state of a running worker of an older release: no configuration, no messages of the supervisor at its end.
 TEST_F(Reload, AnOlderSnapshotIsTakenUp) {
     node->synchronise();
