@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/base/text.h"
 #include "tools/limit.h"
 
 namespace {
@@ -83,10 +84,10 @@ public:
         std::fprintf(stderr, "Could not initialize corosync cmap API error %s\n", cs_strerror(result));
         return kFailed;
     }
-    std::string text(const std::string& key, const char* otherwise) const {
+    std::string text(const std::string& key, const char* otherwise, std::string (*shown)(std::string_view) = motet::printable) const {
         char* value = nullptr;
         if (cmap_get_string(handle_, key.c_str(), &value) != CS_OK) return otherwise;
-        std::string out(value);
+        std::string out = shown(value);
         std::free(value);
         return out;
     }
@@ -214,7 +215,7 @@ int reload() {
     if (result != CS_OK) {
         std::fprintf(stderr, "Could not reload configuration. Error %s\n", cs_strerror(result));
         if (Cmap map; (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) && map.need() == kOk)
-            std::fprintf(stderr, "%s\n", map.text("config.reload_error_message", "the log has the reason").c_str());
+            std::fprintf(stderr, "%s\n", map.text("config.reload_error_message", "the log has the reason", motet::printable_lines).c_str());
         return static_cast<int>(result);
     }
     const motet::tools::ReloadReport report = motet::tools::report_of_reload();

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <limits>
 
+#include "libs/base/text.h"
+
 namespace motet::ctl {
 namespace {
 
@@ -97,7 +99,7 @@ std::string text_of(const void* data, std::size_t length, cmap_value_types_t typ
             std::snprintf(text, sizeof text, "%f", value);
             return text;
         }
-        case CMAP_VALUETYPE_STRING: return std::string(bytes.substr(0, bytes.find('\0')));
+        case CMAP_VALUETYPE_STRING: return printable(bytes.substr(0, bytes.find('\0')));
         case CMAP_VALUETYPE_BINARY: return binary ? escaped(bytes) : std::string();
     }
     return {};

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <string>
 
+#include "libs/base/text.h"
 #include "tools/limit.h"
 
 namespace {
@@ -21,7 +22,7 @@ int usage(FILE* to, int code) {
                  "usage: %s [-d C] [-e] [-n] [-h]\n"
                  "\nLists the closed process groups and their members.\n"
                  "  -d C  one line for each member, fields separated by C\n"
-                 "  -e    print bytes as they are; otherwise unprintable ones appear as \\xHH\n"
+                 "  -e    print names as text, with ? for control characters; otherwise unprintable bytes appear as \\xHH\n"
                  "  -n    names of groups only\n"
                  "  -h    this text\n",
                  kTool);
@@ -32,9 +33,16 @@ int usage(FILE* to, int code) {
 std::string name_of(const cpg_name& name, bool escape) {
     std::string out;
     const std::size_t length = std::min<std::size_t>(name.length, CPG_MAX_NAME_LENGTH);
+    if (!escape) {
+        // Also in a pipe, as crmsh shows what it reads there. Pacemaker's and DLM's names end in a NUL, which does no harm.
+        const std::string_view bytes(name.value, length);
+        out = motet::printable(bytes);
+        if (bytes.ends_with('\0')) out.back() = '\0';
+        return out;
+    }
     for (std::size_t i = 0; i < length; ++i) {
         const auto byte = static_cast<unsigned char>(name.value[i]);
-        if (!escape || (byte >= 0x20 && byte < 0x7f && byte != '\\')) {
+        if (byte >= 0x20 && byte < 0x7f && byte != '\\') {
             out += static_cast<char>(byte);
         } else if (byte == '\\') {
             out += "\\\\";

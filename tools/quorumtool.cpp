@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/text.h"
 #include "tools/limit.h"
 
 #ifndef MOTET_COROSYNC_VERSION
@@ -122,7 +123,7 @@ private:
     std::string text_key(const std::string& key) const {
         char* text = nullptr;
         if (cmap_get_string(cmap_, key.c_str(), &text) != CS_OK) return "";
-        const std::string value = text;
+        const std::string value = motet::printable(text);
         std::free(text);
         return value;
     }
@@ -254,7 +255,7 @@ private:
         const bool casts = (own.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
         std::printf("%s %10u ", id_text(VOTEQUORUM_QDEVICE_NODEID, true).c_str(), casts ? own.qdevice_votes : 0);
         if (device_column) std::printf("%10s ", "");
-        std::printf("%s", own.qdevice_name);
+        std::printf("%s", motet::printable(own.qdevice_name).c_str());
         if (!casts) std::printf(" (votes %u)", own.qdevice_votes);
         std::printf("\n");
     }

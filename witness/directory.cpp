@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "libs/base/log.h"
+#include "libs/base/text.h"
 #include "libs/witness/channel.h"
 
 namespace motet::witness {
@@ -70,7 +71,7 @@ Result<std::vector<KeyFile>> Directory::clusters() const {
         if (file)
             found.push_back(*file);
         else
-            MOTET_LOG(error, "%s", file.error().text.c_str());
+            MOTET_LOG(error, "%s", printable(file.error().text).c_str());
     }
     if (why && why != std::errc::no_such_file_or_directory) return error("%s: %s", path_.c_str(), why.message().c_str());
     if (found.size() > kClustersMax) {

@@ -9,6 +9,7 @@ quick_scripts = \
 	tests/integration/quorum/witness_vote.py \
 	tests/integration/reload/workers_after_reload.py \
 	tests/integration/sam/sam_restart.py \
+	tests/integration/security/control_characters.py \
 	tests/integration/supervisor/killed_workers.py
 TESTS += $(quick_scripts)
 
@@ -113,6 +114,7 @@ EXTRA_DIST += \
 	tests/integration/clients/cmap_api.expected \
 	tests/integration/clients/cmapctl_cases.sh \
 	tests/integration/clients/greedy.py \
+	tests/integration/clients/odd_names.py \
 	tests/integration/clients/quorum_api.device.expected \
 	tests/integration/clients/quorum_api.votes.expected \
 	tests/integration/administration/interrupted.py \

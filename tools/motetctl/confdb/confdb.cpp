@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "libs/base/json.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/confdb/confdb_tree.h"
 #include "tools/patience.h"
 
@@ -74,7 +75,7 @@ private:
     }
 
     int fail(const std::string& path, const std::string& why) {
-        std::fprintf(stderr, "motetctl: confdb: %s: %s\n", path.c_str(), why.c_str());
+        std::fprintf(stderr, "motetctl: confdb: %s: %s\n", printable(path).c_str(), why.c_str());
         return kNothing;
     }
     int fail(const std::string& path, cs_error_t error) {
@@ -86,7 +87,7 @@ private:
         patience_.step();
         const std::string path = key.path + (key.path.empty() || key.name.empty() ? "" : ".") + key.name;
         if (!json_) {
-            std::printf(key.name.empty() ? "%s\n" : "%s=%s\n", path.c_str(), key.value.c_str());
+            std::printf(key.name.empty() ? "%s\n" : "%s=%s\n", printable(path).c_str(), printable(key.value).c_str());
             return;
         }
         JsonWriter entry;
@@ -220,7 +221,7 @@ private:
         if (json_)
             std::puts(line.close().str().c_str());
         else
-            std::printf("%s%s%s%s\n", what, path.c_str(), has_value ? "=" : "", value.c_str());
+            std::printf("%s%s%s%s\n", what, printable(path).c_str(), has_value ? "=" : "", printable(value).c_str());
         std::fflush(stdout);
     }
     static void on_key(confdb_handle_t, confdb_change_type_t type, hdb_handle_t object, hdb_handle_t, const void*, size_t, const void* key, size_t key_len,

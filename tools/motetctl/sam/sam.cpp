@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/text.h"
 #include "libs/ipc/client_link.h"
 #include "libs/wire/client_sam.h"
 #include "tools/motetctl/sam/sam_run.h"
@@ -25,7 +26,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kOk = 0, kNoAnswer = 1, kUsage = 2;
 constexpr std::size_t kReplyMax = 64 * 1024;
-constexpr std::size_t kPagesMax = 1000;   // of a list; far more than the worker keeps
+constexpr std::size_t kPagesMax = 1000;   // of a list or of data; far more than the worker keeps
 
 constexpr const char* kHelp =
     "Usage: motetctl sam [OPTION]... COMMAND\n"
@@ -95,7 +96,7 @@ bool ask(ipc::ClientLink& link, wire::Request type, const T& request, wire::Repl
 
 std::string text_of(const Json& app, const char* key) {
     if (!app.contains(key)) return "-";
-    return app[key].is_string() ? app[key].get<std::string>() : app[key].dump();
+    return printable(app[key].is_string() ? app[key].get<std::string>() : app[key].dump());
 }
 
 std::string age_of(const Json& app, const char* key) {
@@ -156,15 +157,18 @@ int about_one(const Line& line, wire::Request type) {
     const auto link = connect(line);
     if (!link) return kNoAnswer;
     wire::Reply head;
-    std::string body;
+    std::string body, data;
     do {
         if (!ask(*link, type, wanted, head, body)) return kNoAnswer;
         if (head.error == 12) return std::fprintf(stderr, "motetctl: no application has the id or pid %s, or nobody supervises it; see motetctl sam list\n", line.words[1].c_str()), kNoAnswer;
         if (head.error == 11) return std::fprintf(stderr, "motetctl: application %s belongs to another user. Run motetctl as root.\n", line.words[1].c_str()), kNoAnswer;
         if (head.error != 1) return std::fprintf(stderr, "motetctl: the sam service answers with error %u\n", head.error), kNoAnswer;
-        if (type == wire::Request::data_of) std::fwrite(body.data(), 1, body.size(), stdout);
+        if (type == wire::Request::data_of) data += body;
         wanted.offset += body.size();
-    } while (type == wire::Request::data_of && !body.empty());
+    } while (type == wire::Request::data_of && !body.empty() && data.size() <= kPagesMax * kReplyMax);
+    // A file or a pipe is to get the application's own bytes back.
+    if (isatty(STDOUT_FILENO) != 0) data = printable(data);
+    std::fwrite(data.data(), 1, data.size(), stdout);
     if (type == wire::Request::show) {
         const Json app = Json::parse(body, nullptr, false);
         if (!app.is_object()) return kNoAnswer;
