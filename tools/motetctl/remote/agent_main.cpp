@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "tools/motetctl/files.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/messages.h"
@@ -16,13 +17,15 @@ using namespace change;
 
 constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
 
-// Returns if sudo does not allow that without a question; what needs root is then refused.
+// Returns if sudo does not allow that without a question; the command may then come again with a password.
 void become_root(const Invocation& invocation) {
     std::error_code ignored;
     const std::string self = std::filesystem::read_symlink("/proc/self/exe", ignored);
-    if (geteuid() != 0 && invocation.runtime_dir == MOTET_RUNDIR &&
-        run_one({{"sudo", "-n", self, "--version"}}, std::chrono::seconds(10)).status == 0)
+    if (geteuid() == 0 || invocation.runtime_dir != MOTET_RUNDIR) return;
+    if (run_one({{"sudo", "-n", self, "--version"}}, std::chrono::seconds(10)).status == 0)
         execlp("sudo", "sudo", "-n", self.c_str(), "agent", nullptr);
+    // The user that motet runs as needs no more rights.
+    if (access(MOTET_RUNDIR, W_OK) != 0) std::printf("\n%s", std::string(fixed::kLacksRoot).c_str());
 }
 
 }  // namespace

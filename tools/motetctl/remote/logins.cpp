@@ -1,9 +1,13 @@
 #include "tools/motetctl/remote/logins.h"
 
 #include <pwd.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
+#include <fstream>
 
 #include "tools/motetctl/fixed_words.h"
 
@@ -19,10 +23,19 @@ const passwd* sudo_user() {
 
 }  // namespace
 
+bool has_terminal() { return isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0; }
+
+uid_t person() {
+    if (const passwd* user = sudo_user()) return user->pw_uid;
+    uid_t login = 0;
+    std::ifstream("/proc/self/loginuid") >> login;
+    return getuid() != 0 || login == static_cast<uid_t>(-1) ? getuid() : login;
+}
+
 std::vector<Login> further_logins() {
     std::vector<Login> logins;
     if (sudo_user() != nullptr) logins.push_back(Login::as_sudo_user);
-    if (isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0) logins.push_back(Login::with_prompt);
+    if (has_terminal()) logins.push_back(Login::with_prompt);
     return logins;
 }
 
@@ -37,6 +50,26 @@ Program ssh_by(Login login, const std::string& host, const std::string& words) {
         program.words.insert(program.words.begin(), {"setpriv", "--reuid=" + std::to_string(user->pw_uid),
                                                      "--regid=" + std::to_string(user->pw_gid), "--init-groups"});
     return program;
+}
+
+Program command_by(Login login, const std::string& host, const std::vector<std::string>& words) {
+    Program ssh = ssh_by(login, host, "");
+    std::string line;
+    for (const std::string& word : words) line += (line.empty() ? "" : " ") + ctl::quoted(word);
+    if (is_host(host)) ssh.words.back() = line;
+    return ssh;
+}
+
+Result<Channel> open_channel(const std::vector<std::string>& words) {
+    std::array<int, 2> ends{-1, -1};
+    UniqueFd errors(memfd_create("errors", MFD_CLOEXEC));
+    if (!errors || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return Error{std::string("no connection: ") + std::strerror(errno)};
+    UniqueFd ours(ends[0]);
+    const UniqueFd theirs(ends[1]);
+    const Result<pid_t> pid = spawn(words, theirs.get(), theirs.get(), errors.get());
+    if (!pid) return pid.error();
+    return Channel{*pid, std::move(ours), std::move(errors)};
 }
 
 }  // namespace motet::ctl

@@ -2,16 +2,16 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cstring>
+#include <filesystem>
 
 #include "libs/base/text.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/messages.h"
 
@@ -23,7 +23,7 @@ using change::Reply;
 using change::Verb;
 
 constexpr std::chrono::milliseconds kTick = 250ms, kShownAfter = 3s;
-constexpr int kSshFailed = 255, kNotFound = 127, kBadUsage = 2;
+constexpr int kNotFound = 127, kBadUsage = 2;
 
 std::chrono::seconds limit_of(Verb verb) {
     if (verb == Verb::look || verb == Verb::events) return 60s;
@@ -41,20 +41,17 @@ void Sessions::open(const std::string& host, Login login) {
     Session& session = sessions_[host] = Session();
     Program program = ssh_by(login, host, lasting_ ? "agent session" : "agent");
     if (host.empty()) program = {{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "agent"}};
-    std::array<int, 2> ends{-1, -1};
-    session.errors = UniqueFd(memfd_create("errors", MFD_CLOEXEC));
-    const bool made = session.errors && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
-    UniqueFd ours(ends[0]);
-    const UniqueFd theirs(ends[1]);
-    const Result<pid_t> pid = !host.empty() && !is_host(host) ? Error{printable(host) + " is no name for ssh"}
-                              : made ? spawn(program.words, theirs.get(), theirs.get(), session.errors.get())
-                                     : Error{std::string("no connection: ") + std::strerror(errno)};
-    if (!pid) {
-        session.ended = {Reply::Failure::ssh, pid.error().text};
-        return;
-    }
-    session.pid = *pid;
-    session.socket = std::move(ours);
+    const bool by_sudo = by_sudo_.contains(host);
+    session.login = by_sudo ? by_sudo_.at(host) : login;
+    std::error_code ignored;
+    const std::string motetctl = host.empty() ? std::filesystem::read_symlink("/proc/self/exe", ignored) : "motetctl";
+    Result<Channel> channel = !host.empty() && !is_host(host) ? Error{printable(host) + " is no name for ssh"}
+                              : by_sudo                       ? sudo_.start(session.login, host, {motetctl, "agent"})
+                                                              : open_channel(program.words);
+    if (channel)
+        static_cast<Channel&>(session) = std::move(*channel);
+    else
+        session.ended = {by_sudo ? Reply::Failure::sudo : Reply::Failure::ssh, channel.error().text};
 }
 
 // `why` is empty if it has ended by itself.
@@ -87,6 +84,7 @@ void Sessions::transfer(const std::string& host, short events) {
     std::size_t from = session.unread.size();
     session.unread.append(bytes.data(), static_cast<std::size_t>(size));
     for (std::size_t end = 0; !session.reply && (end = session.unread.find('\n', from)) != std::string::npos; from = 0) {
+        session.lacks_root = session.lacks_root || session.unread.starts_with(fixed::kLacksRoot);
         session.reply = reply_in(session.unread.substr(0, end));
         session.unread.erase(0, end + 1);
     }
@@ -136,17 +134,44 @@ void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiti
     }
 }
 
+// An agent without root holds no lock, so nothing is lost with its connection.
+void Sessions::repeat_as_root(const Call& call, const std::string& waiting) {
+    const Session& plain = sessions_.at(call.host);
+    if (!plain.reply || by_sudo_.contains(call.host) || (call.host.empty() && invocation_.runtime_dir != MOTET_RUNDIR))
+        return;
+    // Only the first look and the lock come before a lock is held.
+    const bool early = !plain.has_answered || call.order.verb == Verb::lock;
+    if (!early || (!plain.lacks_root && plain.reply->error.find(fixed::kNeedsRoot) == std::string::npos)) return;
+    // A user with the role read needs no password for what the engine tells.
+    const bool usable = !lasting_ && plain.reply->error.empty();
+    if (usable && (plain.reply->seen.running || call.order.verb == Verb::events)) return;
+    by_sudo_[call.host] = plain.login;
+    Session before = std::move(sessions_.extract(call.host).mapped());
+    before.socket = UniqueFd();
+    exchange({call}, waiting, Login::plain);
+    if (lasting_ || sessions_.at(call.host).reply) return;
+    by_sudo_.erase(call.host);
+    if (usable) sessions_.at(call.host) = std::move(before);
+}
+
 // On a terminal ssh may ask about a host key or for a password, one machine at a time.
 std::vector<Reply> Sessions::ask(const std::vector<Call>& calls, const std::string& waiting) {
     exchange(calls, waiting, Login::plain);
     const std::vector<Login> further = further_logins();
     std::vector<Reply> replies;
     for (const Call& call : calls) {
-        Session& session = sessions_[call.host];
-        const auto denied = [&] { return !session.reply && !session.has_answered && is_denial(session.ended.error); };
+        const auto denied = [&] {
+            const Session& tried = sessions_[call.host];
+            return !tried.reply && !tried.has_answered && tried.ended.failure == Reply::Failure::ssh &&
+                   is_denial(tried.ended.error);
+        };
         for (const Login login : further)
             if (denied()) exchange({call}, waiting, login);
-        if (denied() && std::ranges::count(further, Login::as_sudo_user) != 0) session.ended.failure = Reply::Failure::sudo;
+        repeat_as_root(call, waiting);
+        Session& session = sessions_[call.host];
+        if (denied() && std::ranges::count(further, Login::as_sudo_user) != 0)
+            session.ended = {Reply::Failure::sudo,
+                             "under sudo, ssh is denied; if it needs your ssh agent, type the command without sudo"};
         session.has_answered = session.has_answered || session.reply;
         replies.push_back(session.reply.value_or(session.ended));
     }
@@ -160,7 +185,7 @@ void Sessions::pause(std::chrono::milliseconds time, const std::string& waiting)
 
 bool Sessions::wait_for_input(int fd, std::chrono::milliseconds limit) {
     for (const auto until = now() + limit; now() < until; tick(""))
-        if (pollfd input{fd, POLLIN, 0}; poll(&input, 1, static_cast<int>(kTick.count())) > 0) return true;
+        if (pollfd input{fd, POLLIN, 0}; poll(&input, 1, static_cast<int>(std::min(kTick, limit).count())) > 0) return true;
     return false;
 }
 

@@ -6,7 +6,7 @@
 #include "libs/base/unique_fd.h"
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
-#include "tools/motetctl/remote/logins.h"
+#include "tools/motetctl/remote/sudo.h"
 #include "tools/motetctl/remote/witness.h"
 
 namespace motet::ctl {
@@ -17,8 +17,9 @@ public:
     Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
     change::Words addresses_of(const std::string& witness) override { return addresses_of_witness(witness); }
     std::optional<std::string> call_witness(const change::Contents& files) override { return identity_of_witness(files); }
+    Status reach_witness(const change::Contents& files) override { return try_witness(files, sudo_); }
     Status introduce(const change::Contents& files, const change::Words& used) override {
-        return introduce_to_witness(files, used, *this);
+        return introduce_to_witness(files, used, *this, sudo_);
     }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
@@ -28,24 +29,26 @@ public:
     bool wait_for_input(int fd, std::chrono::milliseconds limit);
 
 private:
-    struct Session {
-        pid_t pid = 0;
-        UniqueFd socket, errors;
+    struct Session : Channel {
+        Login login = Login::plain;
         std::string unsent, unread;
         std::optional<change::Reply> reply;
         change::Reply ended;  // the answer to everything once it has
-        bool has_answered = false;
+        bool has_answered = false, lacks_root = false;
     };
 
     void open(const std::string& host, Login login);
     void close(const std::string& host, const std::string& why);
     void transfer(const std::string& host, short events);
     void exchange(const std::vector<Call>& calls, const std::string& waiting, Login login);
+    void repeat_as_root(const Call& call, const std::string& waiting);
     void tick(const std::string& waiting);
 
     Invocation invocation_;
     bool lasting_;
     std::map<std::string, Session> sessions_;
+    std::map<std::string, Login> by_sudo_;  // the hosts whose agent does not become root by itself
+    Sudo sudo_{[this](int fd, std::chrono::milliseconds limit) { return wait_for_input(fd, limit); }};
     std::chrono::milliseconds kept_alive_{0}, waiting_since_{0};
     std::string waiting_;
     bool shown_ = false;

@@ -22,8 +22,16 @@ using namespace std::chrono_literals;
 constexpr std::chrono::seconds kSshLimit = 120s;  // it may ask for a password
 constexpr std::chrono::seconds kOldAccessLimit = 30s;
 constexpr int kCallMs = 150, kCallsBefore = 6, kCallsAfter = 30;
+// Both end with kNeedsPassword if sudo does not run the two programs without one. A rule may name their arguments, and then
+// allows no --version.
+constexpr int kNeedsPassword = 77;
+constexpr const char* kRights =
+    R"(S="sudo -n"; [ $(id -u) != 0 ] || S=; rights() { for p in motet-witness systemctl; do )"
+    R"($S $p --version || { [ "$S" ] || exit 1; $S -l | grep -q "NOPASSWD:.*/$p " || exit 77; }; done; }; )";
+constexpr const char* kTry = "rights";
 constexpr const char* kInstall =
-    R"(sh -c 'S="sudo -n"; [ $(id -u) != 0 ] || S=; $S motet-witness --add - && $S systemctl restart motet-witness && $S systemctl -q enable motet-witness')";
+    "$S motet-witness --add - && $S systemctl restart motet-witness && $S systemctl -q enable motet-witness || "
+    "{ rights 2>/dev/null; exit 1; }";
 
 Result<std::string> key_of(const change::Contents& files) {
     if (files.key.empty()) return Error{"the cluster's key cannot be read; run the command as root"};
@@ -46,25 +54,44 @@ std::optional<witness::Answer> call(const change::Words& addresses, std::uint16_
     return std::nullopt;
 }
 
-Outcome install(const std::string& host, const std::string& line) {
+// `programs` do what `script` does, for a sudo that wants a password. The first has the input of both.
+Status as_root_at(const std::string& host, const char* script, const std::vector<Program>& programs, Sudo& sudo) {
+    Login used = Login::plain;
     const auto run = [&](Login login) {
-        Program ssh = ssh_by(login, host, "");
-        ssh.words.back() = is_host(host) ? kInstall : "false";
-        ssh.input = line;
-        return run_one(ssh, kSshLimit);
+        used = login;
+        return run_one({command_by(login, host, {"sh", "-c", std::string(kRights) + script}).words, programs.at(0).input},
+                       kSshLimit);
     };
     Outcome done = run(Login::plain);
     for (const Login login : further_logins())
-        if (done.status != 0 && is_denial(done.errors)) done = run(login);
-    return done;
+        if (done.status == kSshFailed && is_denial(done.errors)) done = run(login);
+    if (done.status != kNeedsPassword) return done.status == 0 ? Status(Done{}) : Error{done.complaint()};
+    for (const Program& program : programs)
+        if (Status good = sudo.run(used, host, program); !good) return good;
+    return Done{};
+}
+
+Status install(const std::string& host, const std::string& line, Sudo& sudo) {
+    return as_root_at(host, kInstall,
+                      {{{"motet-witness", "--add", "-"}, line},
+                       {{"systemctl", "restart", "motet-witness"}},
+                       {{"systemctl", "-q", "enable", "motet-witness"}}},
+                      sudo);
+}
+
+std::string folder_to_carry_from() {
+    const char* const home = secure_getenv("HOME");
+    const std::string state = state_dir_at_rest();
+    return geteuid() == 0 || home == nullptr || access(state.c_str(), W_OK) == 0 ? state : home;
 }
 
 Error to_carry(const std::string& why, const std::string& path, const std::string& line) {
     if (const Status written = write_secret(path, line); !written)
         return Error{why + "\nNor can it be saved for carrying: " + written.error().text + "; run the command as root"};
-    return Error{why + "\nInstall motet-witness there, carry " + path +
-                 " to that machine, and run there:\n  motet-witness --add " + path.substr(path.rfind('/') + 1) +
-                 " && systemctl restart motet-witness"};
+    const std::string sudo = person() == 0 ? "" : "sudo ";
+    return Error{why + "\nInstall motet-witness there, carry " + path + " to that machine, and run there:\n  " + sudo +
+                 "motet-witness --add " + path.substr(path.rfind('/') + 1) + " && " + sudo +
+                 "systemctl restart motet-witness"};
 }
 
 }  // namespace
@@ -106,10 +133,23 @@ change::Words keys_used_at_rest(const change::Contents& files, NodeId self) {
     return {witness::fingerprint(key.empty() && own ? *own : key)};
 }
 
-Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents) {
+Status try_witness(const change::Contents& files, Sudo& sudo) {
+    const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
+    const change::Words addresses = addresses_of_witness(where.host);
+    if (addresses.empty()) return Error{"the name of the witness " + where.host + " does not resolve"};
+    const Result<std::string> key = key_of(files);
+    if (const auto heard = key ? call(addresses, where.port, *key, kCallsBefore) : std::nullopt;
+        heard && !heard->earlier_key)
+        return Done{};
+    const Status good =
+        as_root_at(where.host, kTry, {{{"motet-witness", "--version"}}, {{"systemctl", "--version"}}}, sudo);
+    return good ? good : Error{"ssh cannot deliver a key to the witness " + where.host + ": " + good.error().text};
+}
+
+Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents, Sudo& sudo) {
     const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
     const std::string who = "the witness " + where.host, port = std::to_string(where.port);
-    const std::string path = state_dir_at_rest() + "/" + change::name_at_witness(files.settings) + ".key";
+    const std::string path = folder_to_carry_from() + "/" + change::name_at_witness(files.settings) + ".key";
     const Result<std::string> key = key_of(files), line = witness_key(files, used);
     if (!key || !line) return key ? line.error() : key.error();
     const change::Words addresses = addresses_of_witness(where.host);
@@ -117,9 +157,9 @@ Status introduce_to_witness(const change::Contents& files, const change::Words& 
 
     std::optional<witness::Answer> heard = call(addresses, where.port, *key, kCallsBefore);
     if (!heard || heard->earlier_key) {
-        if (const Outcome done = install(where.host, *line); done.status != 0)
+        if (const Status done = install(where.host, *line, sudo); !done)
             return to_carry(who + " does not answer to this key on UDP port " + port +
-                                ", and ssh cannot deliver the key: " + done.complaint(),
+                                ", and ssh cannot deliver the key: " + done.error().text,
                             path, *line);
         heard = call(addresses, where.port, *key, kCallsAfter);
     }
