@@ -5,15 +5,18 @@
 #include <sstream>
 
 #include "tools/motetctl/change/wanted.h"
+#include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
 namespace {
 
+constexpr const char* kCarried = "~/motet.carried";
+
 class Script {
 public:
-    Script(const Survey& survey, const File& file, const Files& companions)
-        : survey_(survey), file_(file), companions_(companions) {}
+    Script(const Survey& survey, const File& file, const Files& companions, bool by_sudo)
+        : survey_(survey), file_(file), companions_(companions), by_sudo_(by_sudo) {}
 
     void add(const Step& step) {
         for (const auto& [machine, order] : step.orders) add(machine, order);
@@ -21,30 +24,57 @@ public:
                 survey_.those(step.reload, [&](const Machine& one) { return survey_.is_member(one.index); });
             !members.empty())
             run(std::ranges::min(members), "systemctl reload motet");
-        if (step.introduces) run(kHere, "motetctl witness key", "; give that line to motet-witness --add on the witness");
+        if (step.introduces) introduce(step.introduces->settings.get(kWitnessHost));
         if (!step.orders.empty() && !step.goal.watched.empty() && step.goal.without.empty())
             run(step.goal.watched[0], "motetctl quorum", ", until the node counts all votes");
     }
 
+    void run_here(const std::string& command) { by_sudo_ ? run(kHere, command) : lines.push_back(command); }
+
     Words lines;
 
 private:
+    void put(const std::string& place, const std::string& command) { lines.push_back(command + "     # on " + place); }
+
     void run(Index machine, const std::string& command, const char* remark = "") {
-        lines.push_back(command + "     # on " + survey_[machine].called() + remark);
+        const bool needs_shell = command.find_first_of("&;*$") != std::string::npos;
+        put(survey_[machine].called() + remark, !by_sudo_     ? command
+                                                : needs_shell ? "sudo sh -c " + ctl::quoted(command)
+                                                              : "sudo " + command);
     }
 
-    void copy(Index machine, const std::string& from, const std::string& to) {
-        lines.push_back(machine == kHere ? "cp -p " + ctl::quoted(from) + " " + ctl::quoted(to)
-                                         : "scp -p " + ctl::quoted(from) + " " +
-                                               ctl::scp_target(survey_[machine].node.first_address(), to));
+    // In two steps, as sudo may need a terminal there. A sudo that has failed here leaves an empty file.
+    void carry(const std::string& source, const std::string& host, const std::string& place, const std::string& taker) {
+        const std::string file = kCarried;
+        put(survey_[kHere].called(),
+            "sudo " + source + " | ssh " + ctl::quoted(host) + " 'umask 077 && rm -f " + file + " && cat >" + file + "'");
+        put(place, "test -s " + file + " && sudo " + taker + " && rm " + file);
+    }
+
+    void introduce(const std::string& host) {
+        if (!by_sudo_) return run(kHere, "motetctl witness key", "; give that line to motet-witness --add on the witness");
+        carry("motetctl witness key", host, host, std::string("motet-witness --add ") + kCarried);
+        put(host, "sudo systemctl restart motet-witness");
+    }
+
+    void copy(Index machine, const std::string& from, const std::string& to, unsigned mode) {
+        if (machine == kHere) return run_here("cp -p " + ctl::quoted(from) + " " + ctl::quoted(to));
+        const std::string host = survey_[machine].node.first_address();
+        if (!by_sudo_) return run_here("scp -p " + ctl::quoted(from) + " " + ctl::scp_target(host, to));
+        std::ostringstream install;
+        install << "install -m " << std::oct << mode << " ";
+        if (companions_.contains(from) && companions_.at(from).empty())
+            return run(machine, install.str() + "/dev/null " + ctl::quoted(to));
+        carry("cat " + ctl::quoted(from), host, survey_[machine].called(),
+              install.str() + kCarried + " " + ctl::quoted(to));
     }
 
     void write(Index machine, const Order& order) {
         const std::string key = order.contents.value_or(Contents()).key;
         if (!key.empty() && !file_.inline_key &&
             (order.verb == Verb::join || fingerprint_of(key) != survey_[machine].seen.disk.key_fingerprint))
-            copy(machine, file_.key_path + ".proposed", file_.key_path);
-        copy(machine, file_.path + ".proposed", file_.path);
+            copy(machine, file_.key_path + ".proposed", file_.key_path, 0400);
+        copy(machine, file_.path + ".proposed", file_.path, file_.inline_key ? 0600 : 0644);
     }
 
     // A reset of this machine would delete the proposed key.
@@ -59,8 +89,11 @@ private:
             const std::filesystem::path path = name.substr(std::string_view(kAccessOf).size());
             if (std::exchange(made, path.parent_path()) != path.parent_path())
                 run(machine, "mkdir -p " + ctl::quoted(made));
-            copy(machine, path, path);
-            if (Words owner(2); std::istringstream(access) >> owner[0] >> owner[1] && owner != Words{"root", "root"})
+            Words owner(2);
+            unsigned mode = 0600;
+            std::istringstream(access) >> owner[0] >> owner[1] >> mode;
+            copy(machine, path, path, mode);
+            if (!owner[1].empty() && owner != Words{"root", "root"})
                 run(machine, "chown " + ctl::quoted(joined(owner, ":")) + " " + ctl::quoted(path));
         }
     }
@@ -125,6 +158,7 @@ private:
     const Survey& survey_;
     const File& file_;
     const Files& companions_;
+    bool by_sudo_;
     bool fetched_ = false;
 };
 
@@ -166,13 +200,14 @@ Survey assume_reached(Survey survey, const Request& request) {
 
 Words steps_by_hand(const Survey& survey, const Request& request, const Plan& plan, const Files& companions) {
     const File& file = request.text ? survey.here().given : survey.here().disk;
-    Script script(survey, file, companions);
+    const bool by_sudo = std::ranges::count(survey.machines, Reply::Failure::sudo, &Machine::failure) != 0;
+    Script script(survey, file, companions, by_sudo);
     if (survey.here().sbd.active && !request.coming.empty())
         script.lines.emplace_back("# first set up sbd on the new nodes, and enable it");
     for (const Stage& stage : plan.stages)
         for (const Step& step : stage.steps) script.add(step);
-    script.lines.push_back("rm -f " + ctl::quoted(file.path + ".proposed") +
-                           (file.key_path.empty() ? "" : " " + ctl::quoted(file.key_path + ".proposed")));
+    script.run_here("rm -f " + ctl::quoted(file.path + ".proposed") +
+                    (file.key_path.empty() ? "" : " " + ctl::quoted(file.key_path + ".proposed")));
     script.add(plan.last);
     if (plan.continues) script.lines.emplace_back("# then this command again, on a node of the cluster");
     return script.lines;
