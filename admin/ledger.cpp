@@ -13,7 +13,8 @@ void Ledger::add(std::string line) {
     const bool allowed = health::flag_of(event, "allowed", false);
     const std::string share = health::text_of(event, "uid") + " " + action;
     entries_.push_back({std::move(line), allowed, share,
-                        share + " " + health::text_of(event, "request") + " " + health::text_of(event, "subject")});
+                        share + " " + health::text_of(event, "request") + " " + health::text_of(event, "subject") + " " +
+                            health::text_of(event, "typed_by") + " " + health::text_of(event, "key_fingerprint")});
     Room& room = rooms_.at(allowed ? 1 : 0);
     ++room.shares[share];
     ++room.whats[entries_.back().what];

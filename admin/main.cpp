@@ -124,14 +124,25 @@ private:
 
     std::optional<std::string> answer(const std::string& request, const control::ConnEntry& client) {
         const auto role = static_cast<config::Role>(client.role);
-        // Only flight-data does more than read: it writes a file.
-        if (const config::Role needs = request == "flight-data" ? config::Role::admin : config::Role::read; role < needs) {
+        constexpr std::string_view kAudit = "audit ";
+        // Only these two do more than read.
+        const config::Role needs = request.starts_with(kAudit) ? config::Role::root
+                                   : request == "flight-data"  ? config::Role::admin
+                                                               : config::Role::read;
+        if (role < needs) {
             const control::Action action = role == config::Role::none ? control::Action::connect : control::Action::other;
             control::send(control::kChildFd,
                           control::header_of(control::Audit{client.id, static_cast<std::uint64_t>(action), 0, 1}),
                           as_bytes("motetctl\n" + request));
             return "error permission denied. Ask as root, or as a user whom uidgid gives at least the role " +
                    std::string(name(needs)) + ".\n";
+        }
+        if (request.starts_with(kAudit)) {
+            const control::Audit entry{client.id, static_cast<std::uint64_t>(control::Action::other), 1, 1};
+            const std::string text = ("motetctl\n" + request.substr(kAudit.size())).substr(0, control::kLineMax);
+            return control::send(control::kChildFd, control::header_of(entry), as_bytes(text))
+                       ? "end\n"
+                       : "again the supervisor takes no entry\n";
         }
         if (request == "values") diagnosed_ = {};
         publish();

@@ -3,6 +3,7 @@
 #include <syslog.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 
 #include "admin/event_fields.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr std::size_t kProgramMax = 128, kRequestMax = 48, kSubjectMax = 320;  // bytes; more is cut
 constexpr std::size_t kLastMax = 20;
+constexpr uid_t kNoLogin = static_cast<uid_t>(-1);
 
 // What a client has chosen can neither end the line nor the quotes around it, nor drive a terminal.
 std::string quotable(std::string_view text, std::size_t most) {
@@ -25,16 +27,33 @@ std::string quotable(std::string_view text, std::size_t most) {
 
 struct Audited {
     std::string program, request, subject, role, action, text;
+    std::string sudo_user, key, typed_by;  // of a command
+    uid_t login = kNoLogin;
 
     explicit Audited(const spool::Record& entry)
         : program(quotable(entry.label, kProgramMax)), role(name(entry.is.role)), action(name(entry.is.action)) {
         const std::string_view both = entry.text;
         const std::size_t end = std::min(both.find('\n'), both.size());
         request = quotable(both.substr(0, end), kRequestMax);
-        subject = quotable(both.substr(std::min(end + 1, both.size())), kSubjectMax);
+        std::string_view rest = both.substr(std::min(end + 1, both.size()));
+        // From motetctl's agent, which is root: three fields and the command, with tabs between them.
+        if (entry.is.allowed && entry.process == "motet" && request == "motetctl") {
+            action = "command";
+            for (std::string* field : {&sudo_user, &key, &typed_by}) {
+                *field = quotable(rest.substr(0, rest.find('\t')), rest.size());
+                rest.remove_prefix(std::min(field->size() + 1, rest.size()));
+            }
+        }
+        subject = quotable(rest, kSubjectMax);
+        // Refusals that are counted together may come from several logins.
+        if (entry.is.count == 1) std::from_chars(entry.fields.data(), entry.fields.data() + entry.fields.size(), login);
         text = "user " + std::to_string(entry.is.uid) + " (pid " + std::to_string(entry.is.pid) + ", \"" + program +
                "\", role " + role + ") " + (entry.is.allowed ? "asks for " : "is refused ") + request;
         if (!subject.empty()) text += " \"" + subject + "\"";
+        if (!key.empty()) text += "; new key " + key;
+        if (login != kNoLogin && login != entry.is.uid) text += "; login uid " + std::to_string(login);
+        if (!sudo_user.empty()) text += "; by sudo of \"" + sudo_user + "\"";
+        if (!typed_by.empty()) text += "; said to be typed by \"" + typed_by + "\"";
         if (entry.is.count > 1) text += "; this stands for " + std::to_string(entry.is.count) + " refusals";
         if (!entry.is.allowed && entry.is.role == config::Role::none) text += "; list the user under uidgid to allow it";
     }
@@ -57,6 +76,10 @@ std::string audit_event(const spool::Record& entry) {
         .field("program", said.program)
         .field("request", said.request)
         .field("subject", said.subject);
+    if (said.login != kNoLogin) json.field("login_uid", said.login);
+    if (!said.sudo_user.empty()) json.field("sudo_user", said.sudo_user);
+    if (!said.typed_by.empty()) json.field("typed_by", said.typed_by);
+    if (!said.key.empty()) json.field("key_fingerprint", said.key);
     return json.field("count", entry.is.count).field("text", said.text).close().str();
 }
 
@@ -97,12 +120,16 @@ std::string as_event(const spool::Record& record) {
 
 std::string with_fields(const spool::Record& entry, int facility) {
     const Audited said(entry);
+    std::string more = said.login == kNoLogin ? "" : "MOTET_LOGIN_UID=" + std::to_string(said.login) + "\n";
+    if (!said.sudo_user.empty()) more += "MOTET_SUDO_USER=" + said.sudo_user + "\n";
+    if (!said.typed_by.empty()) more += "MOTET_TYPED_BY=" + said.typed_by + "\n";
+    if (!said.key.empty()) more += "MOTET_KEY_FINGERPRINT=" + said.key + "\n";
     return "MESSAGE=" + said.text + "\nPRIORITY=" + std::to_string(static_cast<int>(entry.is.level)) +
            "\nSYSLOG_IDENTIFIER=motet\nSYSLOG_FACILITY=" + std::to_string(LOG_FAC(facility)) +
            "\nMOTET_ACTION=" + said.action + "\nMOTET_ALLOWED=" + (entry.is.allowed ? "yes" : "no") +
            "\nMOTET_UID=" + std::to_string(entry.is.uid) + "\nMOTET_PID=" + std::to_string(entry.is.pid) +
            "\nMOTET_PROGRAM=" + said.program + "\nMOTET_ROLE=" + said.role + "\nMOTET_REQUEST=" + said.request +
-           "\nMOTET_SUBJECT=" + said.subject + "\nMOTET_COUNT=" + std::to_string(entry.is.count) + "\n";
+           "\nMOTET_SUBJECT=" + said.subject + "\nMOTET_COUNT=" + std::to_string(entry.is.count) + "\n" + more;
 }
 
 std::vector<std::string> last_words(const void* recorder) {

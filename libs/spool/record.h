@@ -53,7 +53,7 @@ struct Record {
     std::string process = {};   // of a line its program, "motet-cpg"; otherwise its name, "cpg"
     std::string text = {};      // of an audit entry: the request, an end of line, what it is about
     std::string label = {};     // an event's kind; the client's program
-    std::string fields = {};    // of a reported event (libs/base/event_fields.h); the name of a system call
+    std::string fields = {};    // of a reported event (libs/base/event_fields.h); the name of a system call; a login uid
     std::string recorder = {};  // the area of the process's page with its last words (libs/metrics/recorder.h)
 };
 

@@ -63,6 +63,13 @@ std::string program_of(pid_t pid) {
     return size > 0 ? path.substr(0, static_cast<std::size_t>(size)) : name;
 }
 
+// The uid with which its user has logged in, in digits. sudo and su do not change it.
+std::string login_of(pid_t pid) {
+    const UniqueFd file(open(("/proc/" + std::to_string(pid) + "/loginuid").c_str(), O_RDONLY | O_CLOEXEC));
+    char digits[16] = {};
+    return file && read(file.get(), digits, sizeof digits - 1) > 0 ? digits : "";
+}
+
 bool shares_our_group(int socket, const ucred& peer) {
     constexpr std::size_t kGroupsMax = 1024;
     std::vector<gid_t> groups(kGroupsMax);
@@ -159,7 +166,7 @@ void Clients::accept_one(std::size_t index, UniqueFd socket, const ucred& peer) 
     hello.request_capacity = kRequestRing;
     hello.event_capacity = kEventRing;
     hello.mailbox_capacity = kMailbox;
-    std::string program = program_of(peer.pid);  // while it waits for the hello
+    std::string program = program_of(peer.pid), login = login_of(peer.pid);  // while it waits for the hello
     if (!say_hello(socket.get(), hello, {events_read_only.get(), requests_writable.get()})) return;
     control::ConnEntry entry{
         .id = id, .pid = peer.pid, .uid = peer.uid, .gid = peer.gid, .role = static_cast<std::uint32_t>(role)};
@@ -168,7 +175,8 @@ void Clients::accept_one(std::size_t index, UniqueFd socket, const ucred& peer) 
                         .socket = std::move(socket),
                         .worker_segment = std::move(worker_segment),
                         .client_segment = std::move(client_segment),
-                        .program = std::move(program)});
+                        .program = std::move(program),
+                        .login = std::move(login)});
     // What does not fit is tried again in the next round; while a worker is being replaced its successor gets it with the
     // rest.
     if (children_.state().has_links(index)) (void)give(index);
@@ -200,7 +208,8 @@ void Clients::accept_motetctl(UniqueFd socket, const ucred& peer) {
                         .socket = std::move(socket),
                         .worker_segment = {},
                         .client_segment = {},
-                        .program = program_of(peer.pid)});
+                        .program = program_of(peer.pid),
+                        .login = login_of(peer.pid)});
     admin_look_due_ = std::max(admin_look_due_, node_.now);
     (void)give(admin);
 }
@@ -353,7 +362,8 @@ void Clients::on_audit(std::size_t index, const control::Message& message) {
                   .count = std::clamp<std::uint64_t>(said.count, 1, UINT32_MAX)},
            .process = plan.is_admin ? "motet" : plan.name,
            .text = std::string(as_text(message.body).substr(0, control::kLineMax)),
-           .label = client->program.empty() ? client->entry.process : client->program});
+           .label = client->program.empty() ? client->entry.process : client->program,
+           .fields = client->login});
 }
 
 void Clients::note_request(const ucred& peer, control::Action action, bool allowed, const std::string& request,
@@ -365,7 +375,8 @@ void Clients::note_request(const ucred& peer, control::Action action, bool allow
                   .role = access_.rights(peer.uid, peer.gid).role},
            .process = "motet",
            .text = request + "\n" + subject,
-           .label = program_of(peer.pid)});
+           .label = program_of(peer.pid),
+           .fields = login_of(peer.pid)});
 }
 
 void Clients::audit(spool::Record entry) {

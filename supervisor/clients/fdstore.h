@@ -25,6 +25,7 @@ struct Connection {
     control::ConnEntry entry;
     UniqueFd socket, worker_segment, client_segment;
     std::string program = {};   // for the record; a supervisor that has taken over knows the name in `entry` only
+    std::string login = {};     // likewise, and that one does not know it
     template <class Archive>
     void transfer(Archive& a) {
         std::string process(entry.process, strnlen(entry.process, sizeof entry.process));

@@ -53,6 +53,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/remote/surroundings.cpp tools/motetctl/remote/surroundings.h \
 	tools/motetctl/remote/pacemaker_tools.h \
 	tools/motetctl/remote/logins.cpp tools/motetctl/remote/logins.h tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \
+	tools/motetctl/remote/audit_trail.cpp tools/motetctl/remote/audit_trail.h \
 	tools/motetctl/remote/sudo.cpp tools/motetctl/remote/sudo.h \
 	tools/motetctl/remote/witness.cpp tools/motetctl/remote/witness.h \
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \

@@ -183,7 +183,7 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
 }
 
 int print_witness_key(const Invocation& invocation) {
-    Sessions sessions(invocation, true);
+    Sessions sessions(invocation, true, "witness key");
     // An agent hands the key only to the holder of its lock.
     change::Reply here =
         sessions
@@ -214,7 +214,8 @@ int run_change(const Invocation& invocation, const std::string& command, Request
     const Result<std::string> random = new_key();
     if (!random) return refuse(invocation, command, random.error().text);
     request.random = *random;
-    Sessions sessions(invocation, true);
+    Sessions sessions(invocation, true,
+                      change::joined(request.with_options(), " ") + (request.dry_run ? " --dry-run" : ""));
     Terminal terminal(&sessions, command, invocation.json);
     return terminal.end(change::carry_out(sessions, terminal, std::move(request)));
 }

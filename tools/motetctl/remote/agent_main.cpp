@@ -8,6 +8,7 @@
 #include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/audit_trail.h"
 #include "tools/motetctl/remote/messages.h"
 
 namespace motet::ctl {
@@ -39,6 +40,7 @@ int run_agent(const Invocation& invocation) {
     // An order that has begun is finished, whatever becomes of the command.
     for (const int ignored : {SIGINT, SIGHUP}) std::signal(ignored, [](int) {});
     const auto serve = make_agent(invocation);
+    AuditTrail trail(invocation);
     for (bool more = true; more;) {
         alarm(static_cast<unsigned>(kAgentIdleLimit.count()));
         std::string line;
@@ -50,6 +52,7 @@ int run_agent(const Invocation& invocation) {
         const std::optional<Order> order = order_in(line);
         const Reply reply =
             order ? serve(*order) : Reply{.error = "its motetctl is of another release; upgrade all nodes first"};
+        if (order) trail.served(*order, reply);
         if (std::fputs(line_of(reply).c_str(), stdout) < 0 || std::fflush(stdout) != 0) return 1;
     }
     return 0;

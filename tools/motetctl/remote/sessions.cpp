@@ -13,6 +13,7 @@
 #include "libs/base/text.h"
 #include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/remote/audit_trail.h"
 #include "tools/motetctl/remote/messages.h"
 
 namespace motet::ctl {
@@ -111,7 +112,9 @@ void Sessions::tick(const std::string& waiting) {
 void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiting, Login login) {
     for (const Call& call : calls) {
         if (!lasting_ || login != Login::plain || !sessions_.contains(call.host)) open(call.host, login);
-        sessions_[call.host].unsent = line_of(call.order);
+        change::Order order = call.order;
+        if (order.verb == Verb::lock) order.names = credentials_of(command_);
+        sessions_[call.host].unsent = line_of(order);
         sessions_[call.host].reply.reset();
     }
     for (const auto began = now();; tick(login == Login::with_prompt ? "" : waiting)) {

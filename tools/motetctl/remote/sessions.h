@@ -14,7 +14,9 @@ namespace motet::ctl {
 class Sessions final : public change::Agents {
 public:
     // Not `lasting`: a connection for each order, which the agents of older releases serve too.
-    Sessions(Invocation invocation, bool lasting) : invocation_(std::move(invocation)), lasting_(lasting) {}
+    // `command` is for the audit log of the nodes that are locked.
+    Sessions(Invocation invocation, bool lasting, std::string command = "")
+        : invocation_(std::move(invocation)), lasting_(lasting), command_(std::move(command)) {}
     change::Words addresses_of(const std::string& witness) override { return addresses_of_witness(witness); }
     std::optional<std::string> call_witness(const change::Contents& files) override { return identity_of_witness(files); }
     Status reach_witness(const change::Contents& files) override { return try_witness(files, sudo_); }
@@ -46,6 +48,7 @@ private:
 
     Invocation invocation_;
     bool lasting_;
+    std::string command_;
     std::map<std::string, Session> sessions_;
     std::map<std::string, Login> by_sudo_;  // the hosts whose agent does not become root by itself
     Sudo sudo_{[this](int fd, std::chrono::milliseconds limit) { return wait_for_input(fd, limit); }};

@@ -1,0 +1,70 @@
+#include "tools/motetctl/remote/audit_trail.h"
+
+#include <pwd.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "libs/config/host.h"
+#include "tools/motetctl/change/wanted.h"
+#include "tools/motetctl/remote/logins.h"
+#include "tools/motetctl/request.h"
+
+namespace motet::ctl {
+namespace {
+
+constexpr std::size_t kWaitingEntriesMax = 16, kPersonMax = 96, kAuditedCommandMax = 320;
+
+std::string as_audit_field(const std::string& text, std::size_t most) {
+    std::string out = text.substr(0, most);
+    std::ranges::replace_if(
+        out, [](unsigned char c) { return c < ' ' || c > '~' || c == '"'; }, '?');
+    return out;
+}
+
+}  // namespace
+
+change::Words credentials_of(const std::string& command) {
+    const uid_t uid = person();
+    const passwd* const user = getpwuid(uid);
+    const std::string name = user == nullptr ? std::to_string(uid) : user->pw_name;
+    return {name + "@" + config::this_host().name, command};
+}
+
+void AuditTrail::enter(const std::string& key) {
+    const char* const variable = secure_getenv("SUDO_USER");
+    const std::string sudo_user = as_audit_field(variable == nullptr ? "" : variable, kPersonMax);
+    const std::string request = "audit " + sudo_user + "\t" + key + "\t" + typed_by_ + "\t" + command_;
+    if (ask(invocation_.runtime_dir, request, invocation_.limit_ms)) return;
+    if (waiting_.size() < kWaitingEntriesMax) waiting_.push_back(request);
+    syslog(LOG_DAEMON | LOG_NOTICE, "user %u, for user %u, asks for motetctl \"%s\"%s%s; said to be typed by \"%s\"",
+           geteuid(), person(), command_.c_str(), key.empty() ? "" : "; new key ", key.c_str(), typed_by_.c_str());
+}
+
+void AuditTrail::served(const change::Order& order, const change::Reply& reply) {
+    using change::Verb;
+    if (order.verb == Verb::lock && reply.error.empty()) {
+        // A command of release 0.5 has only the text.
+        const bool named = order.names.size() >= 2;
+        typed_by_ = as_audit_field(named ? order.names[0] : "", kPersonMax);
+        command_ = as_audit_field(named ? order.names[1] : order.text, kAuditedCommandMax);
+        locked_ = true;
+        enter("");
+    }
+    if (!locked_) return;
+    if (order.verb == Verb::start || order.verb == Verb::restart)
+        std::erase_if(waiting_, [&](const std::string& request) {
+            return static_cast<bool>(ask(invocation_.runtime_dir, request, invocation_.limit_ms));
+        });
+    if (!reply.error.empty()) return;
+    // A look shows the key that was there at first, and one that was put back.
+    if (order.verb == Verb::look && !key_) key_ = reply.seen.disk.key_fingerprint;
+    const bool writes = order.verb == Verb::write || order.verb == Verb::join;
+    const std::string key = writes && order.contents && !order.contents->key.empty()
+                                ? change::fingerprint_of(order.contents->key)
+                                : reply.seen.disk.key_fingerprint;
+    if (!key.empty() && std::exchange(key_, key) != key) enter(key);
+}
+
+}  // namespace motet::ctl
