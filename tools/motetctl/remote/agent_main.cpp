@@ -19,14 +19,15 @@ using namespace change;
 constexpr std::size_t kOrderMax = 8 * kFileBytesMax;
 
 // Returns if sudo does not allow that without a question; the command may then come again with a password.
-void become_root(const Invocation& invocation) {
+// False: this user can change nothing here.
+bool become_root(const Invocation& invocation) {
     std::error_code ignored;
     const std::string self = std::filesystem::read_symlink("/proc/self/exe", ignored);
-    if (geteuid() == 0 || invocation.runtime_dir != MOTET_RUNDIR) return;
+    if (geteuid() == 0 || invocation.runtime_dir != MOTET_RUNDIR) return true;
     if (run_one({{"sudo", "-n", self, "--version"}}, std::chrono::seconds(10)).status == 0)
         execlp("sudo", "sudo", "-n", self.c_str(), "agent", nullptr);
     // The user that motet runs as needs no more rights.
-    if (access(MOTET_RUNDIR, W_OK) != 0) std::printf("\n%s", std::string(fixed::kLacksRoot).c_str());
+    return access(MOTET_RUNDIR, W_OK) == 0;
 }
 
 }  // namespace
@@ -36,10 +37,14 @@ int run_agent(const Invocation& invocation) {
         std::fputs("motetctl: agent is run by motetctl on another node, not by hand\n", stderr);
         return 2;
     }
-    become_root(invocation);
+    const bool able = become_root(invocation);
+    if (!able) std::printf("\n%s", std::string(fixed::kLacksRoot).c_str());
     // An order that has begun is finished, whatever becomes of the command.
     for (const int ignored : {SIGINT, SIGHUP}) std::signal(ignored, [](int) {});
-    const auto serve = make_agent(invocation);
+    auto serve = make_agent(invocation);
+    // To ask the engine all the same would leave a refusal in its audit log at every change.
+    if (!able && !invocation.words.empty())
+        serve = [](const Order&) { return Reply{.error = "a change " + std::string(fixed::kNeedsRoot)}; };
     AuditTrail trail(invocation);
     for (bool more = true; more;) {
         alarm(static_cast<unsigned>(kAgentIdleLimit.count()));

@@ -42,6 +42,7 @@ void Sessions::open(const std::string& host, Login login) {
     Session& session = sessions_[host] = Session();
     Program program = ssh_by(login, host, lasting_ ? "agent session" : "agent");
     if (host.empty()) program = {{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "agent"}};
+    if (host.empty() && lasting_) program.words.emplace_back("session");
     const bool by_sudo = by_sudo_.contains(host);
     session.login = by_sudo ? by_sudo_.at(host) : login;
     std::error_code ignored;
