@@ -19,6 +19,7 @@ cluster_scripts = \
 	tests/integration/administration/create.py \
 	tests/integration/administration/on_disk.py \
 	tests/integration/administration/unattended.py \
+	tests/integration/administration/hardened.py \
 	tests/integration/administration/witness_commands.py \
 	tests/integration/compatibility/corosync_program.py \
 	tests/integration/compatibility/migration.py \

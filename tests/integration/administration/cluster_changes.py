@@ -148,7 +148,7 @@ def two_syntaxes(site: Site) -> None:
 def shrinks(site: Site) -> None:
     (site.dir / "5" / "off").touch()
     steps = refuses(site, 1, "cannot be reached", "key", "rotate").stdout
-    checks.that("without ssh the steps are printed", "scp -p" in steps and "systemctl reload motet" in steps, steps)
+    checks.that("without ssh the steps are printed", "10.9.0.5" in steps and "systemctl reload motet" in steps, steps)
     checks.that("with the key among the changes", "the key: a new one" in steps, steps)
     site.on(5, start=False)
     does(site, 5, "node", "remove", "e")
