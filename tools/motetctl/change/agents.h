@@ -170,7 +170,7 @@ struct Order {
 
 struct Reply {
     // refused: the agent has answered with an error; older: its motetctl does not know the request;
-    // sudo: ssh is denied to a command that was started by sudo
+    // sudo: it does not start the agent, or ssh is denied to a command that was started by sudo
     enum class Failure : std::uint8_t { none, refused, ssh, older, missing, sudo } failure = Failure::none;
     std::string error = {};
     Seen seen = {};

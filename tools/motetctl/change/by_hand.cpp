@@ -201,7 +201,7 @@ Survey assume_reached(Survey survey, const Request& request) {
 Words steps_by_hand(const Survey& survey, const Request& request, const Plan& plan, const Files& companions) {
     const File& file = request.text ? survey.here().given : survey.here().disk;
     const bool by_sudo = std::ranges::count(survey.machines, Reply::Failure::sudo, &Machine::failure) != 0;
-    Script script(survey, file, companions, by_sudo);
+    Script script(survey, file, companions, by_sudo || request.by_sudo);
     if (survey.here().sbd.active && !request.coming.empty())
         script.lines.emplace_back("# first set up sbd on the new nodes, and enable it");
     for (const Stage& stage : plan.stages)

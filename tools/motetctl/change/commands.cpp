@@ -214,6 +214,7 @@ int run_change(const Invocation& invocation, const std::string& command, Request
     const Result<std::string> random = new_key();
     if (!random) return refuse(invocation, command, random.error().text);
     request.random = *random;
+    request.by_sudo = person() != 0;
     Sessions sessions(invocation, true,
                       change::joined(request.with_options(), " ") + (request.dry_run ? " --dry-run" : ""));
     Terminal terminal(&sessions, command, invocation.json);

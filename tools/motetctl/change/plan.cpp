@@ -120,7 +120,8 @@ bool Changes::refuse() {
     if (!plan_.refusal.empty()) return true;
     if (!refuse_unreached(survey_, needed, !creates_, plan_)) return false;
     plan_.lacks_ssh = std::ranges::all_of(survey_.machines, [](const Machine& one) {
-        return one.same_as || one.seen.reached() || one.failure == Reply::Failure::ssh;
+        return one.same_as || one.seen.reached() || one.failure == Reply::Failure::ssh ||
+               one.failure == Reply::Failure::sudo;
     });
     return true;
 }

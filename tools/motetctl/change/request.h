@@ -40,6 +40,7 @@ struct Request {
     bool dry_run = false, restart = false;
     std::string random = {};                                   // bytes for a new key
     std::string witness = {}, witness_port = {}, prefer = {};  // without a host, the witness is removed
+    bool by_sudo = false;                                      // it was typed by somebody who has not logged in as root
 
     bool allows(Risk risk) const { return allowed.contains(risk); }
     Words with_options() const {

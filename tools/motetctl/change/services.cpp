@@ -208,12 +208,6 @@ bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ri
                         (survey[index].seen.reached() ? "ssh leads to another machine than the one in the ring"
                                                       : survey[index].seen.problem));
     if (!missing.empty()) plan.refusal = joined(lines, "\n");
-    if (const Indexes denied =
-            survey.those(missing, [](const Machine& one) { return one.failure == Reply::Failure::sudo; });
-        !denied.empty())
-        plan.refusal =
-            "under sudo, ssh to " + survey.names(denied) +
-            " is denied; type the command without sudo, or after \"sudo su -\" to get steps for a site without ssh";
     return !missing.empty();
 }
 
