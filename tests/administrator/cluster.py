@@ -48,6 +48,7 @@ class Cluster:
         self.remote = self.machines[-1] if self.has_remote else None
         self.path = "/etc/motet/motet.yaml" if self.yaml else "/etc/corosync/corosync.conf"
         self.key_path = self.path.rsplit("/", 1)[0] + "/authkey"
+        self.last_look = None
         self.on, self.course, self.ended = set(), Course(), threading.Event()
 
     def __str__(self):
@@ -125,6 +126,8 @@ class Cluster:
             if (machine := self.machine_at(address)) in self.on:
                 subprocess.run(["cp", "-p", self.disk(origin, source), self.disk(machine, path)], check=True, timeout=10)
         elif (machine := machine_of(re.split("[,;]", remark)[0]) or origin) in self.on:
+            if "repeat it while crm_node --list" in remark:
+                command = f"for _ in $(seq 300); do {command}; sleep 0.2; crm_node --list | grep -qw {command.split()[-1]} || break; done"
             done = tool("run", machine, "bash", "-c", command, check=False, text="")
             if "motet-witness --add" in remark:
                 self.give_witness(done.stdout)
@@ -200,9 +203,9 @@ class Cluster:
 
     def at_rest(self, wanted=lambda look: True, limit=REST_LIMIT):
         """The first look that is as wanted, with an idle Pacemaker, and like the one before; or the last within the limit."""
-        end, last = time.monotonic() + limit, None
+        end, last = time.monotonic() + limit, self.last_look
         while True:
-            look = self.look()
+            look = self.last_look = self.look()
             joined = all(name in look.online for name in look.members() if look.nodes[name].pacemaker)
             good = look.at_rest and joined and wanted(look)
             if (good and look == last) or time.monotonic() > end:

@@ -79,7 +79,8 @@ def restart(cluster, state, random):
 
 
 def stop(cluster, state, random):
-    return Command("cluster stop", safe=state.may_stop and cluster.login != "no ssh", stops_all=True)
+    reaches = cluster.login != "no ssh"
+    return Command("cluster stop", state.may_stop and reaches, state.unclean and reaches, stops_all=True)
 
 
 def add(cluster, state, random):
@@ -91,7 +92,7 @@ def add(cluster, state, random):
 def remove(cluster, state, random):
     machine = state.dead if state.dead in cluster.listed and random.random() < 0.7 else random.choice(cluster.listed)
     safe = state.may_remove or (machine == state.dead and not state.unclean)
-    command = Command(f"node remove {name_of(cluster, machine)}", safe, leaves=frozenset([machine]), new_key=True)
+    command = Command(f"node remove {name_of(cluster, machine)}", safe, machine == state.dead, leaves=frozenset([machine]), new_key=True)
     command.outside_vote = vote_with(cluster, len(cluster.listed) - 1)
     return command if len(cluster.listed) > 2 else None
 
@@ -99,7 +100,8 @@ def remove(cluster, state, random):
 def replace(cluster, state, random):
     old, (new, word) = state.dead if state.dead in cluster.listed else random.choice(cluster.listed), newcomer(cluster)
     safe = new != cluster.remote and (state.may_remove or (old == state.dead and not state.unclean))
-    return new and Command(f"node replace {name_of(cluster, old)} {word}", safe, frozenset([old]), frozenset([new]), new_key=True)
+    needed = new != cluster.remote and old == state.dead
+    return new and Command(f"node replace {name_of(cluster, old)} {word}", safe, needed, frozenset([old]), frozenset([new]), new_key=True)
 
 
 def witness(cluster, state, random):

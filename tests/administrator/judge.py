@@ -50,6 +50,7 @@ class Course:
 class Command:
     words: str
     safe: bool = False  # plainly so: it has to end with "done"
+    needed: bool = False  # it may end unfinished, but must not be refused
     leaves: frozenset = frozenset()
     comes: frozenset = frozenset()
     restarts: bool = False
@@ -141,7 +142,7 @@ def wrong_in(command, status, said, before, course, after, unmanaged=()):
     out = accidents(command, course)
     if status != {"done": 0, "dry-run": 0, "refused": 1, "unfinished": 1}.get(result):
         return out + [f"status {status} with the result {result}"]
-    if command.safe and status != 0:
+    if (command.safe and status != 0) or (command.needed and result == "refused"):
         out.append("a plainly safe command has failed")
     if result == "done":
         return out + interruptions(command, course) + harm(command, before, after) + not_done(command, before, after, unmanaged)

@@ -99,7 +99,8 @@ class Play:
         with mistake(cluster, self.random, command) if mistake else contextlib.nullcontext("") as about:
             if about:
                 self.say(f"mistake: {about}")
-            command = dataclasses.replace(command, safe=command.safe and not about and not interrupt_after)
+            if about or interrupt_after:
+                command.safe = command.needed = False
             status, said = self.motetctl(origin, command.words, interrupt_after)
             look_back(status, said, f", while {about}," * bool(about))
         first = said["result"]
@@ -139,6 +140,7 @@ class Play:
         cluster, stopped = self.cluster, False
         with state(cluster, self.random) as self.state:
             self.say(f"state: {self.state.name}")
+            cluster.last_look = None
             for _ in range(COMMANDS_PER_STATE):
                 command, listed = commands.draw(cluster, self.state, self.random), cluster.listed
                 stopped = self.drawn(command) and command.stops_all
@@ -152,20 +154,21 @@ class Play:
                 self.judged(Command("cluster start --allow-fencing", safe=True, comes=frozenset(cluster.listed)))
         self.require_well("after the repair")
 
-    def try_keys(self):
-        """Seeds that follow each other go through the whole schema. After each key the old file is applied, which is a repair."""
+    def try_keys(self, pattern):
+        """Seeds that follow each other go through the whole schema. Applying the old file is a repair."""
         cluster, self.state = self.cluster, states.State("ordinary")
         schema = commands.schema_of(cluster.listed[0])
         paths = Random(0).sample(sorted(schema), len(schema))
-        for turn in range(KEYS_PER_SEED):
-            path, old = paths[(self.seed * KEYS_PER_SEED + turn) % len(paths)], cluster.text()
+        own = [paths[(self.seed * KEYS_PER_SEED + turn) % len(paths)] for turn in range(KEYS_PER_SEED)]
+        for path in [path for path in paths if re.search(pattern, path)] if pattern else own:
+            old = cluster.text()
             command = commands.any_key(cluster, path, schema[path], self.random)
             self.keys.append(path)
             first, done = self.judged(command)
             self.results.append(first)
-            if done:
-                if not command.restarts and not succeeds(cluster.listed[0], "motetctl config needs"):
-                    self.restart(self.random.choice(cluster.listed), f"a restart after a change of {path}")
+            if done and not command.restarts and not succeeds(cluster.listed[0], "motetctl config needs"):
+                self.restart(self.random.choice(cluster.listed), f"a restart after a change of {path}")
+            if done and (path.startswith(("quorum", "nodelist")) or not succeeds(cluster.listed[0], "motetctl health")):
                 self.judged(Command(f"apply {commands.GIVEN} --overwrite --restart", safe=True, text=old, restarts=True))
             self.require_well(f"after a change of {path}")
 
@@ -177,12 +180,13 @@ class Play:
         asked = Command("", restarts=True)
         self.require(judge.accidents(asked, self.cluster.course) + judge.interruptions(asked, self.cluster.course), what)
 
-    def run(self, image):
+    def run(self, image, keys):
+        """With `keys`, a pattern, it only applies those."""
         self.say(f"seed {self.seed}: {self.cluster}")
         self.cluster.set_up(image, self.random)
         self.require_well("at the start")
-        for state in self.random.sample(states.STATES, STATES_PER_SEED):
+        for state in self.random.sample(states.STATES, 0 if keys else STATES_PER_SEED):
             self.in_state(state)
-        self.try_keys()
+        self.try_keys(keys)
         for machine in self.cluster.listed:
             self.restart(machine, f"the last restart of {machine}")

@@ -19,12 +19,12 @@ from play import Play, Wrong
 SEED_LIMIT = 2400  # seconds
 
 
-def play_one(seed, image, logs):
+def play_one(seed, image, logs, keys):
     """In a process of its own, as the environment names the lab."""
     play = Play(seed)
     tool("down", "--all")
     try:
-        play.run(image)
+        play.run(image, keys)
     except Wrong as wrong:
         play.say(f"WRONG: {wrong}")
         for machine in play.cluster.number:
@@ -42,13 +42,14 @@ def main():
     parser.add_argument("--build", nargs=2, metavar=("TARBALL", "VERSION"), help="makes the packages")
     parser.add_argument("--packages", type=Path, help="for Debian 12, of any release from 0.5 on")
     parser.add_argument("--files", type=Path, help="a DESTDIR of make install with the prefix /usr, to go over the packages")
+    parser.add_argument("--keys", default="", metavar="PATTERN", help="only applies each key of the schema that matches")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count())
     parser.add_argument("--logs", type=Path, default=Path("administrator-logs"))
     parser.add_argument("--image", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     if options.image:
-        return play_one(options.seeds[0], options.image, options.logs)
+        return play_one(options.seeds[0], options.image, options.logs, options.keys)
     if os.geteuid() != 0 or not shutil.which("systemd-nspawn") or not (options.packages or options.build):
         parser.error("needs root, systemd-nspawn, and --packages or --build")
     packages = options.packages or build_packages(Path(options.build[0]), options.build[1])
@@ -59,6 +60,7 @@ def main():
     def is_right(seed):
         log = options.logs / f"{seed}.log"
         words = ["timeout", "--foreground", str(SEED_LIMIT), sys.executable, __file__, str(seed), "--image", image, "--logs", options.logs]
+        words += ["--keys", options.keys]
         with open(log, "w") as file:
             done = subprocess.run(words, stdout=file, stderr=file, env=os.environ | {"MACHINES": f"{lab}{seed}", "BOOT_TIMEOUT": "180"})
         for drawn in map(json.loads, re.findall("^drawn: (.*)", log.read_text(), re.M)):

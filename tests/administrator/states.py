@@ -75,11 +75,14 @@ def maintenance(cluster, random):
 def dead_node(cluster, random, unclean=False):
     machine = random.choice(cluster.listed)
     name = run(machine, "crm_node -n")
+    empty = unclean and random.random() < 0.4  # else Pacemaker stops no clone before the fencing
+    if empty:
+        run(machine, "crm_standby -l reboot -v on && sleep 1 && crm_resource --wait")
     with lab_flag(cluster, "fencing-fails", cluster.machines * unclean):
         cluster.power_off(machine)
         cluster.at_rest(lambda look: machine not in look.online and (machine in look.unclean) == unclean)
         about = f"{machine} is dead" + ", and the fence device fails" * unclean
-        yield State(about, len(cluster.listed) > 4 and not unclean, dead=machine, unclean=unclean)
+        yield State(about, len(cluster.listed) > 4 and not unclean, empty or not unclean, dead=machine, unclean=unclean)
     if unclean:
         pacemaker(cluster, f"stonith_admin --confirm {name}")
 

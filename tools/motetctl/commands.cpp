@@ -75,11 +75,12 @@ int run_words(const Invocation& invocation);
 int run_synopsis(const Invocation& invocation);
 
 constexpr std::string_view kChanging =
-    "--dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --force";
+    "--dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key --force";
 constexpr std::string_view kApplying =
-    "--restart --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --force";
+    "--restart --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key --force";
 constexpr std::string_view kWitnessing =
-    "--prefer --port --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --force";
+    "--prefer --port --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key "
+    "--force";
 constexpr std::array kCommands{
     Command{"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
             "this node, its ring, members, processes, and what needs attention"},

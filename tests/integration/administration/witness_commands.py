@@ -46,7 +46,9 @@ with Site(4) as site:
     lost = site.losses(1)
     unreachable = site.dir / "4" / "off"
     unreachable.touch()
-    rotated = site.report(1, "key", "rotate")
+    refused = site.report(1, "key", "rotate")
+    checks.that("no node gets a key that cannot be delivered", refused["result"] == "refused" and not refused["done"], refused)
+    rotated = site.report(1, "key", "rotate", "--carry-key")
     verdict = ("unfinished", [f"motetctl witness add {WITNESS}"])
     checks.that("a key that is not delivered leaves the command unfinished", (rotated["result"], rotated["advice"]) == verdict, rotated)
     checks.that("Health says so", "lacks the cluster's new key" in site.troubles(2), site.troubles(2))

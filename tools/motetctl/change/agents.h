@@ -137,7 +137,8 @@ enum class Verb : std::uint8_t {
     join,     // stops everything, puts other configurations and the CIB aside, writes `contents` and `files`
     reload,   // the ring of this node; `flag`: without a trial of links
     // `units`; `flag`: disables them and all that needs the engine. The device is stopped alone, and disabled unless
-    // `for_now`. Pacemaker starts nothing more on the nodes with the ids in `names`
+    // `for_now`. Pacemaker starts nothing more on the nodes with the ids in `names`, and with `for_now` is stopped even if
+    // that will hang
     stop,
     start,    // `units`; `flag`: enables them; `for_now`: disables them
     restart,  // the engine

@@ -135,8 +135,13 @@ private:
                                         ", until all resources run and replicas have caught up")
                                   : run(machine, "crm_mon -1", ", until it is online");
             case Verb::forget:
-                for (const std::string& name : order.names)
-                    run(machine, "crm_node --force --remove " + ctl::quoted(name), ", once that node is off");
+                for (const std::string& name : order.names) {
+                    Words words =
+                        order.flag ? removal_from_stored_cib(name) : Words{"crm_node", "--force", "--remove", name};
+                    std::ranges::transform(words, words.begin(), ctl::quoted);
+                    run(machine, joined(words, " "),
+                        order.flag ? "" : ", once that node is off; repeat it while crm_node --list shows that node");
+                }
                 break;
             // No step of a plan has these.
             case Verb::look:

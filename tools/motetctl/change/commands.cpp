@@ -29,7 +29,8 @@ constexpr const char* kOptions =
     "  --overwrite       allow a change that replaces a newer file, edits, or a node's own settings\n"
     "  --drop-resources  allow a change that stops resources which cannot move, or drops a machine's own resources\n"
     "  --allow-fencing   allow a change that gets a node fenced or reset, or adds a node that nothing can fence\n"
-    "  --force           allow all five\n"
+    "  --carry-key       allow a new key that ssh cannot deliver to the witness, so that you have to carry it there\n"
+    "  --force           allow all six\n"
     "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.\n";
 constexpr const char* kApplyHelp =
     "Usage: motetctl apply [OPTION]... [FILE]\n"
@@ -106,6 +107,7 @@ int Terminal::end(const Verdict& verdict) const {
                  {"result", kResults.at(kind)},
                  {"error", verdict.error.empty() ? Json() : Json(verdict.error)},
                  {"advice", advice},
+                 {"worse", verdict.worse},
                  {"undone", verdict.kind == Verdict::Kind::undone}};
         out.update(lists_);
         std::puts(dumped(out).c_str());
@@ -138,6 +140,7 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
                                                      {"stop-members"},
                                                      {"drop-resources"},
                                                      {"allow-fencing"},
+                                                     {"carry-key"},
                                                      {"help"}});
     const Words& words = given.operands;
     const std::optional<Action> found = action_of(words);

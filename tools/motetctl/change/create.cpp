@@ -97,6 +97,8 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
             out.append("  scp -p ").append(quoted(file)).append(" ").append(quoted(key)).append(" ");
             out.append(scp_target(node.addresses[0], MOTET_SYSCONFDIR "/motet/")).append("\n");
         }
+        if (secure_getenv("SUDO_USER") != nullptr)
+            out += "Where root cannot log in, run this command again with --replace --start, which copies them by sudo.\n";
         const std::size_t links = cluster.nodes[0].addresses.size();
         out += "Their firewalls must let UDP port 5405" +
                (links > 1 ? " to " + std::to_string(5405 + links - 1) : std::string()) + " through between the nodes.\n\n";

@@ -510,9 +510,6 @@ void Changes::plan() {
         files_.guard(plan_);
     }
     for (const Wanted& wanted : course_) reload(&wanted == course_.data() ? before_ : (&wanted - 1)->settings, wanted);
-    // Also for the present witness, which may have been reinstalled.
-    if (!request_.witness.empty() && !plan_.continues)
-        plan_.witness = Contents{{}, course_.back().settings, course_.back().key};
     clean_up();
     plan_.proposed = files_.whole(kHere, course_[0], comments_);
 }
@@ -574,8 +571,11 @@ Plan plan_for(const Survey& survey, const Request& request) {
         const Settings before = creates ? Settings() : survey.settings();
         Result<std::vector<Wanted>> course = wanted_by(survey, request, before);
         plan.continues = course && survey.assumed && course->size() > 1;
+        const Wanted last = course ? course->back() : Wanted();
         if (plan.continues) course->resize(1);
         if (course) Changes(survey, request, before, *course, plan).plan();
+        // Also for the present witness, which may have been reinstalled.
+        if (course && !request.witness.empty()) plan.witness = Contents{{}, last.settings, last.key};
         if (!course) plan.refusal = course.error().text;
     }
     guard_stops_under_sbd(survey, plan);

@@ -103,6 +103,7 @@ private:
     Indexes marked_;
     bool quiet_ = false, links_carry_ = false;
     bool reloaded_ = false;  // in this stage
+    bool judged_ = false;    // after the last step
 };
 
 Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice) const {
@@ -137,14 +138,16 @@ Verdict Run::leave_to_hand() {
         return *refusal;
     }
     if (request_.dry_run) {
-        console_.say(List::notes, "Without --dry-run the command writes the new files and prints steps that need no ssh.");
+        console_.say(List::notes,
+                     "Without --dry-run the command writes the new files and prints the steps to take by hand.");
         return end(Kind::refused, why);
     }
     Status good = plan_.witness ? introduce(*plan_.witness) : Done{};
     if (good) good = take(step_for({kHere}, {.verb = Verb::fetch}, "Reading"));
     if (good) good = take(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
     if (!good) return end(Kind::refused, why + "\n" + good.error().text);
-    console_.say(List::heading, "If the addresses are right, these steps need no ssh (the files can travel in any way):");
+    console_.say(List::heading,
+                 "If the addresses are right, these steps do the same by hand (the files can travel in any way):");
     for (const std::string& line : steps_by_hand(assumed, request_, plan_, fetched_)) console_.say(List::steps, line);
     return end(Kind::refused, why);
 }
@@ -398,7 +401,7 @@ Status Run::await(const Step& step) {
 // It waits while things may still get better.
 Status Run::judge(const Indexes& staying, const std::set<Risk>& allowed) {
     for (auto began = agents_.now(), worked = began;; agents_.pause(1s, "Waiting, as " + harm_.all()[0])) {
-        now_.look(agents_, staying, "Looking at the cluster");
+        now_.look(agents_, now_.all(), "Looking at the cluster");
         now_.examine(agents_, request_);
         harm_ = harm_between(survey_, now_, staying, allowed);
         if (harm_.all().empty()) return Done{};
@@ -448,6 +451,7 @@ Status Run::take(const Step& step) {
         if (Status good = reload(step); !good) return good;
     if (!step.goal.watched.empty())
         if (Status good = await(step); !good) return good;
+    judged_ = step.judged;
     if (step.judged)
         if (Status good = judge(); !good) return good;
     if (!step.done.empty() && !step.orders.empty() && !quiet_) console_.say(List::done, step.done);
@@ -483,9 +487,8 @@ Status Run::mark(bool finished, bool undone) {
 Status Run::look_back() {
     const Indexes own =
         survey_.those(plan_.nodes, [&](const Machine& one) { return std::ranges::count(marked_, one.index) != 0; });
-    now_.look(agents_, plan_.nodes, "Looking at the nodes");
     for (const Index machine : own) now_.machines[machine].ours = true;
-    if (Status good = judge(); !good) return good;
+    if (Status good = judged_ ? Done{} : judge(); !good) return good;
     Words errors;
     for (const Index machine : own) {
         const Machine &was = survey_[machine], &is = now_[machine];

@@ -23,14 +23,14 @@ void append(std::vector<Step>& steps, const std::vector<Step>& more) {
 }
 
 // No engine stops before every Pacemaker has, or the last of those would lose quorum with resources still running.
-std::vector<Step> stop_steps(const Survey& survey, const Indexes& machines) {
+std::vector<Step> stop_steps(const Survey& survey, const Request& request, const Indexes& machines) {
     const Indexes managed = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker.active; });
     const Indexes running = survey.those(machines, [](const Machine& one) { return one.seen.running; });
     Words ids;
     for (const Index machine : managed) ids.push_back(std::to_string(survey[machine].seen.id));
-    Step pacemaker =
-        step_for(managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids}, "Stopping the resources and Pacemaker",
-                 "Pacemaker is stopped: " + survey.names(managed) + ".");
+    Step pacemaker = step_for(
+        managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids, .for_now = request.allows(Risk::drop_resources)},
+        "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + ".");
     pacemaker.shut_down = pacemaker_names(survey, managed);
     return {pacemaker, step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
                                 "Stopped: " + survey.names(running) + ".")};
@@ -267,7 +267,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
             !absent.empty() && !managed.empty())
             plan.dangers.push_back(
                 {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
-        Stage stage{.steps = stop_steps(survey, all)};
+        Stage stage{.steps = stop_steps(survey, request, all)};
         append(stage.steps, start_steps(survey, nodes, true, managed));
         plan.stages.push_back(stage);
         return;
@@ -318,7 +318,7 @@ void plan_services(const Survey& survey, const Request& request, Plan& plan) {
         if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
             plan.dangers.push_back(
                 {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
-        plan.stages.push_back({.steps = stop_steps(survey, present)});
+        plan.stages.push_back({.steps = stop_steps(survey, request, present)});
     }
 }
 

@@ -63,7 +63,7 @@ Words stalls_of(const Seen& node) {
 }
 
 std::string about_unclean(const std::string& name) {
-    return "Pacemaker starts no resource until " + name +
+    return "Pacemaker starts no resource, and stops no clone, until " + name +
            " is fenced; mend the fence device, or make sure that the node is off and run stonith_admin --confirm " +
            ctl::quoted(name);
 }

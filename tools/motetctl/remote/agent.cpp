@@ -32,7 +32,6 @@ namespace {
 using namespace change;
 
 constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
-constexpr std::chrono::seconds kExamineLimit{20};
 constexpr const char* kMark = "/change.unfinished";
 
 // As a start of the unit would read it.
@@ -167,7 +166,7 @@ Status Agent::look(Seen& seen) {
     seen.engine = unit_state(kEngineUnit);
     seen.qdevice = unit_state(kDeviceUnit);
     if (!good && geteuid() != 0)
-        return Error{good.error().text + " A change needs root, or a user whom sudo lets run motetctl without a password."};
+        return Error{good.error().text + " A change needs root, or a user whom sudo lets run motetctl."};
     return good;
 }
 
@@ -176,8 +175,7 @@ Status Agent::lock(const std::string& holder) {
     (void)mkdir(invocation_.runtime_dir.c_str(), 0755);
     UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
     if (!file)
-        return Error{path + ": " + std::strerror(errno) +
-                     "; this needs root, or a user whom sudo lets run motetctl without a password"};
+        return Error{path + ": " + std::strerror(errno) + "; this needs root, or a user whom sudo lets run motetctl"};
     for (int tries = 0; flock(file.get(), LOCK_EX | LOCK_NB) != 0; poll(nullptr, 0, kLockPauseMs))
         if (const Result<std::string> other = read_file(path); ++tries == kLockTries)
             return Error{"another change is under way (" + (other ? *other : "") +
@@ -278,7 +276,10 @@ Status Agent::stop(const Order& order, const Seen& seen) {
         if (Status good = order.flag ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
     if (order.units.engine) return systemctl("stop", kEngineUnit);
     if (const Result<Words> active = pacemaker::active()) resources_ = *active;
-    if (order.names.size() > 1) pacemaker::stand_by(order.names);
+    if (!order.names.empty()) pacemaker::stand_by(order.names);
+    if (Status good = order.names.empty() || order.for_now ? Done{} : pacemaker::await_stops_beside_unclean(order.names);
+        !good)
+        return good;
     return systemctl("stop", kPacemakerUnit);
 }
 
@@ -368,7 +369,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
             seen.given =
                 read_configuration(order.text, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
                                    seen.loaded.nodes().size() == 2);
-        if (!order.names.empty()) examine(invocation_, seen, order.names, kExamineLimit);
+        if (!order.names.empty()) examine(invocation_, seen, order.names, pacemaker::Depth::thorough);
         seen.has_primary = seen.managed && seen.managed->primaries.contains(seen.id);
         seen.pacemaker_ends_dlm = !order.names.empty() && seen.pacemaker.active && !seen.lockspaces.empty() &&
                                   !unit_state("dlm").active && pacemaker::may_end_dlm(seen.id);

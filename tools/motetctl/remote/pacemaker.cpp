@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 using change::Words;
 
 constexpr std::chrono::seconds kOnlineLimit = 180s, kIdleLimit = 1800s, kReturnLimit = 60s, kBriefLimit = 10s;
-constexpr int kRemovalsMax = 10;
+constexpr int kRemovalsMax = 300;
 constexpr std::size_t kCibMax = std::size_t{32} << 20;
 
 Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
@@ -95,13 +95,13 @@ Result<bool> controller_knows(const std::string& node) {
     return list ? Result<bool>(list->find(" " + node + " ") != std::string::npos) : list.error();
 }
 
-// A controller that is busy, as after the election that follows the leader's stop, misses the removal and later writes the
-// node back into the CIB, to be fenced.
+// crm_node hangs up without waiting, and a controller that has not read the request by then drops it: on a busy machine
+// nine times in ten. That controller would later write the node back into the CIB, to be fenced.
 Status remove_node(const std::string& node) {
     Result<bool> known = controller_knows(node);
     for (int attempt = 0; known && attempt < kRemovalsMax; ++attempt) {
         if (const auto done = tool({"crm_node", "--force", "--remove=" + node}); !done) return done.error();
-        std::this_thread::sleep_for(1s);
+        std::this_thread::sleep_for(200ms);
         known = controller_knows(node);
         if (known && !*known) return Done{};
     }
@@ -202,6 +202,27 @@ void stand_by(const Words& ids) {
     (void)tool({"cibadmin", "--modify", "--scope=status", "--xml-text=" + xml + "</status>"}, kBriefLimit);
 }
 
+// Pacemaker stops no clone that has a copy on an unclean node, and would wait for the fencing until systemd kills it.
+Status await_stops_beside_unclean(const Words& ids) {
+    Words before;
+    for (auto began = std::chrono::steady_clock::now(), moved = began;; std::this_thread::sleep_for(2s)) {
+        const Result<std::string> xml = status();
+        const change::Managed now = xml ? status_in(*xml) : change::Managed();
+        Words nodes;
+        for (const auto& [id, name] : now.online)
+            if (std::ranges::count(ids, std::to_string(id)) != 0) nodes.push_back(name);
+        const Words left = now.unclean.empty() ? Words() : managed_on(*xml, nodes);
+        if (left.empty()) return Done{};
+        const auto time = std::chrono::steady_clock::now();
+        const auto is_busy = [](std::string_view tag) { return !attribute(tag, "pending").empty(); };
+        if (std::exchange(before, left) != left || std::ranges::any_of(tags(*xml, "resource"), is_busy)) moved = time;
+        if (time - moved > kReturnLimit || time - began > kIdleLimit)
+            return Error{"these resources still run: " + change::joined(lost(left, {}, false)) + ". " +
+                         change::about_unclean(*now.unclean.begin()) +
+                         ". To call the stop off, run motetctl cluster start"};
+    }
+}
+
 void end_standby() {
     (void)tool(
         {"cibadmin", "--delete-all", "--force", "--xpath=//status//instance_attributes[starts-with(@id,'motetctl-stop-')]"},
@@ -216,7 +237,7 @@ Status settle(bool idle, const Words& resources) {
     // That tool would also wait for a loop, and for actions that can never run. The command judges those.
     for (const auto until = std::chrono::steady_clock::now() + kIdleLimit;;) {
         const auto waited = tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kBriefLimit.count()) + "s"});
-        if (waited || observe(kBriefLimit).activity != change::Managed::Activity::working) break;
+        if (waited || observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) break;
         if (std::chrono::steady_clock::now() > until) return waited.error();
     }
     // An agent may allow a promotion only at its next monitor, while Pacemaker is idle.

@@ -21,6 +21,8 @@ std::string obstacle_to_stop(const change::Words& nodes, bool all);
 bool may_end_dlm(NodeId node);
 // For nodes that stop together: the last to ask for its shutdown would get the resources of the others.
 void stand_by(const change::Words& ids);
+// After that, while a node is unclean: fails if resources are left that do not stop.
+Status await_stops_beside_unclean(const change::Words& ids);
 // After such a stop was interrupted.
 void end_standby();
 // Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.

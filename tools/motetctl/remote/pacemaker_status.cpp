@@ -1,6 +1,7 @@
 #include "tools/motetctl/remote/pacemaker_status.h"
 
 #include <algorithm>
+#include <ctime>
 #include <thread>
 
 #include "tools/motetctl/remote/pacemaker_tools.h"
@@ -10,6 +11,7 @@ namespace {
 
 using Activity = change::Managed::Activity;
 
+constexpr long kRecentSeconds = 30;
 constexpr int kLoopSeconds = 3;  // each with a new transition, and none with a rest
 
 // The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
@@ -45,10 +47,13 @@ std::map<std::string, std::string> last_transitions(std::chrono::seconds limit) 
     return out;
 }
 
+bool has_acted_lately(std::chrono::seconds limit) {
+    const std::string since = std::to_string(std::time(nullptr) - kRecentSeconds);
+    return static_cast<bool>(tool({"cibadmin", "--query", "--xpath=//lrm_rsc_op[@last-rc-change>" + since + "]"}, limit));
+}
+
 // Ordinary work goes from one operation to the next. A loop runs the same one again and again.
 Activity watch(const std::string& coordinator, std::chrono::seconds limit) {
-    Activity activity = activity_of(coordinator, limit);
-    if (activity != Activity::working) return activity;
     std::map<std::string, std::string> repeated = last_transitions(limit);
     for (int second = 0; second < kLoopSeconds; ++second) {
         std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -56,7 +61,7 @@ Activity watch(const std::string& coordinator, std::chrono::seconds limit) {
         std::erase_if(
             now, [&](const auto& one) { return !repeated.contains(one.first) || repeated.at(one.first) == one.second; });
         repeated = std::move(now);
-        activity = activity_of(coordinator, limit);
+        const Activity activity = activity_of(coordinator, limit);
         if (activity != Activity::working || repeated.empty()) return activity;
     }
     return Activity::looping;
@@ -92,16 +97,19 @@ change::Managed status_in(std::string_view xml, bool managed_only) {
     return out;
 }
 
-// The status is read last, so that an idle Pacemaker's is that after its work.
-change::Managed observe(std::chrono::seconds limit) {
+change::Managed observe(std::chrono::seconds limit, Depth depth) {
     const auto read = [&] { return tool({"crm_mon", "--output-as=xml", "--inactive"}, limit); };
     Result<std::string> xml = read();
     const std::vector<std::string_view> found = xml ? tags(*xml, "current_dc") : std::vector<std::string_view>();
     if (found.empty()) return {};
     const std::string coordinator = attribute(found[0], "name");
     if (coordinator.empty()) return {.activity = Activity::electing};
-    const Activity activity = watch(coordinator, limit);
-    xml = read();
+    Activity activity =
+        depth == Depth::thorough || has_acted_lately(limit) ? activity_of(coordinator, limit) : Activity::idle;
+    if (activity == Activity::working) {
+        activity = watch(coordinator, limit);
+        xml = read();
+    }
     if (!xml) return {};
     change::Managed out = status_in(*xml);
     out.activity = activity;

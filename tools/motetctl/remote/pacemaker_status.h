@@ -8,7 +8,11 @@ namespace motet::ctl::pacemaker {
 
 // From the XML of crm_mon or crm_simulate, which does not tell the activity.
 change::Managed status_in(std::string_view xml, bool managed_only = false);
+
+// Pacemaker logs each question for its activity, so a glance, as a monitor takes it every minute, asks only after an
+// action.
+enum class Depth : std::uint8_t { glance, thorough };
 // While Pacemaker is not idle it is watched for one to three seconds. `limit`: for each tool.
-change::Managed observe(std::chrono::seconds limit);
+change::Managed observe(std::chrono::seconds limit, Depth depth);
 
 }  // namespace motet::ctl::pacemaker

@@ -12,14 +12,13 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker.h"
-#include "tools/motetctl/remote/pacemaker_status.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
 
 namespace motet::ctl {
 namespace {
 
-constexpr std::chrono::seconds kHealthLimit{2};  // for each other program
+constexpr std::chrono::seconds kHealthLimit{2}, kExamineLimit{20};  // for each other program
 constexpr std::chrono::seconds kStartTime{40}, kUsualDeadtime{20};
 constexpr std::chrono::milliseconds kPublishTime{1200};  // of a status page
 using Texts = std::map<std::string, std::string>;
@@ -71,19 +70,20 @@ NodeIds ring_in(const Answer& status) {
     return ring;
 }
 
-void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit) {
+void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth) {
+    const std::chrono::seconds limit = depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
     if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
     const Result<std::string> cib = pacemaker::stored_cib();
     if (!cib) return;
     seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
     if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
-    change::Managed& managed = seen.managed.emplace(pacemaker::observe(limit));
+    change::Managed& managed = seen.managed.emplace(pacemaker::observe(limit, depth));
     const auto is_starting = [&] { return controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime); };
     managed.starting = is_starting();
     if (managed.starting || change::stalls_of(seen).empty()) return;
     // The change may be too new to show, and a busy machine may have made a tool late.
     std::this_thread::sleep_for(kPublishTime);
-    managed = pacemaker::observe(limit);
+    managed = pacemaker::observe(limit, depth);
     managed.starting = is_starting();
 }
 
@@ -101,7 +101,8 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.ring = ring_in(status);
     if (seen.has_cib) seen.pacemaker = unit_state(kPacemakerUnit);
     examine(invocation, seen,
-            seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(), kHealthLimit);
+            seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
+            pacemaker::Depth::glance);
     change::Words troubles;
     for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back(flaw.text);
     return {dumped({{"troubles", troubles}}), 0};

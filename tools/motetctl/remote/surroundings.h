@@ -2,6 +2,7 @@
 #pragma once
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
+#include "tools/motetctl/remote/pacemaker_status.h"
 #include "tools/motetctl/request.h"
 
 namespace motet::ctl {
@@ -9,7 +10,7 @@ namespace motet::ctl {
 NodeIds ring_in(const Answer& status);
 
 // Fills in `fencers` for these nodes, `managed` and `device`.
-void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, std::chrono::seconds limit);
+void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth);
 
 // This node's flaws as the section "motetctl" of its status, for Health. What this user may not see is no flaw.
 Section own_flaws(const Invocation& invocation, const Answer& status);
