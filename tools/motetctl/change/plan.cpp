@@ -298,7 +298,6 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     guard_file_under_sbd(survey_, before, wanted.settings, present_.size(), plan_);
     const bool new_key = std::exchange(key_, fingerprint_of(wanted.key)) != fingerprint_of(wanted.key);
 
-    stage.new_key = new_key;
     for (const Indexes* some : {&who.leaving, &who.joining})
         plan_.renewed.insert(plan_.renewed.end(), some->begin(), some->end());
 

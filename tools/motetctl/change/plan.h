@@ -46,7 +46,6 @@ struct Stage {
     Words changes = {};
     std::string quorum = {};
     std::vector<Step> steps = {}, undo = {};
-    bool new_key = false;  // its reload puts one into force
 };
 
 struct Plan {

@@ -509,11 +509,18 @@ Status Run::look_back() {
     return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }
 
-// A resource may fail and a node may die at any time, and the old files would mend neither.
+// Whoever was to lose access has the earlier key. A resource may fail and a node may die at any time, and the old files
+// would mend neither.
 bool Run::may_take_back(const Stage& stage) const {
-    if (harm_.all().empty() || !reloaded_) return !stage.undo.empty();
+    const auto has_new_key = [&](const Machine& one) {
+        const std::string &was = survey_[one.index].seen.key_in_force, &is = one.seen.key_in_force;
+        return request_.action != Action::create && survey_.is_member(one.index) && !was.empty() && !is.empty() &&
+               was != is;
+    };
+    if (stage.undo.empty() || !now_.those(plan_.nodes, has_new_key).empty()) return false;
+    if (harm_.all().empty() || !reloaded_) return true;
     const auto is_lost = [&](const Machine& one) { return survey_.is_member(one.index) && !one.seen.reached(); };
-    return !stage.undo.empty() && !stage.new_key && !harm_.to_ring.empty() && now_.those(plan_.nodes, is_lost).empty();
+    return !harm_.to_ring.empty() && now_.those(plan_.nodes, is_lost).empty();
 }
 
 Verdict Run::take_back(const Stage& stage, const std::string& why) {
