@@ -180,6 +180,7 @@ class Cluster:
             at_boot=frozenset(unit for unit in ("corosync", "pacemaker") if (wanted / f"{unit}.service").is_symlink()),
             file=contents(self.disk(machine, self.path)).decode(),
             key=contents(self.disk(machine, self.key_path)),
+            marked=self.disk(machine, "/var/lib/motet/change.unfinished").exists(),
             quorate=bool(re.search(r"Quorate: +Yes", quorum)),
             ring=frozenset(ring.values()),
             links=frozenset((ring[node], link) for node, link in up if node in ring),
@@ -213,7 +214,7 @@ class Cluster:
             last = look
             time.sleep(0.7 if good else 1.5)
 
-    def is_well(self, look):
+    def is_well(self, look, all_links=True):
         count = len(self.listed)
         clones = ["web", "store"] + ["locking"] * self.has_lockspace
         expected = {service: 1 for service in ONLY_ONCE if service != "distant" or self.remote} | dict.fromkeys(clones, count)
@@ -224,5 +225,5 @@ class Cluster:
             and not look.unclean
             and look.members() == set(self.listed) <= look.online
             and look.services() == Counter(expected)
-            and all(len(look.nodes[name].links) == links and look.nodes[name].outside_vote >= voter for name in self.listed)
+            and all(len(look.nodes[name].links) >= links * all_links and look.nodes[name].outside_vote >= voter for name in self.listed)
         )

@@ -21,12 +21,13 @@ VALUES = {
     "netmtu": 1400,
     "knet_mtu": 1200,
     "consensus": 9000,
-    "host": THIRD,
+    "host": "10.77.0.99",
     "model": "net",
     "algorithm": "lms",
     "tie_breaker": "highest",
     "auto_tie_breaker_node": "highest",
     "exec_x": "/usr/bin/false",
+    "memberaddr": "10.77.0.2",
     "uid": "nobody",
     "gid": "nogroup",
     "priority": 10,
@@ -49,7 +50,7 @@ def value_for(name, key, random):
         return random.choice([word for word in re.split(", | or ", key["value"]) if word != key["default"]])
     if str(key["default"]).isdigit():
         return max(2 * int(key["default"]), 1)
-    return 1000 if key["unit"] == "ms" else random.choice((1, 2, 7))
+    return 1000 if key["unit"] == "ms" else 1 if key["value"].endswith(" to 1") else random.choice((1, 2, 7))
 
 
 def name_of(cluster, machine):
@@ -75,7 +76,8 @@ def rotate(cluster, state, random):
 
 
 def restart(cluster, state, random):
-    return Command("cluster restart", safe=state.may_restart and cluster.login != "no ssh", restarts=True)
+    words = "cluster restart" + " --drop-resources" * (state.may_restart and random.random() < 0.3)
+    return Command(words, safe=state.may_restart and cluster.login != "no ssh", restarts=True)
 
 
 def stop(cluster, state, random):
@@ -85,8 +87,8 @@ def stop(cluster, state, random):
 
 def add(cluster, state, random):
     machine, word = newcomer(cluster)
-    safe = not state.dead and machine != cluster.remote
-    return machine and Command(f"node add {word}", safe, comes=frozenset([machine]), outside_vote=vote_with(cluster, len(cluster.listed) + 1))
+    safe, vote = not state.dead and machine != cluster.remote, vote_with(cluster, len(cluster.listed) + 1)
+    return machine and Command(f"node add {word}", safe, comes=frozenset([machine]), outside_vote=vote)
 
 
 def remove(cluster, state, random):
@@ -148,17 +150,22 @@ def links(cluster, state, random):
 def any_key(cluster, path, key, random):
     name = path.split(".")[-1]
     if not path.startswith("nodelist."):
-        return applying(files.with_key(cluster.text(), path, value_for(name, key, random)), random)
+        texts = [files.with_key(cluster.text(), path, value_for(name, key, random)) for _ in range(5)]
+        return applying(next((text for text in texts if text != cluster.text()), texts[0]), random)
     machine = random.choice(cluster.listed)
+    vote = vote_with(cluster, len(cluster.listed) + (name == "quorum_votes"))
     value = {"name": f"{machine}-new", "nodeid": 20 + cluster.number[machine], "ring1_addr": "10.78.0.99"}.get(name, 2)
-    return applying(files.with_node_key(cluster.text(), cluster.number[machine], name, value), random)
+    return applying(files.with_node_key(cluster.text(), cluster.number[machine], name, value), random, outside_vote=vote)
 
 
-COMMANDS = (rotate, rotate, restart, restart, restart, stop, add, add, remove, remove, replace, witness, witness)
+COMMANDS = (rotate, rotate, restart, stop, add, add, remove, remove, replace, witness, witness)
 COMMANDS += (wrong_place, harmless_key, rename, links)
 
 
-def draw(cluster, state, random):
+def draw(cluster, state, random, first):
+    """Most states matter only to a command that stops a node, so the first in a state is often a restart."""
+    if first and not state.may_remove and random.random() < 0.4:
+        return restart(cluster, state, random)
     command = next(filter(None, (one(cluster, state, random) for one in random.sample(COMMANDS, len(COMMANDS)))))
     if random.random() < 0.07 and cluster.login != "no ssh":
         command.words += " --dry-run"

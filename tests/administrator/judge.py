@@ -14,6 +14,7 @@ class Node:
     at_boot: frozenset = frozenset()
     file: str = ""
     key: bytes = b""
+    marked: bool = False  # as in the middle of a change
     quorate: bool = False
     ring: frozenset = frozenset()
     links: frozenset = frozenset()  # (peer, link), of those that are up
@@ -77,7 +78,7 @@ def accidents(command, course):
 def interruptions(command, course):
     if command.stops_all or command.allows("lose-quorum") or (command.restarts and command.allows("stop-members")):
         return []
-    moves = command.restarts or command.leaves or command.comes
+    moves = command.restarts or command.leaves
     return ["no node had quorum for a moment"] * course.lost_quorum + [f"{one} paused" for one in sorted(course.paused) if not moves]
 
 
@@ -103,7 +104,7 @@ def harm(command, before, after):
     if before.at_rest and not after.at_rest:
         out.append("Pacemaker does not come to rest")
     kept = before.services(without=command.leaves)
-    for service in () if command.allows("drop-resources") else sorted(before.services()):
+    for service in () if command.allows("drop-resources") and command.leaves else sorted(before.services()):
         if after.services()[service] < max(kept[service], 1):
             out.append(f"{service} runs {after.services()[service]} times, not {max(kept[service], 1)}")
     return out
@@ -116,8 +117,10 @@ def not_done(command, before, after, unmanaged=()):
         return out + [f"{service} still runs" for service in after.services() if service not in unmanaged]
     out += [f"{name} has not joined" for name in command.comes if name not in after.members() or name not in after.online]
     out += [f"{name} was removed, and is still unclean" for name in command.leaves & after.unclean]
+    out += ["the members have different keys"] * (len({after.nodes[name].key for name in after.members()}) > 1)
     for name in sorted(before.members() & after.members()):
         was, now = before.nodes[name], after.nodes[name]
+        out += [f"{name} still has the mark of the change"] * (now.marked and not was.marked)
         out += [f"{name} has the old key"] * (command.new_key and was.key == now.key)
         out += [f"{name} was not restarted"] * (command.words.startswith("cluster restart") and was.engine == now.engine)
         out += [f"{name} has no outside vote"] * (command.outside_vote is True and not now.outside_vote)
@@ -127,7 +130,7 @@ def not_done(command, before, after, unmanaged=()):
 
 def changes(before, after, undone):
     """What a refusal has changed. One that was taken back may have restarted programs."""
-    parts = ("file", "key", "at_boot") + (() if undone else ("engine", "pacemaker"))
+    parts = ("file", "key", "at_boot", "marked") + (() if undone else ("engine", "pacemaker"))
     return [
         f"{part} has changed on {name}"
         for name, was in before.nodes.items()
@@ -147,6 +150,8 @@ def wrong_in(command, status, said, before, course, after, unmanaged=()):
     if result == "done":
         return out + interruptions(command, course) + harm(command, before, after) + not_done(command, before, after, unmanaged)
     if result == "unfinished":
+        lost = () if command.stops_all or said.get("interrupted") else set(before.services()) - set(after.services())
+        out += [f"it does not say that {service} has stopped" for service in lost if service.split("-")[0] not in said["error"]]
         return out + ["it does not say what is left, or how to go on"] * (not said["error"] or not said["advice"])
     nothing = Command("")
     out += interruptions(command if said["undone"] else nothing, course)

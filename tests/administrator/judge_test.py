@@ -32,14 +32,15 @@ def main():
         checks.that(f"{part}: harm is found, unless it was there before", faults(look) and not faults(look, before=look))
     for course in (Course(fenced={"a"}), Course(abandoned={"a"}), Course(ran_twice={"x"}), Course(paused={"x"}), Course(lost_quorum=True)):
         checks.that(f"{course} is found", faults(course=course))
-    dropping = Command("apply --drop-resources")
-    checks.that("an option excuses its own harm only", not faults(worse["services"], command=dropping) and faults(worse["ring"], command=dropping))
+    fencing = Command("apply --allow-fencing")
+    checks.that("an option excuses its harm", not faults(course=Course(fenced={"c"}), command=fencing))
+    checks.that("and no other", faults(worse["ring"], command=fencing))
     checks.that("a refusal changes nothing", all(faults(with_a(**{part: 7}), REFUSED) for part in ("file", "key", "engine")))
     checks.that("a safe command is not refused", faults(said=REFUSED, command=Command("apply", safe=True)))
     checks.that("what was asked for is done", faults(command=Command("key rotate", new_key=True)))
     checks.that("a failure gives advice", faults(said={"result": "unfinished", "error": "why", "advice": []}))
     edited = with_key("totem:\n  token: 1\nquorum:\n", "totem.interface.ttl", 2)
-    checks.that("a key goes into a list", edited == "totem:\n  token: 1\n  interface:\n    - linknumber: 0\n      ttl: 2\nquorum:\n", edited)
+    checks.that("a list is made", edited == "totem:\n  token: 1\n  interface:\n    - linknumber: 0\n      ttl: 2\nquorum:\n", edited)
     checks.that("a key is replaced", with_key("totem {\n  token: 1\n}\n", "totem.token", 2) == "totem {\n  token: 2\n}\n")
     checks.end()
 

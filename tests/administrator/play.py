@@ -12,7 +12,7 @@ import judge
 import states
 from cluster import Cluster, machine_of
 from judge import Command, Course
-from lab import run, succeeds
+from lab import run
 
 STATES_PER_SEED, COMMANDS_PER_STATE, KEYS_PER_SEED = 3, 3, 6
 ADVICE_MAX = 3  # commands in a row
@@ -37,9 +37,9 @@ class Play:
         if faults:
             raise Wrong(f"{what} ({self.state.name}): {'; '.join(faults)}")
 
-    def require_well(self, what):
-        look = self.cluster.at_rest(self.cluster.is_well, 120)
-        if not self.cluster.is_well(look):
+    def require_well(self, what, all_links=True):
+        look = self.cluster.at_rest(lambda look: self.cluster.is_well(look, all_links), 120)
+        if not self.cluster.is_well(look, all_links):
             self.say({name: dataclasses.replace(node, file="", key=b"") for name, node in look.nodes.items()})
             seen = f"members {sorted(look.members())}, online {sorted(look.online)}, at rest {look.at_rest}, {dict(look.services())}"
             self.require([f"the cluster is not well: {seen}"], what)
@@ -52,7 +52,7 @@ class Play:
             if look.unclean and not named:
                 self.say(f"WRONG: Health does not name the unclean node ({self.state.name})")
 
-    def motetctl(self, origin, words, interrupt_after=0):
+    def motetctl(self, origin, words, interrupt_after=0, by_hand=True):
         """Its status and its result. Where it prints steps for a site without ssh, they are the command."""
         sudo = self.random.random() < 0.5
         interrupt = f"timeout --foreground -s INT {interrupt_after} " * bool(interrupt_after)
@@ -61,8 +61,8 @@ class Play:
         said = json.loads(output) if output.startswith("{") else {"output": output}
         self.say(f"  {status} { {name: value for name, value in said.items() if value and name not in ('schema', 'command')} }")
         if interrupt_after and "result" not in said:
-            return 1, {"result": "unfinished", "error": "interrupted", "advice": [f"motetctl {words}"]}
-        if said.get("steps") and self.cluster.login == "no ssh":
+            return 1, {"result": "unfinished", "interrupted": True, "error": "SIGINT", "advice": [f"motetctl {words}"]}
+        if said.get("steps") and self.cluster.login == "no ssh" and by_hand:
             for line in said["steps"]:
                 self.require(self.cluster.by_hand(origin, line), words)
             return self.motetctl(origin, words) if "this command again" in said["steps"][-1] else (0, {"result": "done"})
@@ -101,7 +101,8 @@ class Play:
                 self.say(f"mistake: {about}")
             if about or interrupt_after:
                 command.safe = command.needed = False
-            status, said = self.motetctl(origin, command.words, interrupt_after)
+            # Steps by hand end with no verdict, so there is nothing to judge after those for a doubtful file.
+            status, said = self.motetctl(origin, command.words, interrupt_after, command.safe or not command.text)
             look_back(status, said, f", while {about}," * bool(about))
         first = said["result"]
         if first == "unfinished":
@@ -141,8 +142,8 @@ class Play:
         with state(cluster, self.random) as self.state:
             self.say(f"state: {self.state.name}")
             cluster.last_look = None
-            for _ in range(COMMANDS_PER_STATE):
-                command, listed = commands.draw(cluster, self.state, self.random), cluster.listed
+            for turn in range(COMMANDS_PER_STATE):
+                command, listed = commands.draw(cluster, self.state, self.random, turn == 0), cluster.listed
                 stopped = self.drawn(command) and command.stops_all
                 if stopped and not self.state.dead:
                     self.judged(Command("cluster start", safe=True, comes=frozenset(listed)))
@@ -166,9 +167,7 @@ class Play:
             self.keys.append(path)
             first, done = self.judged(command)
             self.results.append(first)
-            if done and not command.restarts and not succeeds(cluster.listed[0], "motetctl config needs"):
-                self.restart(self.random.choice(cluster.listed), f"a restart after a change of {path}")
-            if done and (path.startswith(("quorum", "nodelist")) or not succeeds(cluster.listed[0], "motetctl health")):
+            if done and path.endswith(("provider", "votes")):  # with these, a restart may cost quorum because the file says so
                 self.judged(Command(f"apply {commands.GIVEN} --overwrite --restart", safe=True, text=old, restarts=True))
             self.require_well(f"after a change of {path}")
 
@@ -176,7 +175,7 @@ class Play:
         self.say(f"{machine}# systemctl restart motet")
         self.cluster.course = Course()
         run(machine, "timeout 200 systemctl restart motet", check=False)
-        self.require_well(what)
+        self.require_well(what, all_links=machine == self.cluster.listed[-1])  # a link's new port needs the restart of both ends
         asked = Command("", restarts=True)
         self.require(judge.accidents(asked, self.cluster.course) + judge.interruptions(asked, self.cluster.course), what)
 

@@ -93,8 +93,12 @@ def failing_fence_device(cluster, random):
 
 def dead_link(cluster, random):
     machine = random.choice(cluster.listed)
+
+    def is_noticed(look):
+        return not any(link and machine in (name, peer) for name, node in look.nodes.items() for peer, link in node.links)
+
     with firewall(machine, "link", "ip saddr 10.78.0.0/24"):
-        cluster.at_rest(lambda look: not any(link and machine in (name, peer) for name in look.nodes for peer, link in look.nodes[name].links))
+        cluster.at_rest(is_noticed)
         yield State(f"link 1 of {machine} is dead", may_remove=True)
 
 

@@ -135,9 +135,9 @@ TEST_F(ChangeCases, AnArbiterIsNotSlowerThanTheWatchdog) {
 TEST_F(ChangeCases, ACommandIsNotDoneIfItsNodeHasFailedAtTheEnd) {
     start({&a, &b, &c});
     served = [&](const Host& host, const Order& order) {
-        if (&host == &c && order.verb == Verb::restart) a.enabled = b.pacemaker = false;
+        if (&host == &c && order.verb == Verb::purge) a.enabled = b.pacemaker = false;
     };
-    const Verdict verdict = run(a, {"cluster", "restart"});
+    const Verdict verdict = run(a, {"key", "rotate"});
     EXPECT_EQ(verdict.kind, Kind::unfinished);
     EXPECT_TRUE(verdict.error.starts_with("n1: motet would not start at boot")) << verdict.error;
     EXPECT_NE(verdict.error.find("n2: Pacemaker does not run"), std::string::npos) << verdict.error;
@@ -186,7 +186,7 @@ TEST_F(ChangeCases, ARestartEndsWhenAnotherNodeFailsMeanwhile) {
     };
     const Verdict verdict = run(a, {"cluster", "restart"});
     EXPECT_EQ(verdict.kind, Kind::unfinished);
-    EXPECT_NE(verdict.error.find("lacks node 3"), std::string::npos) << verdict.error;
+    EXPECT_NE(verdict.error.find("has lost node 3"), std::string::npos) << verdict.error;
     EXPECT_TRUE(a.pacemaker && b.pacemaker);
 }
 

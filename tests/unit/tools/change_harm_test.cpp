@@ -26,7 +26,7 @@ public:
                 if (seen.loaded.version() >= version) harm(seen);
             };
         }
-        a.primary = true;
+        a.primary = world.has_clone = true;
         start({&a, &b, &c});
     }
 
@@ -72,6 +72,12 @@ TEST_F(ChangeHarm, HarmToServicesIsNamedAndNothingIsTakenBack) {
     }
 }
 
+TEST_F(ChangeHarm, RunningTheCommandAgainDoesNotExcuseItsLoop) {
+    start_with(to_services.at("does not come to rest"));
+    EXPECT_EQ(apply().kind, Kind::unfinished);
+    EXPECT_EQ(apply().kind, Kind::unfinished);
+}
+
 TEST_F(ChangeHarm, WhatWasWrongBeforeStopsNothing) {
     for (const auto* kinds : {&to_ring, &to_services})
         for (const auto& [text, harm] : *kinds) {
@@ -84,13 +90,31 @@ TEST_F(ChangeHarm, AKeyInForceStays) {
     start_with(to_ring.at("has lost quorum"));
     EXPECT_EQ(run(a, {"key", "rotate"}).kind, Kind::unfinished);
     EXPECT_NE(b.key, "the key");
+    start_with([](Seen&) {});
+    world.host("n4").blocked = true;
+    EXPECT_EQ(run(a, {"node", "replace", c.name, "n4"}).kind, Kind::unfinished);
+    EXPECT_NE(b.key, "the key");
 }
 
 TEST_F(ChangeHarm, AnOptionAllowsOnlyItsOwnHarm) {
     start_with(to_services.at("web runs on fewer nodes"));
     EXPECT_EQ(apply({"apply", "--lose-quorum"}).kind, Kind::unfinished);
     start_with(to_services.at("web runs on fewer nodes"));
-    EXPECT_EQ(apply({"apply", "--drop-resources"}).kind, Kind::done);
+    EXPECT_EQ(apply({"apply", "--drop-resources"}).kind, Kind::unfinished) << "no refusal has named web";
+    start_with(to_ring.at("has lost quorum"));
+    EXPECT_EQ(apply({"apply", "--lose-quorum"}).kind, Kind::done);
+}
+
+TEST_F(ChangeHarm, NoNodeIsRestartedUnderAnotherNameThanPacemakerHas) {
+    start_with([](Seen& seen) { seen.cib_nodes[2] = "old"; }, 1);
+    expect_refusal(a, {"cluster", "restart"}, "--drop-resources");
+}
+
+TEST_F(ChangeHarm, ALinkMayBeDownWhileItsEndsRestartOneByOne) {
+    start_with(
+        [this](Seen& seen) { seen.links.begin()->second = agree(seen.in_force, world.hosts[seen.id % 3].in_force); });
+    edit(a, [](Settings& file) { file.set("totem.netmtu", "1400"); });
+    EXPECT_EQ(run(a, {"apply", "--restart"}).kind, Kind::done) << said;
 }
 
 TEST_F(ChangeHarm, ANodeThatLeavesTakesItsCopyAlong) {

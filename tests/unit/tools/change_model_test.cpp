@@ -96,6 +96,8 @@ private:
             const std::optional<Verdict> verdict = attempt(*origin, words, with_fault && tries == 0);
             if (!verdict || verdict->kind == Kind::unfinished) {
                 expect_marks(before, were);
+                if (verdict && verdict->error.find("are the firewalls open") != std::string::npos)
+                    for (Host& one : world_.hosts) one.blocked = false;
                 continue;
             }
             if (verdict->kind == Kind::done) return true;

@@ -21,5 +21,16 @@ TEST(PacemakerStatus, CountsWhatRunsOnNodesThatAreAlive) {
     EXPECT_TRUE(status.disabled.contains("mail"));
 }
 
+TEST(PacemakerStatus, OnlyAStartThatIsTriedAgainAndAgainIsALoop) {
+    const auto failed = [](const std::string& action, const std::string& count) {
+        return "<nvpair name=\"fail-count-db#" + action + "\" value=\"" + count + "\"/><nvpair name=\"last-failure-db#" +
+               action + R"(" value="5000"/>)";
+    };
+    EXPECT_TRUE(fails_again_and_again(failed("start_0", "3"), 5010));
+    EXPECT_FALSE(fails_again_and_again(failed("start_0", "3"), 9000));
+    EXPECT_FALSE(fails_again_and_again(failed("start_0", "INFINITY"), 5010));
+    EXPECT_FALSE(fails_again_and_again(failed("monitor_10000", "3"), 5010));
+}
+
 }  // namespace
 }  // namespace motet::ctl::pacemaker

@@ -85,6 +85,7 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool diskless_sbd = false;             // it runs, with the watchdog alone
     unsigned watchdog_s = 0;               // of an sbd without a disk that runs or is enabled
     bool has_cib = false, pacemaker_tools = false;
+    bool edits_cib = false;                   // its agent can take a node out of the stored one
     Words resources;                          // that its CIB defines
     std::map<NodeId, std::string> cib_nodes;  // their names
     Words remote_nodes;                       // and guests

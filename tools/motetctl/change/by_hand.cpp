@@ -23,7 +23,7 @@ public:
         if (const Indexes members =
                 survey_.those(step.reload, [&](const Machine& one) { return survey_.is_member(one.index); });
             !members.empty())
-            run(std::ranges::min(members), "systemctl reload motet");
+            run(std::ranges::min(members), "systemctl reload motet", "; if that fails, stop here and see motetctl health");
         if (step.introduces) introduce(step.introduces->settings.get(kWitnessHost));
         if (!step.orders.empty() && !step.goal.watched.empty() && step.goal.without.empty())
             run(step.goal.watched[0], "motetctl quorum", ", until the node counts all votes");

@@ -94,6 +94,7 @@ void join_device_to_reload(const Survey& survey, Plan& plan) {
     reload.undo.insert(reload.undo.end(), restart.begin(), restart.end());
     std::erase_if(reload.undo.back().orders, [&](const auto& each) { return !survey[each.first].seen.qdevice.active; });
     reload.undo.back().goal = {};
+    for (auto& [machine, stop] : reload.undo.end()[-2].orders) stop.for_now = survey[machine].seen.qdevice.enabled;
 }
 
 void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,

@@ -10,18 +10,20 @@ namespace {
 using Activity = Managed::Activity;
 
 // Only the first, as what follows is its consequence.
-std::string loss_of(const Seen& was, const Seen& is, const NodeIds& peers) {
+std::string loss_of(const Seen& was, const Seen& is, const std::map<NodeId, const Seen*>& peers) {
     if (!is.reached()) return "cannot be looked at any more: " + is.problem;
     if (!is.running) return "does not run Motet any more; see systemctl status motet there";
-    for (const NodeId peer : peers)
+    for (const auto& [peer, seen] : peers)
         if (!is.ring.contains(peer))
             return "has lost node " + std::to_string(peer) + " from its ring; see motetctl why there";
     if (was.quorate && !is.quorate) return "has lost quorum; see motetctl quorum there";
     if (was.device_votes && !is.device_votes && ctl::rule_of(is.loaded.snapshot()).device_votes != 0)
         return has_witness(is.loaded) ? "has lost the vote of the witness; see motetctl status there"
                                       : "has lost the vote of the quorum device; see corosync-qdevice-tool -s there";
+    // A link that gets another port is down until both of its ends have restarted.
     for (const auto& [link, up] : is.links)
-        if (!up && peers.contains(link.first) && was.links.contains(link) && was.links.at(link))
+        if (!up && peers.contains(link.first) && was.links.contains(link) && was.links.at(link) &&
+            agree(is.in_force, peers.at(link.first)->in_force))
             return "has lost link " + std::to_string(link.second) + " to node " + std::to_string(link.first) +
                    "; see motetctl links there";
     return "";
@@ -38,12 +40,12 @@ const Managed* status_in(const Survey& survey, const Indexes& machines) {
 }
 
 // A clone loses the copies of nodes that leave or are in standby, but no resource loses its last.
-void add_lost_instances(const Managed& was, const Managed& is, const NodeIds& staying, Words& out) {
+void add_lost_instances(const Managed& was, const Managed& is, const NodeIds& staying, const Words& allowed, Words& out) {
     for (const auto& [name, nodes] : was.instances) {
         const auto kept = std::ranges::count_if(
             nodes, [&](NodeId node) { return node == 0 || (staying.contains(node) && !is.standby.contains(node)); });
         const auto runs = is.instances.contains(name) ? std::ssize(is.instances.at(name)) : 0;
-        if ((runs > 0 && runs >= kept) || is.disabled.contains(name)) continue;
+        if ((runs > 0 && runs >= kept) || is.disabled.contains(name) || std::ranges::count(allowed, name) != 0) continue;
         out.push_back(name + (runs == 0 ? " runs nowhere any more" : " runs on fewer nodes than before") +
                       "; see crm_mon -1, mend the cause, and run crm_resource --cleanup");
     }
@@ -57,20 +59,35 @@ Words Harm::all() const {
     return out;
 }
 
-Harm harm_between(const Survey& before, const Survey& after, const Indexes& staying, const std::set<Risk>& allowed) {
+const Managed* status_before(const Survey& survey) {
+    const Managed* status =
+        status_in(survey, survey.those(survey.all(), [&](const Machine& one) { return survey.is_member(one.index); }));
+    return status != nullptr && status->activity > Activity::electing ? status : nullptr;
+}
+
+Harm harm_between(const Survey& before, const Survey& after, const Indexes& staying, const Allowance& allowed) {
     const auto was_member = [&](const Machine& one) { return before.is_member(one.index); };
     const Indexes members = before.those(staying, was_member);
     NodeIds ids;
-    for (const Index machine : members) ids.insert(before[machine].seen.id);
+    std::map<NodeId, const Seen*> peers;
+    for (const Index machine : members) {
+        ids.insert(before[machine].seen.id);
+        peers[before[machine].seen.id] = &after[machine].seen;
+    }
     Harm harm;
     for (const Index machine : members)
-        if (const std::string loss = loss_of(before[machine].seen, after[machine].seen, ids); !loss.empty())
+        if (const std::string loss = loss_of(before[machine].seen, after[machine].seen, peers); !loss.empty())
             harm.to_ring.push_back(before[machine].called() + " " + loss);
-    // What Pacemaker does then is allowed with it.
-    if (!harm.to_ring.empty() && allowed.contains(Risk::lose_quorum)) return {};
+    // What Pacemaker does without quorum is allowed with it.
+    if (allowed.loss_of_quorum &&
+        !after.those(members, [](const Machine& one) { return one.seen.running && !one.seen.quorate; }).empty())
+        return {};
+    // The option also allows links that have failed their trial, and a change of the tie breaker.
+    if (allowed.loss_of_quorum && after.those(members, [](const Machine& one) { return !one.seen.running; }).empty())
+        harm.to_ring.clear();
 
-    const Managed *was = status_in(before, before.those(before.all(), was_member)), *is = status_in(after, members);
-    if (was == nullptr || is == nullptr || was->activity <= Activity::electing) return harm;
+    const Managed *was = status_before(before), *is = status_in(after, members);
+    if (was == nullptr || is == nullptr) return harm;
     Words& out = harm.to_services;
     if (is->activity <= Activity::electing) {
         out.emplace_back("Pacemaker does not answer, or does not end its election; see crm_mon -1");
@@ -79,12 +96,13 @@ Harm harm_between(const Survey& before, const Survey& after, const Indexes& stay
     for (const auto& [id, name] : was->online)
         if (ids.contains(id) && !is->online.contains(id)) out.push_back("Pacemaker has lost " + name + "; see crm_mon -1");
     for (const std::string& name : is->unclean)
-        if (!was->unclean.contains(name) && !allowed.contains(Risk::allow_fencing)) out.push_back(about_unclean(name));
+        if (!was->unclean.contains(name) && !allowed.fencing) out.push_back(about_unclean(name));
     harm.pacemaker_works = is->activity == Activity::working;
     // Beside an unclean node it tries the fencing again at every occasion.
-    if (was->activity == Activity::idle && is->activity != Activity::idle && is->unclean.empty())
+    if (is->activity == Activity::looping ? was->activity != Activity::looping
+                                          : harm.pacemaker_works && was->activity == Activity::idle && is->unclean.empty())
         out.emplace_back("Pacemaker does not come to rest; see crm_simulate --live-check --run");
-    if (!allowed.contains(Risk::drop_resources)) add_lost_instances(*was, *is, ids, out);
+    if (!allowed.any_resource) add_lost_instances(*was, *is, ids, allowed.resources, out);
     return harm;
 }
 

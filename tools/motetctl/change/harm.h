@@ -12,7 +12,15 @@ struct Harm {
     Words all() const;
 };
 
+struct Allowance {
+    bool loss_of_quorum = false, fencing = false, any_resource = false;
+    Words resources = {};
+};
+
+// That of the members, if their Pacemaker has one that can be compared with a later one.
+const Managed* status_before(const Survey& survey);
+
 // Both surveys have the same machines, and are examined. `staying`: those that were to go on as the nodes they are.
-Harm harm_between(const Survey& before, const Survey& after, const Indexes& staying, const std::set<Risk>& allowed);
+Harm harm_between(const Survey& before, const Survey& after, const Indexes& staying, const Allowance& allowed);
 
 }  // namespace motet::change

@@ -349,8 +349,7 @@ void Changes::reload(const Settings& before, const Wanted& wanted) {
     // Where only settings change, the old files mend what the new ones have done.
     if (request_.action == Action::apply && !new_key && who.gone.empty() && who.leaving.empty() && who.named.empty() &&
         survey_.here().unfinished.empty()) {
-        if (plan_.stages.size() > so_far && has_arbiter(before) && has_arbiter(wanted.settings))
-            join_device_to_reload(survey_, plan_);
+        if (plan_.stages.size() > so_far && has_arbiter(wanted.settings)) join_device_to_reload(survey_, plan_);
         plan_.stages.back().steps.push_back({.doing = "Looking at the cluster", .judged = true});
     }
     bring_up(wanted, who);
@@ -451,8 +450,7 @@ void Changes::clean_up() {
         return one.seen.has_cib && one.seen.pacemaker.installed && !among(joined_, one.index);
     });
     const bool can_edit =
-        survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.pacemaker_tools; })
-            .empty();
+        survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.edits_cib; }).empty();
     Words names;
     for (const auto& [id, name] : survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes) {
         const auto node = std::ranges::find(gone, id, &Node::id);
@@ -461,10 +459,10 @@ void Changes::clean_up() {
         if (plan_.pacemaker || (can_edit && !stored.empty() && among(retiring_, survey_.machine_of(*node))))
             names.push_back(name);
         else if (!stored.empty() && (!removed_.empty() || !request_.leaving.empty()))
-            plan_.left.emplace_back(
-                "Pacemaker still knows " + name +
-                    ", and may fence it at its start; it can be told only while it runs, and with its tools",
-                Advice{kHere, {"node", "remove", std::to_string(id)}});
+            plan_.left.emplace_back("Pacemaker still knows " + name +
+                                        ", and may fence it at its start; it can be told only while it runs, so run "
+                                        "motetctl cluster start first",
+                                    Advice{kHere, {"node", "remove", std::to_string(id)}});
     }
     if (!names.empty())
         stage.steps.push_back(step_for(plan_.pacemaker ? Indexes{*plan_.pacemaker} : stored,

@@ -22,6 +22,7 @@ constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReload
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 // An agent may allow a promotion only at its next monitor. A ring without quorum must not wait as long for its old files.
 constexpr std::chrono::milliseconds kRingHarmLimit = 30s, kServiceHarmLimit = 60s, kActionsLimit = 1800s;
+constexpr std::chrono::milliseconds kFirstLookLimit = 20s;
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
 constexpr int kCritical = 2;
@@ -78,7 +79,7 @@ private:
     Status introduce(const Contents& files);
     Status reload(const Step& step);
     Status await(const Step& step);
-    Status judge(const Indexes& staying, const std::set<Risk>& allowed);
+    Status judge(const Indexes& staying, const Allowance& allowed);
     Status judge();
     void tell_forgotten(const Words& names, const Words& kept);
     Status take(const Step& step);
@@ -399,15 +400,16 @@ Status Run::await(const Step& step) {
 }
 
 // It waits while things may still get better.
-Status Run::judge(const Indexes& staying, const std::set<Risk>& allowed) {
-    for (auto began = agents_.now(), worked = began;; agents_.pause(1s, "Waiting, as " + harm_.all()[0])) {
+Status Run::judge(const Indexes& staying, const Allowance& allowed) {
+    for (auto began = agents_.now(), worked = began, whole = began;; agents_.pause(1s, "Waiting, as " + harm_.all()[0])) {
         now_.look(agents_, now_.all(), "Looking at the cluster");
         now_.examine(agents_, request_);
         harm_ = harm_between(survey_, now_, staying, allowed);
         if (harm_.all().empty()) return Done{};
         const auto time = agents_.now();
         if (harm_.pacemaker_works) worked = time;
-        if (time - began > (harm_.to_ring.empty() ? kActionsLimit : kRingHarmLimit) || time - worked > kServiceHarmLimit)
+        if (harm_.to_ring.empty()) whole = time;
+        if (time - whole > kRingHarmLimit || time - worked > kServiceHarmLimit || time - began > kActionsLimit)
             return Error{joined(harm_.all(), "\n")};
     }
 }
@@ -416,7 +418,14 @@ Status Run::judge() {
     const auto stays = [&](const Machine& one) {
         return request_.action != Action::stop && std::ranges::count(plan_.renewed, one.index) == 0;
     };
-    return judge(survey_.those(plan_.nodes, stays), request_.allowed);
+    // One pinned resource needs --drop-resources at every restart, and must not excuse the others.
+    const bool member_leaves =
+        std::ranges::any_of(plan_.renewed, [&](Index machine) { return survey_.is_member(machine); });
+    return judge(survey_.those(plan_.nodes, stays),
+                 {.loss_of_quorum = request_.allows(Risk::lose_quorum),
+                  .fencing = request_.allows(Risk::allow_fencing),
+                  .any_resource = request_.allows(Risk::drop_resources) && (!foreseen_ || member_leaves),
+                  .resources = foreseen_.value_or(Words())});
 }
 
 // What an earlier removal has left is not this command's to finish.
@@ -488,7 +497,7 @@ Status Run::look_back() {
     const Indexes own =
         survey_.those(plan_.nodes, [&](const Machine& one) { return std::ranges::count(marked_, one.index) != 0; });
     for (const Index machine : own) now_.machines[machine].ours = true;
-    if (Status good = judged_ ? Done{} : judge(); !good) return good;
+    const Status unharmed = judged_ ? Done{} : judge();
     Words errors;
     for (const Index machine : own) {
         const Machine &was = survey_[machine], &is = now_[machine];
@@ -498,14 +507,18 @@ Status Run::look_back() {
         }
         Expected expected = expected_after(plan_, was);
         if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
+        // A loop that a repeated command finds may be the work of its first run.
+        const bool bears_loop =
+            !was.seen.unfinished.ends_with("\n" + line_of(request_.words) + "\n") || request_.allows(Risk::drop_resources);
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
-            const bool borne = flaw.kind == Flaw::Kind::pacemaker ||
+            const bool borne = flaw.kind == Flaw::Kind::pacemaker || (flaw.kind == Flaw::Kind::loop && bears_loop) ||
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
         if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))
             errors.push_back(is.called() + ": something has started Motet or Pacemaker again; see journalctl -u corosync");
     }
+    if (!unharmed) errors.push_back(unharmed.error().text);
     return errors.empty() ? Status(Done{}) : Error{joined(errors, "\n")};
 }
 
@@ -596,6 +609,13 @@ void Run::tell_rest() {
         else if (acted && is_unwell(one) && !seen.troubles.empty())
             console_.say(List::notes, "Health of " + one.called() + ": " + seen.troubles[0]);
     }
+    const auto tells = [&](const Machine& one) {
+        return one.seen.managed && std::ranges::count(plan_.renewed, one.index) == 0;
+    };
+    if (acted && has_work() && survey_.quorate() && request_.action != Action::create &&
+        !pacemaker_names(survey_, plan_.nodes).empty() &&
+        (status_before(survey_) == nullptr || survey_.those(plan_.nodes, tells).empty()))
+        console_.say(List::notes, "The resources could not be compared with those before the command; see crm_mon -1.");
     for (const std::string& line : flaws_) console_.say(List::notes, "Health of " + line);
     for (const std::string& line : plan_.missed) console_.say(List::missed, line);
     for (const std::string& line : plan_.notes) console_.say(List::notes, line);
@@ -628,15 +648,22 @@ Verdict Run::go() {
     const bool was_marked =
         !survey_.those(marked_, [](const Machine& one) { return !one.seen.unfinished.empty(); }).empty();
     if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
-    if (!verdict.error.empty()) return verdict;
-    tell_rest();
+    if (verdict.error.empty()) tell_rest();
+    if (plan_.left.empty() || verdict.kind == Kind::refused || verdict.kind == Kind::undone) return verdict;
+    if (plan_.left.size() == 1 && verdict.kind == Kind::done)
+        return end(Kind::unfinished, plan_.left[0].first, {plan_.left[0].second});
     Words left;
-    for (const auto& [what, advice] : plan_.left)
-        left.push_back(what + (plan_.left.size() > 1 || request_.dry_run ? "\nThen run " + line_of(advice.words) : ""));
-    if (left.empty()) return verdict;
-    if (!request_.dry_run) return end(Kind::unfinished, joined(left, "\n"), {plan_.left.back().second});
+    for (const auto& [what, advice] : plan_.left) left.push_back(what + "\nThen run " + line_of(advice.words));
+    if (verdict.kind == Kind::done) return end(Kind::unfinished, joined(left, "\n"), {plan_.left.back().second});
+    if (verdict.kind == Kind::unfinished) verdict.error += "\n" + joined(std::exchange(left, {}), "\n");
     for (const std::string& line : left) console_.say(List::notes, line);
     return verdict;
+}
+
+// During an election, or while a resource moves, there is nothing to compare with. A fencing may never end.
+bool is_in_motion(const Machine& one) {
+    const std::optional<Managed>& status = one.seen.managed;
+    return one.seen.quorate && status && status->unclean.empty() && status->activity <= Managed::Activity::working;
 }
 
 }  // namespace
@@ -645,6 +672,13 @@ Verdict carry_out(Agents& agents, Console& console, Request request) {
     Result<Survey> survey = Survey::take(agents, request);
     if (!survey) return {Kind::refused, survey.error().text};
     survey->examine(agents, request);
+    const bool compares =
+        request.action != Action::create && request.action != Action::stop && request.action != Action::reset;
+    for (const auto until = agents.now() + kFirstLookLimit;
+         compares && agents.now() < until && std::ranges::any_of(survey->machines, is_in_motion);) {
+        agents.pause(1s, "Waiting for Pacemaker to come to rest");
+        survey->examine(agents, request);
+    }
     look_at_witness(agents, request, *survey);
     return Run(agents, console, std::move(request), std::move(*survey)).go();
 }

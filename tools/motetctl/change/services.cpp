@@ -292,6 +292,10 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
                 {Risk::lose_quorum,
                  "restarting " + survey[node.machine].called() + " would cost quorum: " + ctl::count_of(rule, ring, device),
                  start});
+        Seen restarted = survey[node.machine].seen;
+        restarted.loaded = node.file;
+        if (const std::string why = about_other_name(restarted); !why.empty())
+            plan.dangers.push_back({Risk::drop_resources, why, Advice{kHere, {"cluster", "stop"}}});
         ring.insert(node.id);
         plan.stages.push_back(restart_of(survey, node, nodes, ring));
     }

@@ -1,8 +1,11 @@
 #include "tools/motetctl/change/soundness.h"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <tuple>
 
+#include "libs/config/address.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
@@ -40,8 +43,8 @@ void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw
             out.push_back({Kind::pacemaker, about_unclean(name)});
     }
     if (managed.activity == Managed::Activity::looping)
-        out.push_back({Kind::pacemaker,
-                       "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
+        out.push_back(
+            {Kind::loop, "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
     for (const std::string& stall : managed.starting ? Words() : stalls_of(node)) out.push_back({Kind::pacemaker, stall});
 }
 
@@ -60,6 +63,24 @@ Words stalls_of(const Seen& node) {
             out.push_back("Pacemaker does not have " + (member.name.empty() ? member.first_address() : member.name) +
                           " online, although that node is in the ring; see systemctl status pacemaker there");
     return out;
+}
+
+std::string pacemaker_name(const Node& node, const std::string& host_name) {
+    if (!node.name.empty()) return node.name;
+    return node.written.empty() || node.written[0].empty() || config::parse_address(node.written[0]) ? host_name
+                                                                                                     : node.written[0];
+}
+
+std::string about_other_name(const Seen& node) {
+    const std::string own = pacemaker_name(node.loaded.node(node.id).value_or(Node()), "");
+    const auto known = node.cib_nodes.find(node.id);
+    // The first coordinator after a full stop writes the new name.
+    if (node.managed && node.managed->starting && node.managed->activity <= Managed::Activity::electing) return "";
+    if (!node.pacemaker.active || own.empty() || known == node.cib_nodes.end() ||
+        strcasecmp(known->second.c_str(), own.c_str()) == 0)
+        return "";
+    return "Pacemaker knows " + own + " as " + known->second +
+           ", and would stall at this node's next start; put the old name back, or run motetctl cluster stop and start";
 }
 
 std::string about_unclean(const std::string& name) {
@@ -87,12 +108,7 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expect
         name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
         out.push_back({Kind::fencing, "no device can fence " + name->second +
                                           ", so its resources would not fail over; add it to a fence device"});
-    const std::string own = node.loaded.node(node.id).value_or(Node()).name;
-    if (const auto name = node.cib_nodes.find(node.id);
-        name != node.cib_nodes.end() && !own.empty() && name->second != own && node.pacemaker.active)
-        out.push_back({Kind::pacemaker, "Pacemaker knows " + own + " as " + name->second +
-                                            ", and would stall at this node's next start; put the old name back, or run "
-                                            "motetctl cluster stop and start"});
+    if (const std::string text = about_other_name(node); !text.empty()) out.push_back({Kind::pacemaker, text});
     if (node.managed) add_of_pacemaker(node, *node.managed, out);
     if (has_arbiter(node.loaded)) add_of_device(node, expected, out);
     return out;

@@ -10,7 +10,7 @@ struct Expected {
 };
 
 struct Flaw {
-    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, pacemaker, device } kind;
+    enum class Kind : std::uint8_t { files, stopped, disabled, fencing, pacemaker, loop, device } kind;
     std::string text;
 };
 
@@ -21,6 +21,10 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expect
 
 // What is wrong with its Pacemaker, unless an ordinary start or election is under way.
 Words stalls_of(const Seen& node);
+// What Pacemaker calls a node at its start.
+std::string pacemaker_name(const Node& node, const std::string& host_name);
+// Empty unless a running Pacemaker has another name for it.
+std::string about_other_name(const Seen& node);
 std::string about_unclean(const std::string& name);
 // The program that takes a node out of the CIB of a Pacemaker that does not run.
 Words removal_from_stored_cib(const std::string& name);

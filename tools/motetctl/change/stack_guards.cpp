@@ -33,8 +33,8 @@ void guard_names(const Survey& survey, const Settings& before, const Settings& a
     const Seen& cib = survey[running.empty() ? known[0] : running[0]].seen;
     for (const Node& node : after.nodes()) {
         const std::optional<Node> old = before.node(node.id);
-        const std::string name = node.name.empty() && !old ? survey[survey.machine_of(node)].seen.host_name : node.name;
-        if (name.empty() || (old && old->name == name)) continue;
+        const std::string &host = survey[survey.machine_of(node)].seen.host_name, name = pacemaker_name(node, host);
+        if (name.empty() || (old && pacemaker_name(*old, host) == name)) continue;
         if (std::ranges::count(cib.remote_nodes, name) != 0)
             plan.dangers.push_back({Risk::drop_resources, "Pacemaker has a remote or guest node " + name +
                                                               ", and would stall beside a member of that name; first "
@@ -43,10 +43,11 @@ void guard_names(const Survey& survey, const Settings& before, const Settings& a
         // It goes on with the old name, until the node's next start.
         const auto listed = cib.cib_nodes.find(node.id);
         if (old && !running.empty() && listed != cib.cib_nodes.end() && listed->second != name)
-            plan.dangers.push_back(
-                {Risk::drop_resources, "Pacemaker cannot rename " + listed->second + " to " + name +
-                                           " while it runs, and would stall at that node's next start; run motetctl "
-                                           "cluster stop, this command, and motetctl cluster start"});
+            plan.dangers.push_back({Risk::drop_resources,
+                                    "Pacemaker cannot rename " + listed->second + " to " + name +
+                                        " while it runs, and would stall at that node's next start; run motetctl "
+                                        "cluster stop, this command, and motetctl cluster start",
+                                    Advice{kHere, {"cluster", "stop"}}});
     }
 }
 

@@ -173,6 +173,7 @@ void Survey::examine(Agents& agents, const Request& request) {
     for (std::size_t i = 0; i < asked.size(); ++i) {
         machines[asked[i]].seen.fencers = replies[i].seen.fencers;
         machines[asked[i]].seen.managed = replies[i].seen.managed;
+        if (replies[i].error.empty()) machines[asked[i]].seen.remote_nodes = replies[i].seen.remote_nodes;
         machines[asked[i]].seen.device = replies[i].seen.device;
         machines[asked[i]].seen.has_primary = replies[i].seen.has_primary;
         machines[asked[i]].seen.pacemaker_ends_dlm = replies[i].seen.pacemaker_ends_dlm;

@@ -277,8 +277,7 @@ Status Agent::stop(const Order& order, const Seen& seen) {
     if (order.units.engine) return systemctl("stop", kEngineUnit);
     if (const Result<Words> active = pacemaker::active()) resources_ = *active;
     if (!order.names.empty()) pacemaker::stand_by(order.names);
-    if (Status good = order.names.empty() || order.for_now ? Done{} : pacemaker::await_stops_beside_unclean(order.names);
-        !good)
+    if (Status good = order.names.empty() || order.for_now ? Done{} : pacemaker::await_stops(order.names); !good)
         return good;
     return systemctl("stop", kPacemakerUnit);
 }

@@ -133,6 +133,7 @@ struct Fields {
                                          {"witness_sees_copy", &seen.witness_sees_copy},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
+                                         {"edits_cib", &seen.edits_cib},
                                          {"primary", &seen.has_primary},
                                          {"pacemaker_ends_dlm", &seen.pacemaker_ends_dlm},
                                          {"diskless_sbd", &seen.diskless_sbd},

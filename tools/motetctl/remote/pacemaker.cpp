@@ -125,7 +125,7 @@ void look(change::Seen& seen) {
 }
 
 void look_at_cib(change::Seen& seen) {
-    seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
+    seen.edits_cib = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     const Result<std::string> cib = stored_cib();
     seen.has_cib = static_cast<bool>(cib);
     if (!cib) return;
@@ -139,6 +139,14 @@ void look_at_cib(change::Seen& seen) {
     for (const std::string_view tag : tags(*cib, "node"))
         if (const auto id = std::strtoul(attribute(tag, "id").c_str(), nullptr, 10); id != 0)
             seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
+}
+
+void look_at_former_remotes(change::Seen& seen) {
+    const Result<std::string> xml = tool(
+        {"cibadmin", "--query", "--xpath=//node_state[@remote_node='true']|//nodes/node[@type='remote']"}, kBriefLimit);
+    for (const char* kind : {"node_state", "node"})
+        for (const std::string_view tag : xml ? tags(*xml, kind) : std::vector<std::string_view>())
+            seen.remote_nodes.push_back(attribute(tag, "id"));
 }
 
 Result<Words> active() {
@@ -203,23 +211,32 @@ void stand_by(const Words& ids) {
 }
 
 // Pacemaker stops no clone that has a copy on an unclean node, and would wait for the fencing until systemd kills it.
-Status await_stops_beside_unclean(const Words& ids) {
+Status await_stops(const Words& ids) {
+    constexpr const char* kWayBack = ". To call the stop off, run motetctl cluster start";
     Words before;
-    for (auto began = std::chrono::steady_clock::now(), moved = began;; std::this_thread::sleep_for(2s)) {
+    for (auto began = std::chrono::steady_clock::now(), moved = began;; std::this_thread::sleep_for(1s)) {
         const Result<std::string> xml = status();
-        const change::Managed now = xml ? status_in(*xml) : change::Managed();
-        Words nodes;
+        if (!xml) return Done{};
+        const change::Managed now = status_in(*xml);
+        Words nodes, failed;
         for (const auto& [id, name] : now.online)
             if (std::ranges::count(ids, std::to_string(id)) != 0) nodes.push_back(name);
-        const Words left = now.unclean.empty() ? Words() : managed_on(*xml, nodes);
-        if (left.empty()) return Done{};
+        bool busy = false;
+        for (const std::string_view tag : tags(*xml, "resource")) {
+            const auto is = [&](const char* state) { return attribute(tag, state) == "true"; };
+            busy = busy || !attribute(tag, "pending").empty();
+            if (is("active") && is("failed") && is("blocked")) failed.push_back(attribute(tag, "id"));
+        }
+        const Words left = managed_on(*xml, nodes);
         const auto time = std::chrono::steady_clock::now();
-        const auto is_busy = [](std::string_view tag) { return !attribute(tag, "pending").empty(); };
-        if (std::exchange(before, left) != left || std::ranges::any_of(tags(*xml, "resource"), is_busy)) moved = time;
-        if (time - moved > kReturnLimit || time - began > kIdleLimit)
-            return Error{"these resources still run: " + change::joined(lost(left, {}, false)) + ". " +
-                         change::about_unclean(*now.unclean.begin()) +
-                         ". To call the stop off, run motetctl cluster start"};
+        if (std::exchange(before, left) != left || busy) moved = time;
+        if (!left.empty() && time - moved < kReturnLimit && time - began < kIdleLimit) continue;
+        if (!failed.empty())
+            return Error{"these resources have failed, and may still run: " + change::joined(failed) +
+                         "; stop them by hand, and run crm_resource --cleanup" + kWayBack};
+        if (left.empty() || now.unclean.empty()) return Done{};
+        return Error{"these resources still run: " + change::joined(lost(left, {}, false)) + ". " +
+                     change::about_unclean(*now.unclean.begin()) + kWayBack};
     }
 }
 

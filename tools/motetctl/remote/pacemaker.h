@@ -11,6 +11,8 @@ Result<std::string> stored_cib();
 void look(change::Seen& seen);
 // The part of that which runs no program.
 void look_at_cib(change::Seen& seen);
+// Adds the remote nodes whose connection is deleted, and which a running Pacemaker still knows.
+void look_at_former_remotes(change::Seen& seen);
 // The instances and primaries that run in the cluster, without fence devices.
 Result<change::Words> active();
 // Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
@@ -21,8 +23,8 @@ std::string obstacle_to_stop(const change::Words& nodes, bool all);
 bool may_end_dlm(NodeId node);
 // For nodes that stop together: the last to ask for its shutdown would get the resources of the others.
 void stand_by(const change::Words& ids);
-// After that, while a node is unclean: fails if resources are left that do not stop.
-Status await_stops_beside_unclean(const change::Words& ids);
+// After that. It fails if a stop has failed, or waits for a fencing that does not come.
+Status await_stops(const change::Words& ids);
 // After such a stop was interrupted.
 void end_standby();
 // Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.

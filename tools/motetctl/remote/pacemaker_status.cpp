@@ -11,7 +11,8 @@ namespace {
 
 using Activity = change::Managed::Activity;
 
-constexpr long kRecentSeconds = 30;
+constexpr long kRecentSeconds = 30, kSlowLoopSeconds = 300;
+constexpr long kLoopFailures = 3, kInfinity = 1'000'000;
 constexpr int kLoopSeconds = 3;  // each with a new transition, and none with a rest
 
 // The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
@@ -39,25 +40,31 @@ Activity activity_of(const std::string& coordinator, std::chrono::seconds limit)
 }
 
 // For each operation on each node, the transition that has last run it.
-std::map<std::string, std::string> last_transitions(std::chrono::seconds limit) {
-    const Result<std::string> xml = tool({"cibadmin", "--query", "--scope=status"}, limit);
+std::map<std::string, std::string> last_transitions(std::string_view history) {
     std::map<std::string, std::string> out;
-    for (const std::string_view tag : xml ? tags(*xml, "lrm_rsc_op") : std::vector<std::string_view>())
+    for (const std::string_view tag : tags(history, "lrm_rsc_op"))
         out[attribute(tag, "id") + " " + attribute(tag, "on_node")] = attribute(tag, "transition-key");
     return out;
 }
 
 bool has_acted_lately(std::chrono::seconds limit) {
     const std::string since = std::to_string(std::time(nullptr) - kRecentSeconds);
-    return static_cast<bool>(tool({"cibadmin", "--query", "--xpath=//lrm_rsc_op[@last-rc-change>" + since + "]"}, limit));
+    return static_cast<bool>(
+        tool({"cibadmin", "--query", "--xpath=//lrm_rsc_op[@last-rc-change>" + since + " or @op-status=-1]"}, limit));
 }
 
 // Ordinary work goes from one operation to the next. A loop runs the same one again and again.
 Activity watch(const std::string& coordinator, std::chrono::seconds limit) {
-    std::map<std::string, std::string> repeated = last_transitions(limit);
+    const auto history = [&] {
+        const Result<std::string> xml = tool({"cibadmin", "--query", "--scope=status"}, limit);
+        return xml ? *xml : "";
+    };
+    const std::string first = history();
+    if (fails_again_and_again(first, std::time(nullptr))) return Activity::looping;
+    std::map<std::string, std::string> repeated = last_transitions(first);
     for (int second = 0; second < kLoopSeconds; ++second) {
         std::this_thread::sleep_for(std::chrono::seconds(1));
-        std::map<std::string, std::string> now = last_transitions(limit);
+        std::map<std::string, std::string> now = last_transitions(history());
         std::erase_if(
             now, [&](const auto& one) { return !repeated.contains(one.first) || repeated.at(one.first) == one.second; });
         repeated = std::move(now);
@@ -68,6 +75,21 @@ Activity watch(const std::string& coordinator, std::chrono::seconds limit) {
 }
 
 }  // namespace
+
+// Pacemaker tries a start on a node only once, unless start-failure-is-fatal is off; the count is then finite.
+bool fails_again_and_again(std::string_view history, std::int64_t now) {
+    constexpr std::string_view kCount = "fail-count-", kTime = "last-failure-";
+    std::set<std::string> often, lately;
+    for (const std::string_view tag : tags(history, "nvpair")) {
+        const std::string name = attribute(tag, "name");
+        const std::int64_t value = std::strtoll(attribute(tag, "value").c_str(), nullptr, 10);
+        if (!name.ends_with("#start_0") && !name.ends_with("#promote_0")) continue;
+        if (name.starts_with(kCount) && value >= kLoopFailures && value < kInfinity)
+            often.insert(name.substr(kCount.size()));
+        if (name.starts_with(kTime) && value > now - kSlowLoopSeconds) lately.insert(name.substr(kTime.size()));
+    }
+    return std::ranges::any_of(often, [&](const std::string& action) { return lately.contains(action); });
+}
 
 change::Managed status_in(std::string_view xml, bool managed_only) {
     change::Managed out;

@@ -58,7 +58,7 @@ bool controllers_changed_within(const Invocation& invocation, std::chrono::milli
     for (const Json& group : list_of(status ? section(*status, "cpg") : Json(), "groups"))
         if (const std::string name = text_of(group, "name"); name.substr(0, name.find_first_of("?\\")) == "crmd")
             return number_of(group, "changed_ms_ago") < time.count();
-    return true;
+    return active_for(kPacemakerUnit) < time;
 }
 
 }  // namespace
@@ -77,6 +77,10 @@ void examine(const Invocation& invocation, change::Seen& seen, const change::Wor
     if (!cib) return;
     seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
     if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
+    const auto is_known = [&](const std::string& name) {
+        return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
+    };
+    if (!std::ranges::all_of(nodes, is_known)) pacemaker::look_at_former_remotes(seen);
     change::Managed& managed = seen.managed.emplace(pacemaker::observe(limit, depth));
     const auto is_starting = [&] { return controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime); };
     managed.starting = is_starting();

@@ -27,6 +27,12 @@ change::Unit unit_state(const std::string& unit) {
             has("\nActiveState=activ") || has("\nActiveState=deactiv")};
 }
 
+std::chrono::nanoseconds active_for(const std::string& unit) {
+    const std::string said = properties(unit, "InactiveExitTimestampMonotonic");
+    const std::chrono::microseconds since(std::strtoll(said.substr(said.find('=') + 1).c_str(), nullptr, 10));
+    return since.count() == 0 ? since : std::chrono::steady_clock::now().time_since_epoch() - since;
+}
+
 change::Words units_needing_engine() {
     std::string said = properties(kEngineUnit, "RequiredBy,BoundBy");
     std::ranges::replace(said, '=', ' ');
