@@ -65,7 +65,7 @@ with Site(4) as site:
     wait_vote(site, 1, 3)
 
     unreachable.touch()
-    site.ctl(1, "key", "rotate")
+    site.ctl(1, "key", "rotate", "--carry-key")
     unreachable.unlink()
     switch_off(site)
     wait_for("the silence of the witness", lambda: "does not answer" in site.troubles(1), 40)

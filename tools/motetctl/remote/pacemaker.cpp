@@ -220,7 +220,7 @@ Status await_stops(const Words& ids) {
         const change::Managed now = status_in(*xml);
         Words nodes, failed;
         for (const auto& [id, name] : now.online)
-            if (std::ranges::count(ids, std::to_string(id)) != 0) nodes.push_back(name);
+            if (std::ranges::count(ids, std::to_string(id)) != 0 && now.standby.contains(id)) nodes.push_back(name);
         bool busy = false;
         for (const std::string_view tag : tags(*xml, "resource")) {
             const auto is = [&](const char* state) { return attribute(tag, state) == "true"; };
@@ -230,13 +230,20 @@ Status await_stops(const Words& ids) {
         const Words left = managed_on(*xml, nodes);
         const auto time = std::chrono::steady_clock::now();
         if (std::exchange(before, left) != left || busy) moved = time;
+        // With record-pending off, a long stop does not show in the status.
+        if (time - moved >= kReturnLimit && now.unclean.empty() &&
+            observe(kBriefLimit, Depth::thorough).activity == change::Managed::Activity::working)
+            moved = time;
         if (!left.empty() && time - moved < kReturnLimit && time - began < kIdleLimit) continue;
         if (!failed.empty())
             return Error{"these resources have failed, and may still run: " + change::joined(failed) +
                          "; stop them by hand, and run crm_resource --cleanup" + kWayBack};
-        if (left.empty() || now.unclean.empty()) return Done{};
+        if (left.empty()) return Done{};
         return Error{"these resources still run: " + change::joined(lost(left, {}, false)) + ". " +
-                     change::about_unclean(*now.unclean.begin()) + kWayBack};
+                     (now.unclean.empty()
+                          ? "Pacemaker does not stop them; see crm_mon -1, or stop them by hand and give --drop-resources"
+                          : change::about_unclean(*now.unclean.begin())) +
+                     kWayBack};
     }
 }
 

@@ -23,7 +23,7 @@ std::string obstacle_to_stop(const change::Words& nodes, bool all);
 bool may_end_dlm(NodeId node);
 // For nodes that stop together: the last to ask for its shutdown would get the resources of the others.
 void stand_by(const change::Words& ids);
-// After that. It fails if a stop has failed, or waits for a fencing that does not come.
+// After that. It fails if a stop has failed, or if Pacemaker makes no progress.
 Status await_stops(const change::Words& ids);
 // After such a stop was interrupted.
 void end_standby();
