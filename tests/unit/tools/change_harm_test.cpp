@@ -135,6 +135,14 @@ TEST_F(ChangeHarm, TheRemovalOfAnUncleanNodeIsLeftUnfinishedButNotTheNextCommand
     EXPECT_EQ(run(a, verdict.advice.at(0).words).kind, Kind::done);
 }
 
+TEST_F(ChangeHarm, ARemovalThatIsRunAgainTellsPacemakerAlthoughTheCibLacksTheNode) {
+    start({&a, &b, &c});
+    ASSERT_EQ(run(a, {"node", "remove", c.name}).kind, Kind::done);
+    said.clear();
+    EXPECT_EQ(run(a, {"node", "remove", c.name}).kind, Kind::done);
+    EXPECT_NE(said.find("Pacemaker has forgotten n3"), std::string::npos) << said;
+}
+
 TEST_F(ChangeHarm, TheWitnessIsReachedFirstUnlessADeadNodeIsReplaced) {
     start({&a, &b, &c});
     give_witness();

@@ -451,8 +451,15 @@ void Changes::clean_up() {
     });
     const bool can_edit =
         survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.edits_cib; }).empty();
+    std::map<NodeId, std::string> known = survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes;
+    // An earlier run may have reached the CIB and not the controller.
+    for (const Node& node : plan_.pacemaker ? survey_.removed() : std::vector<Node>())
+        if (!node.name.empty() && std::ranges::any_of(request_.leaving, [&](const std::string& word) {
+                return node.is_called(word) && !before_.node_called(word);
+            }))
+            known.emplace(node.id, node.name);
     Words names;
-    for (const auto& [id, name] : survey_[plan_.pacemaker.value_or(survey_.reference)].seen.cib_nodes) {
+    for (const auto& [id, name] : known) {
         const auto node = std::ranges::find(gone, id, &Node::id);
         if (creates_ || last.node(id) || last.node_called(name) || node == gone.end()) continue;
         // Of a machine that does not answer, only its fencing shows that it runs no resource.
