@@ -143,6 +143,13 @@ TEST_F(ChangeHarm, ARemovalThatIsRunAgainTellsPacemakerAlthoughTheCibLacksTheNod
     EXPECT_NE(said.find("Pacemaker has forgotten n3"), std::string::npos) << said;
 }
 
+TEST_F(ChangeHarm, WithoutSshAStopOfAllIsPredictedOnThisMachine) {
+    start({&a, &b, &c});
+    a.up = c.up = false;
+    edit(b, [](Settings& file) { file.set("totem.transport", "knet"); });
+    expect_refusal(b, {"apply", "--restart"}, "--stop-members");
+}
+
 TEST_F(ChangeHarm, TheWitnessIsReachedFirstUnlessADeadNodeIsReplaced) {
     start({&a, &b, &c});
     give_witness();

@@ -213,9 +213,12 @@ void Run::predict() {
     for (const Stage& stage : plan_.stages)
         for (const Step& step : stage.steps) {
             outdated = outdated || std::ranges::any_of(step.orders, adds_pacemaker);
-            if (!step.shut_down.empty()) {
+            // A plan for steps by hand has machines that were not reached.
+            const auto reached =
+                std::ranges::find_if(step.orders, [&](const auto& each) { return survey_[each.first].locked; });
+            if (!step.shut_down.empty() && reached != step.orders.end()) {
                 const Order order{.verb = Verb::predict, .units = {.pacemaker = true}, .names = step.shut_down};
-                const auto replies = ask(step_for({step.orders.at(0).first}, order, "Asking Pacemaker"));
+                const auto replies = ask(step_for({reached->first}, order, "Asking Pacemaker"));
                 if (replies && !replies->at(0).obstacle.empty())
                     plan_.dangers.push_back({Risk::drop_resources, replies->at(0).obstacle});
             }
