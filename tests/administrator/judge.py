@@ -116,6 +116,7 @@ def not_done(command, before, after, unmanaged=()):
     if command.stops_all:
         return out + [f"{service} still runs" for service in after.services() if service not in unmanaged]
     out += [f"{name} has not joined" for name in command.comes if name not in after.members() or name not in after.online]
+    out += [f"{one} still runs on {name}" for name in command.leaves for one in after.nodes.get(name, Node()).services]
     out += [f"{name} was removed, and is still unclean" for name in command.leaves & after.unclean]
     out += ["the members have different keys"] * (len({after.nodes[name].key for name in after.members()}) > 1)
     for name in sorted(before.members() & after.members()):

@@ -48,10 +48,11 @@ bool node_is(std::string_view xml, const std::string& name, const char* state) {
     });
 }
 
-Words managed_on(std::string_view xml, const Words& nodes) {
+Words active_on(std::string_view xml, const Words& nodes, bool managed) {
     Words out;
     for (const std::string_view tag : tags(xml, "resource"))
-        if (attribute(tag, "active") == "true" && attribute(tag, "managed") == "true" &&
+        if (attribute(tag, "active") == "true" && (attribute(tag, "managed") == "true") == managed &&
+            (managed || !attribute(tag, "resource_agent").starts_with("stonith:")) &&
             std::ranges::count(nodes, of_its_node(xml, tag, "name")) != 0)
             out.push_back(attribute(tag, "id"));
     return out;
@@ -76,7 +77,7 @@ Result<Words> left_by_shutdown(const Words& nodes) {
             tool({"crm_simulate", "--xml-file=" + copy, "--simulate", "--quiet", "--save-output=" + copy});
         if (xml) xml = tool({"crm_simulate", "--xml-file=" + copy, "--output-as=xml"});
         if (!xml) return xml.error();
-        left = managed_on(*xml, nodes);
+        left = active_on(*xml, nodes, true);
     }
     return left;
 }
@@ -168,7 +169,12 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
                 then = active_in(*after);
     for (const std::string& name : then)
         if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
-    return lost(now, then, false);
+    Words out = lost(now, then, false);
+    // A clone's copy that is not managed would go on, on a machine that nobody fences any more.
+    const std::string_view present = std::string_view(*before).substr(0, before->find("</cluster_status>"));
+    for (const std::string& name : return_soon ? Words() : lost(active_on(present, nodes, false), out, false))
+        out.push_back(name);
+    return out;
 }
 
 // A simulation lets every fencing succeed.
@@ -227,7 +233,7 @@ Status await_stops(const Words& ids) {
             busy = busy || !attribute(tag, "pending").empty();
             if (is("active") && is("failed") && is("blocked")) failed.push_back(attribute(tag, "id"));
         }
-        const Words left = managed_on(*xml, nodes);
+        const Words left = active_on(*xml, nodes, true);
         const auto time = std::chrono::steady_clock::now();
         if (std::exchange(before, left) != left || busy) moved = time;
         // With record-pending off, a long stop does not show in the status.
