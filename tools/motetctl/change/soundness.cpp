@@ -1,7 +1,5 @@
 #include "tools/motetctl/change/soundness.h"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <tuple>
 
@@ -76,9 +74,7 @@ std::string about_other_name(const Seen& node) {
     const auto known = node.cib_nodes.find(node.id);
     // The first coordinator after a full stop writes the new name.
     if (node.managed && node.managed->starting && node.managed->activity <= Managed::Activity::electing) return "";
-    if (!node.pacemaker.active || own.empty() || known == node.cib_nodes.end() ||
-        strcasecmp(known->second.c_str(), own.c_str()) == 0)
-        return "";
+    if (!node.pacemaker.active || own.empty() || known == node.cib_nodes.end() || known->second == own) return "";
     return "Pacemaker knows " + own + " as " + known->second +
            ", and would stall at this node's next start; put the old name back, or run motetctl cluster stop and start";
 }
