@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import signal
 import subprocess
 import sys
 import termios
@@ -168,6 +169,7 @@ def prints_steps(site):
     checks.that("the steps leave no copy", not list(site.dir.glob("*/home/motet.*")) and not list(site.dir.glob("*/etc/*.proposed")))
 
 
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a run in the background would hand it down as ignored
 with Site(3) as pair:
     made = pair.ctl(1, "create", "--start", "--name", "shop", "n1=10.9.0.1", "n2=10.9.0.2", "--witness", WITNESS)
     assert made.returncode == 0, made
