@@ -124,13 +124,17 @@ class Play:
         self.results.append(first)
         return done
 
-    def bring_back(self, machine):
+    def bring_back(self, machine, stopped):
         """A dead machine is switched on, and gets what the manual prescribes for what it has missed."""
         cluster, source = self.cluster, self.cluster.living()[0]
         if machine in cluster.listed and cluster.login == "no ssh":
             for path in (cluster.path, cluster.key_path):
                 cluster.disk(machine, path).write_bytes(cluster.disk(source, path).read_bytes())
+        if stopped:  # with a device's vote, its Pacemaker would rightly fence the nodes that do not run
+            cluster.disk(machine, "/etc/systemd/system/multi-user.target.wants/pacemaker.service").unlink()
         cluster.power_on(machine)
+        if stopped:
+            run(machine, "systemctl enable -q pacemaker")
         if machine not in cluster.listed:
             run(machine, "motetctl node reset")
         elif cluster.login != "no ssh":
@@ -150,9 +154,9 @@ class Play:
                 elif stopped or (cluster.listed != listed and not self.state.may_remove):
                     break  # what the state calls safe held for the nodes that it began with
         if self.state.dead:
-            self.bring_back(self.state.dead)
+            self.bring_back(self.state.dead, stopped)
             if stopped:
-                self.judged(Command("cluster start --allow-fencing", safe=True, comes=frozenset(cluster.listed)))
+                self.judged(Command("cluster start", safe=True, comes=frozenset(cluster.listed)))
         self.require_well("after the repair")
 
     def try_keys(self, pattern):
