@@ -170,7 +170,7 @@ class Cluster:
     def node_in(self, machine, said):
         pids, quorum, links = (said + "@@@@").split("@@")[:3]
         engine, pacemaker = map(int, pids.split() or (0, 0))
-        rows = re.findall(r"^ +(\d+) +(\d+) .*?(10\.\d+\.0\.\d+)", quorum, re.M)
+        rows = re.findall(r"^ +(\d+) +(\d+ )?.*?(10\.\d+\.0\.\d+)", quorum, re.M)  # only votequorum has votes
         ring = {node: self.machine_at(address) for node, _, address in rows}
         up = [(node, int(part[0])) for part in links.split("LINK ID ")[1:] for node in re.findall(r"nodeid: +(\d+):\s+connected", part)]
         wanted = self.disk(machine, "/etc/systemd/system/multi-user.target.wants")
@@ -184,7 +184,7 @@ class Cluster:
             quorate=bool(re.search(r"Quorate: +Yes", quorum)),
             ring=frozenset(ring.values()),
             links=frozenset((ring[node], link) for node, link in up if node in ring),
-            outside_vote=sum(map(int, re.findall(r"Total votes: +(\d+)", quorum))) > sum(int(votes) for _, votes, _ in rows),
+            outside_vote=sum(map(int, re.findall(r"Total votes: +(\d+)", quorum))) > sum(int(votes or 0) for _, votes, _ in rows),
             services=self.services_on(machine),
         )
 

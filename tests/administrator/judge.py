@@ -52,6 +52,7 @@ class Command:
     words: str
     safe: bool = False  # plainly so: it has to end with "done"
     needed: bool = False  # it may end unfinished, but must not be refused
+    hindered: bool = False  # by a mistake, an interruption or a state that it cannot foresee
     leaves: frozenset = frozenset()
     comes: frozenset = frozenset()
     restarts: bool = False
@@ -153,6 +154,7 @@ def wrong_in(command, status, said, before, course, after, unmanaged=()):
     if result == "unfinished":
         lost = () if command.stops_all or said.get("interrupted") else set(before.services()) - set(after.services())
         out += [f"it does not say that {service} has stopped" for service in lost if service.split("-")[0] not in said["error"]]
+        out += [f"{service} has stopped, though nothing hindered the command" for service in lost if not command.hindered]
         return out + ["it does not say what is left, or how to go on"] * (not said["error"] or not said["advice"])
     nothing = Command("")
     out += interruptions(command if said["undone"] else nothing, course)

@@ -39,6 +39,10 @@ def main():
     checks.that("a safe command is not refused", faults(said=REFUSED, command=Command("apply", safe=True)))
     checks.that("what was asked for is done", faults(command=Command("key rotate", new_key=True)))
     checks.that("a failure gives advice", faults(said={"result": "unfinished", "error": "why", "advice": []}))
+    outage = replace(WELL, nodes={name: replace(node, services=frozenset()) for name, node in WELL.nodes.items()})
+    admitted = {"result": "unfinished", "error": "web has stopped", "advice": ["motetctl apply"]}
+    checks.that("admitting an outage does not excuse it", faults(outage, admitted))
+    checks.that("a hindrance does", not faults(outage, admitted, command=Command("apply", hindered=True)))
     edited = with_key("totem:\n  token: 1\nquorum:\n", "totem.interface.ttl", 2)
     checks.that("a list is made", edited == "totem:\n  token: 1\n  interface:\n    - linknumber: 0\n      ttl: 2\nquorum:\n", edited)
     checks.that("a key is replaced", with_key("totem {\n  token: 1\n}\n", "totem.token", 2) == "totem {\n  token: 2\n}\n")

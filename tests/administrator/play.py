@@ -99,6 +99,7 @@ class Play:
         with mistake(cluster, self.random, command) if mistake else contextlib.nullcontext("") as about:
             if about:
                 self.say(f"mistake: {about}")
+            command.hindered = bool(about or interrupt_after) or self.state.name != "ordinary"
             if about or interrupt_after:
                 command.safe = command.needed = False
             # Steps by hand end with no verdict, so there is nothing to judge after those for a doubtful file.
@@ -171,8 +172,12 @@ class Play:
             self.keys.append(path)
             first, done = self.judged(command)
             self.results.append(first)
+            restarting = f"apply {commands.GIVEN} --overwrite --restart"
+            if path.endswith("provider") and not done:
+                restarting += " --stop-members"
+                done = self.judged(Command(restarting, text=command.text, restarts=True))[1]
             if done and path.endswith(("provider", "votes")):  # with these, a restart may cost quorum because the file says so
-                self.judged(Command(f"apply {commands.GIVEN} --overwrite --restart", safe=True, text=old, restarts=True))
+                self.judged(Command(restarting, safe=True, text=old, restarts=True))
             self.require_well(f"after a change of {path}")
 
     def restart(self, machine, what):

@@ -108,7 +108,7 @@ def takes_back(site: Site) -> None:
     health(site, 1, 1, "motetctl apply")
     site.edit(1, "10.9.0.22", "10.9.0.2")
     site.edit(1, 'cluster_name: "motet"', 'cluster_name: "other"')
-    refuses(site, 1, "would not meet the other nodes", "apply")
+    refuses(site, 1, "would not work with the other nodes", "apply")
     site.edit(1, 'cluster_name: "other"', 'cluster_name: "motet"')
 
 

@@ -150,6 +150,13 @@ TEST_F(ChangeHarm, WithoutSshAStopOfAllIsPredictedOnThisMachine) {
     expect_refusal(b, {"apply", "--restart"}, "--stop-members");
 }
 
+TEST_F(ChangeHarm, AnotherQuorumProviderNeedsAStopOfAll) {
+    start({&a, &b, &c});
+    edit(a, [](Settings& file) { file.set("quorum.provider", "majority"); });
+    expect_refusal(a, {"apply"}, "--stop-members");
+    expect_refusal(a, {"apply", "--restart"}, "--stop-members");
+}
+
 TEST_F(ChangeHarm, TheWitnessIsReachedFirstUnlessADeadNodeIsReplaced) {
     start({&a, &b, &c});
     give_witness();

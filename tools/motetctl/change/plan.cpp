@@ -411,7 +411,7 @@ void Changes::restart(const Cast& cast) {
     if (keys.empty()) return;
     const bool apart = !go_one_by_one(nodes);
     if (apart && !cast.joining.empty()) {
-        plan_.refusal = "a new node would not meet the other nodes before they have restarted for " + joined(keys) +
+        plan_.refusal = "a new node would not work with the other nodes before they have restarted for " + joined(keys) +
                         "; change one thing at a time";
         if (request_.action != Action::apply) plan_.advice.push_back({kHere, {"cluster", "restart"}});
     }
@@ -421,7 +421,7 @@ void Changes::restart(const Cast& cast) {
         Request restarting = request_;
         restarting.restart = true;
         plan_.dangers.push_back({Risk::stop_members,
-                                 "a node that restarts for " + joined(keys) + " would not meet the other nodes",
+                                 "a node that restarts for " + joined(keys) + " would not work with the other nodes",
                                  Advice{kHere, restarting.with_options()}});
     }
     if (!request_.restart) return;

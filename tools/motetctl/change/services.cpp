@@ -141,7 +141,7 @@ void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
                !meet(one.seen.running ? one.seen.in_force : *one.seen.state(), survey[survey.reference].seen.in_force);
     });
     if (!apart.empty()) {
-        plan.refusal = survey.names(apart) + " would not meet the nodes that run, as a change waits for their restart";
+        plan.refusal = survey.names(apart) + " would not work with the nodes that run, as a change waits for their restart";
         plan.advice.push_back({kHere, {"cluster", "restart"}});
         return;
     }
@@ -262,7 +262,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         if (survey.quorate())
             plan.dangers.push_back(
                 {Risk::stop_members,
-                 "a restarted node would not meet the other nodes, so all nodes and their resources stop together"});
+                 "a restarted node would not work with the other nodes, so all nodes and their resources stop together"});
         if (const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.seen.reached(); });
             !absent.empty() && !managed.empty())
             plan.dangers.push_back(

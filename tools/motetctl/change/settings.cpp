@@ -251,6 +251,7 @@ config::Edits edits_between(const config::Snapshot& from, const Settings& to) {
 }
 
 bool meet(const Settings& one, const Settings& other) {
+    if (one.get("quorum.provider") != other.get("quorum.provider")) return false;
     const std::set<std::string> theirs = channels_of(other);
     return std::ranges::any_of(channels_of(one), [&](const std::string& channel) { return theirs.contains(channel); });
 }

@@ -68,7 +68,7 @@ Settings carried_over(const Settings& own, const Settings& before, const Setting
 bool is_editable(const Settings& from, const Settings& to);
 config::Edits edits_between(const config::Snapshot& from, const Settings& to);
 
-// Whether nodes that run with these hear each other.
+// Whether nodes that run with these hear each other, and count each other for quorum.
 bool meet(const Settings& one, const Settings& other);
 // The keys that a node which runs with the first takes from the second only at a restart.
 Words needing_restart(const Settings& running, const Settings& file);
