@@ -36,9 +36,18 @@ health::Answer Answers::read() {
     return all;
 }
 
-std::size_t Answers::bytes() const {
-    std::size_t sum = 0;
-    for (const auto& [name, page] : last_) sum += page.text.size();
+std::uint64_t Answers::digest() const {
+    std::uint64_t sum = 0;
+    for (const metrics::MappedPages::Page& page : pages_) {
+        const auto status = metrics::read_status(page.at, metrics::kStatusArea);
+        if (!status || age_of(status->written_ns) > health::kHangNoticeMs) continue;
+        bool in_number = false;
+        for (const char c : status->text) {
+            const bool digit = c >= '0' && c <= '9';
+            if (!digit || !in_number) sum = sum * 31 + static_cast<unsigned char>(digit ? std::min(c, '1') : c);
+            in_number = digit;
+        }
+    }
     return sum;
 }
 

@@ -22,8 +22,8 @@ public:
     std::string values() const;
     std::string ignored_config();
     health::Health health() { return health::diagnose(read()).health; }
-    // Of the pages as they were last read.
-    std::size_t bytes() const;
+    // Changes with the pages, but not when only their numbers do, unless one becomes zero or ceases to be.
+    std::uint64_t digest() const;
 
 private:
     health::Answer read();

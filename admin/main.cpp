@@ -25,8 +25,8 @@ constexpr std::size_t kStartFds = 5, kStackBytes = std::size_t{256} << 10;
 constexpr std::uint64_t kOpenFilesMax = 256;
 constexpr int kControlPerWake = 32;
 constexpr Duration kPublishEvery = milliseconds(500), kLoadMax = seconds(1);
-// The health figure takes all pages to find, and they grow with the cluster: it waits so long for each kB of them.
-constexpr Duration kDiagnosePerKb = milliseconds(125), kDiagnoseEveryMin = seconds(1), kDiagnoseEveryMax = seconds(5);
+// The health figure needs all pages parsed, which is the largest cost at rest: it waits longer while only counters move.
+constexpr Duration kDiagnoseEveryMin = seconds(1), kDiagnoseEveryMax = seconds(5);
 constexpr Duration kLossShown = seconds(std::int64_t{24} * 3600);
 
 using Starts = std::array<std::promise<Destination*>, spool::kDestinations>;
@@ -144,7 +144,7 @@ private:
                        ? "end\n"
                        : "again the supervisor takes no entry\n";
         }
-        if (request == "values") diagnosed_ = {};
+        if (request == "values") compared_ = diagnosed_ = {};
         publish();
         if (request == "status" || request == "members" || request == "groups" || request == "quorum")
             return answers_.status(request) + "end\n";
@@ -183,8 +183,10 @@ private:
         publish_due_ = now_ + kPublishEvery;
         metrics::StatusWriter(page_.data(), metrics::kStatusArea)
             .publish(JsonWriter().open('{').list("troubles", troubles()).close().str(), now_.ns);
-        const Duration wanted = kDiagnosePerKb * static_cast<std::int64_t>(answers_.bytes() / 1000);
-        if (now_ - diagnosed_ < std::clamp(wanted, kDiagnoseEveryMin, kDiagnoseEveryMax)) return;
+        if (now_ - compared_ < kDiagnoseEveryMin) return;
+        compared_ = now_;
+        const std::uint64_t digest = answers_.digest();
+        if (std::exchange(digest_, digest) == digest && now_ - diagnosed_ < kDiagnoseEveryMax) return;
         diagnosed_ = now_;
         values_.begin();
         values_.u32("stats.worker." + name_ + ".health", static_cast<std::uint32_t>(answers_.health()));
@@ -205,7 +207,8 @@ private:
                        "error the disk of the state directory has taken nothing for 2 s\n"};
     std::vector<std::pair<control::ConnEntry, UniqueFd>> early_;
     std::string name_, config_file_;
-    Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, diagnosed_{}, judged_{};
+    Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, compared_{}, diagnosed_{}, judged_{};
+    std::uint64_t digest_ = 0;
 };
 
 // One heap and small stacks: five idle threads are to cost next to nothing.
