@@ -12,6 +12,20 @@ constexpr std::size_t kSlot = 1024;              // bytes: what is shown as a sl
 constexpr std::uint32_t kGathersInARow = 3;      // more: something is in the way of the network, as Corosync judges
 constexpr std::uint32_t kLocalMtu = 65535;       // of a node's link to itself
 
+// Keys with one beginning, without an allocation for each. A key is valid until the next one is made.
+class Keys {
+public:
+    explicit Keys(std::string prefix) : text_(std::move(prefix)), prefix_(text_.size()) { text_.reserve(metrics::kValueNameMax); }
+    std::string_view operator()(const auto&... parts) {
+        text_.resize(prefix_);
+        return ((text_ += parts), ...);
+    }
+
+private:
+    std::string text_;
+    std::size_t prefix_;
+};
+
 // In microseconds: what half of them, and all but one in a thousand, did not exceed.
 void write_waits(metrics::ValueWriter& out, const std::string& name, const totem::Histogram& waits) {
     out.u64(name + "s", waits.count());
@@ -20,7 +34,8 @@ void write_waits(metrics::ValueWriter& out, const std::string& name, const totem
 }
 
 void write_srp(metrics::ValueWriter& out, const totem::Counters& c) {
-    const auto count = [&out](std::string_view key, std::uint64_t value) { out.u64("stats.srp." + std::string(key), value); };
+    Keys key("stats.srp.");
+    const auto count = [&](std::string_view name, std::uint64_t value) { out.u64(key(name), value); };
     count("orf_token_tx", c.tokens_sent);
     count("orf_token_rx", c.tokens_received);
     count("memb_merge_detect_tx", c.merge_detects_sent);
@@ -57,36 +72,36 @@ void write_srp(metrics::ValueWriter& out, const totem::Counters& c) {
 }
 
 void write_link(metrics::ValueWriter& out, const transport::LinkState& l) {
-    const std::string base = "stats.knet.node" + std::to_string(l.peer) + ".link" + std::to_string(l.link) + ".";
-    out.u8(base + "enabled", l.enabled);
-    out.u8(base + "connected", l.connected);
-    out.u32(base + "mtu", l.mtu);
-    out.u32(base + "latency_ave", l.latency_us);
-    out.u32(base + "latency_min", l.latency_min_us);
-    out.u32(base + "latency_max", l.latency_max_us);
-    out.u32(base + "latency_samples", l.latency_samples);
-    out.u32(base + "up_count", l.up_count);
-    out.u32(base + "down_count", l.down_count);
+    Keys key("stats.knet.node" + std::to_string(l.peer) + ".link" + std::to_string(l.link) + ".");
+    out.u8(key("enabled"), l.enabled);
+    out.u8(key("connected"), l.connected);
+    out.u32(key("mtu"), l.mtu);
+    out.u32(key("latency_ave"), l.latency_us);
+    out.u32(key("latency_min"), l.latency_min_us);
+    out.u32(key("latency_max"), l.latency_max_us);
+    out.u32(key("latency_samples"), l.latency_samples);
+    out.u32(key("up_count"), l.up_count);
+    out.u32(key("down_count"), l.down_count);
     constexpr std::string_view kKinds[] = {"data", "ping", "pong", "pmtu"};
     std::uint64_t rx_packets = 0, rx_bytes = 0, tx_packets = 0, tx_bytes = 0, errors = 0, retries = 0;
     for (std::size_t i = 0; i < std::size(kKinds); ++i) {
         const auto& k = l.kinds[i];
-        const std::string kind(kKinds[i]);
-        out.u64(base + "rx_" + kind + "_packets", k.rx_packets);
-        out.u64(base + "rx_" + kind + "_bytes", k.rx_bytes);
-        out.u64(base + "tx_" + kind + "_packets", k.tx_packets);
-        out.u64(base + "tx_" + kind + "_bytes", k.tx_bytes);
-        out.u32(base + "tx_" + kind + "_errors", k.tx_errors);
-        out.u32(base + "tx_" + kind + "_retries", k.tx_retries);
+        const std::string_view kind = kKinds[i];
+        out.u64(key("rx_", kind, "_packets"), k.rx_packets);
+        out.u64(key("rx_", kind, "_bytes"), k.rx_bytes);
+        out.u64(key("tx_", kind, "_packets"), k.tx_packets);
+        out.u64(key("tx_", kind, "_bytes"), k.tx_bytes);
+        out.u32(key("tx_", kind, "_errors"), k.tx_errors);
+        out.u32(key("tx_", kind, "_retries"), k.tx_retries);
         rx_packets += k.rx_packets, rx_bytes += k.rx_bytes, tx_packets += k.tx_packets, tx_bytes += k.tx_bytes;
         errors += k.tx_errors, retries += k.tx_retries;
     }
-    out.u64(base + "rx_total_packets", rx_packets);
-    out.u64(base + "rx_total_bytes", rx_bytes);
-    out.u64(base + "tx_total_packets", tx_packets);
-    out.u64(base + "tx_total_bytes", tx_bytes);
-    out.u64(base + "tx_total_errors", errors);
-    out.u64(base + "rx_total_retries", retries);   // Corosync's name for it
+    out.u64(key("rx_total_packets"), rx_packets);
+    out.u64(key("rx_total_bytes"), rx_bytes);
+    out.u64(key("tx_total_packets"), tx_packets);
+    out.u64(key("tx_total_bytes"), tx_bytes);
+    out.u64(key("tx_total_errors"), errors);
+    out.u64(key("rx_total_retries"), retries);   // Corosync's name for it
 }
 
 }  // namespace
@@ -140,7 +155,8 @@ void StatusValues::write(metrics::ValueWriter& out, const config::TotemSettings&
     totem_count("messages_submitted", c.messages_submitted);
     totem_count("messages_delivered", c.messages_delivered);
 
-    for (const transport::HandleStatistic& one : transport.handle_statistics()) out.u64("stats.knet.handle." + std::string(one.name), one.value);
+    Keys of_handle("stats.knet.handle.");
+    for (const transport::HandleStatistic& one : transport.handle_statistics()) out.u64(of_handle(one.name), one.value);
     if (settings.transport != config::Transport::knet && settings.transport != config::Transport::udps) return;
     for (std::size_t link = 0; link < settings.self().addresses.size(); ++link) {
         if (settings.self().addresses[link].empty()) continue;

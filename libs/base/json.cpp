@@ -1,5 +1,6 @@
 #include "libs/base/json.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -40,6 +41,8 @@ JsonWriter& JsonWriter::key(std::string_view name) {
 
 JsonWriter& JsonWriter::value(std::string_view text, std::size_t most) {
     literal("\"");
+    const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+    if (text.size() <= most && std::ranges::all_of(text, is_plain)) out_ += std::exchange(text, {});
     for (const std::size_t begin = out_.size(); !text.empty() && out_.size() - begin < most;) {
         const auto [code, length] = first_character(text);
         if (code == '"' || code == '\\') out_ += '\\';

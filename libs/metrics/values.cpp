@@ -34,12 +34,12 @@ void ValueWriter::put(ValueType type, std::string_view name, ByteView value) {
         ++left_out_;
         return;
     }
-    Writer out(staged_);
-    out.u8(static_cast<std::uint8_t>(type));
-    out.u8(static_cast<std::uint8_t>(name.size()));
-    out.u16(static_cast<std::uint16_t>(value.size()));
-    out.bytes(as_bytes(name));
-    out.bytes(value);
+    staged_.resize(staged_.size() + cost);
+    const std::span entry = std::span(staged_).last(cost);
+    entry[0] = static_cast<std::uint8_t>(type);
+    entry[1] = static_cast<std::uint8_t>(name.size());
+    store_at(entry, 2, static_cast<std::uint16_t>(value.size()));
+    std::ranges::copy(value, std::ranges::copy(as_bytes(name), entry.begin() + 4).out);
     ++entries_;
 }
 

@@ -173,6 +173,8 @@ Bytes Pages::look(Instant now, bool statistics_wanted) {
         ValueMap keys;
         for (const metrics::NamedValue& one : values->all)
             if (metrics::may_publish(page.name, one.name)) keys.insert_or_assign(one.name, value_of(one));
+        if (!keys.empty()) keyless_.erase(i);
+        else if (!keyless_.insert(i).second) continue;
         out.u8(static_cast<std::uint8_t>(i + 1));
         encode(keys, out);
         any = true;

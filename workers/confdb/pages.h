@@ -38,6 +38,7 @@ private:
     std::uint64_t count_from_zero(std::string_view key, std::uint64_t value) const;
 
     metrics::MappedPages pages_;
+    std::set<std::size_t> keyless_;     // pages that had only statistics at the last look
     std::vector<std::uint64_t> seen_;   // of each: sequence of the values that look() has taken
     std::vector<std::uint64_t> read_;   // what the pages' sequences were when `statistics_` was put together; empty: never
     ValueMap statistics_;

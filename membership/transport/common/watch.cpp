@@ -118,14 +118,14 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     const Cause cause = cause_now(sample, now);
     state_.one_way = cause == Cause::one_way;
     state_.unauthenticated = cause == Cause::unauthenticated;
-    const std::string where = "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")";
+    const auto where = [this] { return "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")"; };
     if (changed) state_.changed = now;
     if (changed || cause != cause_ || cause == Cause::silent) state_.cause = describe(cause, now);
     cause_ = cause;
     if (changed && sample.connected) {
         told_ = cause;
         told_at_ = now;
-        return Line{log::Level::notice, where + " is up"};
+        return Line{log::Level::notice, where() + " is up"};
     }
     // A cause may become clear only after the link went down, and may change; silence after a clear cause is no news.
     const bool news = cause != told_ && (changed || now - told_at_ >= kTellAgain || told_ == Cause::silent || told_ == Cause::answered);
@@ -133,7 +133,7 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     if (sample.connected || !news || !worth) return std::nullopt;
     told_ = cause;
     told_at_ = now;
-    return Line{log::Level::warning, where + (changed ? " is down: " : " stays down: ") + state_.cause};
+    return Line{log::Level::warning, where() + (changed ? " is down: " : " stays down: ") + state_.cause};
 }
 
 void SendErrors::note(NodeId peer, std::uint64_t total, int why) {
