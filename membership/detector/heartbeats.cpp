@@ -73,8 +73,9 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
         if (!beat.answer) report.waits_for = beat.wait.node, report.waits_until = now + milliseconds(beat.wait.ms);
         if (gossip_.take(beat, report)) tell_non_members();
     }
-    // Only ever earlier: to look at all peers for each heartbeat would cost more than to wake once in vain.
+    // To look at all peers for each heartbeat would cost too much. With a round's last answer it saves a wake-up.
     deadline_ = std::min(deadline_, probe_due(node, *from));
+    if (fresh && beat.answer && unanswered_ > 0 && --unanswered_ == 0) schedule();
     return fresh;
 }
 
@@ -193,6 +194,7 @@ void Heartbeats::ask_about(NodeId node) {
 // quorum are never older than one round, and no link is left alone for more than two.
 void Heartbeats::probe_in_turn(Instant now) {
     round_due_ = next_multiple(now, round());
+    unanswered_ = 0;
     std::uint64_t votes = config_.votes;
     auto at = peers_.upper_bound(turn_);
     const std::uint32_t enough = needed().votes;
@@ -203,6 +205,7 @@ void Heartbeats::probe_in_turn(Instant now) {
         if (peer.link.in_doubt()) continue;
         if (peer.member && peer.link.good()) votes += peer.votes;
         send_probe(node, peer, now);
+        ++unanswered_;
     }
 }
 

@@ -112,6 +112,7 @@ private:
     quorum::Threshold needed_;  // by the worker's last count, if that was quorate
     Instant closed_until_;      // to merges; zero: open
     Instant round_due_, deadline_;
+    std::size_t unanswered_ = 0;     // of this round's probes
     NodeId turn_;                    // the next round begins behind this peer
     std::vector<NodeId> reachable_;  // the peers with a good link, ascending
     std::uint32_t digest_ = wire::digest({});

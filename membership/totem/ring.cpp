@@ -92,7 +92,7 @@ void Core::on_token(ByteView frame) {
 // Corosync counts a duplicate too, so beside it we do. Among Motet nodes repeats are common, and reach only some members.
 void Core::count_idle(std::uint32_t seq) {
     if (seq == last_seq_) {
-        if (!timers_.running(Timer::merge)) restart(Timer::merge, config_.merge);
+        if (representative() && !timers_.running(Timer::merge)) restart(Timer::merge, config_.merge);
         ++unchanged_;
     } else {
         stop(Timer::merge);
