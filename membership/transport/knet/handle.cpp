@@ -129,10 +129,12 @@ void map_plugins() {
 
 // Where a frame goes. Called in libknet's threads; on the way in it sees what the network sent.
 struct Handle::Routing {
-    std::atomic<std::uint64_t> malformed{0};
+    std::atomic<std::uint64_t> malformed{0}, taken{0};
+    static inline thread_local bool direct = false;
 
     static int route(void* self, const unsigned char* data, ssize_t size, std::uint8_t direction, knet_node_id_t, knet_node_id_t, std::int8_t* channel,
                      knet_node_id_t* to, std::size_t* count) {
+        if (direction == KNET_NOTIFY_TX && !direct) ++static_cast<Routing*>(self)->taken;
         const wire::Decoded<wire::Header> header = wire::decode_header(ByteView(data, size > 0 ? static_cast<std::size_t>(size) : 0));
         if (!header || (channel != nullptr && *channel != kChannel)) {
             if (direction == KNET_NOTIFY_RX) static_cast<Routing*>(self)->malformed.fetch_add(1, std::memory_order_relaxed);
@@ -364,6 +366,13 @@ bool Handle::set_timers(const KnetConfig& config, NodeId node, std::uint8_t n, D
     const KnetLink& link = config.links[n];
     const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
     return knet_link_set_ping_timers(handle_, static_cast<knet_node_id_t>(node), n, interval.ms(), timeout.ms(), link.ping_precision) == 0;
+}
+
+std::uint64_t Handle::taken() const { return routing_->taken; }
+
+void Handle::send_directly(ByteView frame) {
+    Routing::direct = true;
+    (void)knet_send_sync(handle_, reinterpret_cast<const char*>(frame.data()), frame.size(), kChannel);
 }
 
 bool Handle::reaches(NodeId node) const {

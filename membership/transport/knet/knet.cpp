@@ -130,7 +130,7 @@ private:
         if (used_ + frame.size() > arena_.size()) flush();
         std::memcpy(arena_.data() + used_, frame.data(), frame.size());
         wire::patch_target(std::span(arena_).subspan(used_, frame.size()), target);
-        waiting_.push_back({used_, frame.size()});
+        waiting_.push_back({used_, frame.size(), target != 0});
         used_ += frame.size();
     }
 
@@ -142,6 +142,7 @@ private:
         for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }
+    bool send_directly();
     void watch_links();
     void tell_other(const std::string& line, Instant now);
     void look_at_links(std::size_t most, Instant now);
@@ -155,11 +156,13 @@ private:
 
     struct Waiting {
         std::size_t offset, length;
+        bool unicast;
     };
     std::vector<int> descriptors_;
     std::vector<std::uint8_t> arena_, receive_;
     std::size_t used_ = 0;
     std::vector<Waiting> waiting_;
+    std::uint64_t queued_ = 0;          // frames that were written to the data socket
     Counters counters_;
     KnetConfig config_;
     Handle handle_;
@@ -251,8 +254,19 @@ Status Knet::reconfigure(const Configs& all, int key) {
     return guarded;
 }
 
+// Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not
+// overtake the messages that wait for it.
+bool Knet::send_directly() {
+    if (handle_.taken() != queued_ || !std::ranges::all_of(waiting_, &Waiting::unicast)) return false;
+    for (const Waiting& frame : waiting_) handle_.send_directly(ByteView(arena_).subspan(frame.offset, frame.length));
+    counters_.send_calls += waiting_.size();
+    counters_.datagrams_sent += waiting_.size();
+    counters_.bytes_sent += used_;
+    return true;
+}
+
 void Knet::flush() {
-    std::size_t done = 0;
+    std::size_t done = waiting_.empty() || send_directly() ? waiting_.size() : 0;
     int waits = 0;
     mmsghdr messages[kCall];
     iovec pieces[kCall];
@@ -267,6 +281,7 @@ void Knet::flush() {
         ++counters_.send_calls;
         const int sent = ::sendmmsg(handle_.data(), messages, static_cast<unsigned>(count), MSG_NOSIGNAL | MSG_DONTWAIT);
         for (int i = 0; i < sent; ++i) {
+            ++queued_;
             ++counters_.datagrams_sent;
             counters_.bytes_sent += pieces[i].iov_len;
         }
@@ -378,6 +393,7 @@ void Knet::sample(std::size_t index, Instant now) {
     const bool eager = std::exchange(sampled.asked, false) || status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
     if (std::exchange(sampled.eager, eager) != eager) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
     links_[index] = state;
+    if (errors == 0) return;
     std::uint64_t all = 0;
     for (const LinkState& l : links_)
         if (l.peer == state.peer) all += l.send_errors;
