@@ -2,7 +2,7 @@
 // sends frames to the others and waits for them when too much is under way. Or how long a rotation takes at least in which
 // all send: each process passes a token on, behind a small frame to all.
 //
-// knet_alone [FRAME_BYTES [SECONDS]]
+// knet_alone [FRAME_BYTES [SECONDS [nss|openssl]]]
 // knet_alone rotation [SECONDS]
 #include <arpa/inet.h>
 #include <poll.h>
@@ -38,6 +38,8 @@ constexpr std::size_t kFrameMax = KNET_MAX_PACKET_SIZE, kMessage = 16384, kSmall
 constexpr std::int64_t kUnderWay = 1'000'000;  // bytes; sockets hold more
 constexpr std::chrono::milliseconds kLost{50}, kSettle{2000};
 constexpr int kReachableTries = 100;
+
+const char* crypto_model = "nss";
 
 struct Shared {
     std::atomic<std::int64_t> received[kLast + 1];
@@ -82,7 +84,7 @@ struct Node {
         must(knet_handle_add_datafd(handle, &data, &channel) == 0, "datafd");
         must(knet_handle_enable_filter(handle, nullptr, destination) == 0, "filter");
         knet_handle_crypto_cfg crypto{};
-        std::strcpy(crypto.crypto_model, "nss");
+        std::snprintf(crypto.crypto_model, sizeof crypto.crypto_model, "%s", crypto_model);
         std::strcpy(crypto.crypto_cipher_type, "aes256");
         std::strcpy(crypto.crypto_hash_type, "sha256");
         crypto.private_key_len = KNET_MIN_KEY_LEN;
@@ -198,6 +200,7 @@ int main(int argc, char** argv) {
     const bool rotation = argc > 1 && std::strcmp(argv[1], "rotation") == 0;
     const std::size_t size = std::clamp<std::size_t>(argc > 1 ? std::strtoul(argv[1], nullptr, 10) : 60000, 1, kFrameMax);
     const std::chrono::duration<double> time(std::clamp(argc > 2 ? std::strtod(argv[2], nullptr) : 2.0, 0.1, 60.0));
+    if (argc > 3) crypto_model = argv[3];
     void* const memory = ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     must(memory != MAP_FAILED, "mmap");
     auto& shared = *new (memory) Shared{};

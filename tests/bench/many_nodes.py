@@ -22,6 +22,7 @@ from harness.namespaces import Namespaces  # noqa: E402
 from harness.witness import Witness, story, together  # noqa: E402
 
 ENGINES = {"corosync": ("c", "knet"), "udps": ("m", "udps"), "knet": ("m", "knet")}
+ENGINES |= {"other-udps": ("o", "udps"), "other-knet": ("o", "knet")}  # the release that is built in MOTET_OTHER_BUILD
 FIGURES = ("ms/s", "kB/s", "MiB", "start", "stop", "return", "cut", "heal")
 STEP_MAX = 60.0  # seconds
 STANDS = 1.5  # so long a ring must last
@@ -123,7 +124,7 @@ def main() -> int:
     """Prints each run, and then a table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", type=int, nargs="+", default=[3, 16, 32, 64])
-    parser.add_argument("--engines", nargs="+", choices=ENGINES, default=[name for name in ENGINES if name != "corosync" or has_corosync()])
+    parser.add_argument("--engines", nargs="+", choices=ENGINES, default=["corosync"] * has_corosync() + ["udps", "knet"])
     parser.add_argument("--turns", type=int, default=3)
     options = parser.parse_args()
     runs: dict[tuple[int, str], list[dict[str, float]]] = {(size, engine): [] for size in options.nodes for engine in options.engines}

@@ -17,7 +17,7 @@ EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/
 EXTRA_PROGRAMS += tests/bench/cmapload
 tests_bench_cmapload_SOURCES = tests/bench/cmapload.c
 tests_bench_cmapload_LDADD = libs/client/libcmap.la libs/client/libcorosync_common.la
-EXTRA_DIST += tests/bench/cmap.py tests/bench/pair.py
+EXTRA_DIST += tests/bench/at_rest.py tests/bench/cmap.py tests/bench/pair.py
 EXTRA_DIST += tests/bench/bench tests/bench/many_nodes.py tests/bench/protection.py tests/bench/run.py tests/bench/cluster.sh tests/bench/engines/corosync.sh \
 	tests/bench/engines/motet.sh tests/bench/engines/mixed.sh
 
@@ -34,3 +34,9 @@ tests_bench_knet_alone_SOURCES = tests/bench/knet_alone.cpp
 tests_bench_knet_alone_CPPFLAGS = $(AM_CPPFLAGS) $(KNET_CFLAGS)
 tests_bench_knet_alone_LDADD = $(KNET_LIBS)
 endif
+
+# The same for the kernel and the cipher of udps.
+EXTRA_PROGRAMS += tests/bench/udps_alone
+tests_bench_udps_alone_SOURCES = tests/bench/udps_alone.cpp
+tests_bench_udps_alone_CPPFLAGS = $(AM_CPPFLAGS) $(CRYPTO_CFLAGS)
+tests_bench_udps_alone_LDADD = $(CRYPTO_LIBS)
