@@ -35,8 +35,9 @@ totem:
   #outdated_node: stop
   # Clears the top bit of node ids derived from addresses. [yes|no]
   #clear_node_high_bit: no
-  # Library that does the cryptography. [nss|openssl]
-  #crypto_model: nss
+  # Library that does the cryptography; nodes may differ. By default nss, but openssl for sha256 on an x86-64
+  # processor without SHA instructions, where that is faster. [nss|openssl]
+  #crypto_model:
   # on is short for crypto_cipher aes256 and crypto_hash sha256. [on|off]
   #secauth: off
   # File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count;

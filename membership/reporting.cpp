@@ -146,8 +146,11 @@ void Process::publish_status() {
     follow_disk();
     if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
         transport_->stalled();
-    for (const auto& [id, peer] : node_->heartbeats().peers())
-        if (peer.loses_heartbeats_of(settings_.self().id)) transport_->doubt(id, now_);
+    for (const auto& [id, peer] : node_->heartbeats().peers()) {
+        const bool loses = peer.loses_heartbeats_of(settings_.self().id);
+        if (loses) transport_->doubt(id, now_);
+        transport_->vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
+    }
     transport_->on_time(now_);
     if (transport_->take_reopened()) ask_for_buffers();
     follow_family();

@@ -62,7 +62,7 @@ constexpr Key kKeys[] = {
     {kTotem, "clear_node_high_bit", word, kYesNo, 0, 0, "no", S, kLenient, "Clears the top bit of node ids derived from addresses."},
     {kTotem, "crypto_cipher", word, "none aes256 aes192 aes128", 0, 0, "", R, kKnetOnly | kRdmaToo, "Encryption of the traffic over knet, where it needs a crypto_hash; rdma takes only none and aes256, which is AES-256-GCM there. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts, whatever this says."},
     {kTotem, "crypto_hash", word, "none md5 sha1 sha256 sha384 sha512", 0, 0, "", R, kKnetOnly, "Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf."},
-    {kTotem, "crypto_model", word, "nss openssl", 0, 0, "nss", R, kKnetOnly, "Library that does the cryptography."},
+    {kTotem, "crypto_model", word, "nss openssl", 0, 0, "", R, kKnetOnly, "Library that does the cryptography; nodes may differ. By default nss, but openssl for sha256 on an x86-64 processor without SHA instructions, where that is faster."},
     {kTotem, "secauth", word, kOnOff, 0, 0, "off", R, kLenient | kKnetOnly, "on is short for crypto_cipher aes256 and crypto_hash sha256."},
     {kTotem, "keyfile", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo | kRdmaToo, "File with the cluster's key, made with corosync-keygen: at least 128 bytes, of which the first 4096 count; by default authkey beside motet.yaml, with corosync.conf /etc/corosync/authkey."},
     {kTotem, "key", text, "", 0, 0, "", R, kKnetOnly | kUdpsToo | kRdmaToo, "The key itself, 128 to 4096 bytes; no service or client gets it, but whoever can read this file does, so prefer keyfile."},

@@ -57,7 +57,7 @@ struct KnetLinkSettings {
 
 // "none" as in the file. Which key, the snapshot says (kKeyfile or totem.key): it is read by nobody but membership.
 struct CryptoSettings {
-    std::string cipher = "none", hash = "none", model = "nss";
+    std::string cipher = "none", hash = "none", model = "";
     bool on() const { return cipher != "none" || hash != "none"; }
 };
 

@@ -152,7 +152,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     peer.link.answered(beat.probe.number);
     update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
-    peer.awaited_since = now;
+    peer.awaited_since = peer.answered_at = now;
     const Duration queued = peer.round_trip - peer.least_round_trip;
     peer.least_round_trip = std::min(peer.round_trip, peer.least_round_trip + queued / kAnswersToForget);
     leases_.on_answer(beat, now);

@@ -54,6 +54,7 @@ struct Peer {
     Duration round_trip;                      // of the last answer
     Duration least_round_trip = seconds(60);  // of the recent answers
     Instant awaited_since;                    // the last answer, or the first probe after it if none was under way
+    Instant answered_at;
     Report report;
 
     bool at_work() const { return report.quorate && link.usable(); }

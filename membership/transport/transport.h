@@ -82,7 +82,7 @@ struct HandleStatistic {
 
 // Names as in the configuration; "none" and "none": in clear.
 struct Crypto {
-    std::string model = "nss", cipher = "none", hash = "none";
+    std::string model = "nss", cipher = "none", hash = "none";     // an empty model: the faster one
     bool on() const { return cipher != "none" || hash != "none"; }
     bool operator==(const Crypto&) const = default;
 };
@@ -118,6 +118,8 @@ public:
     virtual void stalled() {}
     // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.
     virtual void doubt(NodeId, Instant) {}
+    // When this peer last answered a heartbeat; zero if some were lost lately. Said before each on_time().
+    virtual void vouch(NodeId, Instant /*answered*/) {}
     // Whether frames for some node have gone over to another link since the last call.
     virtual bool take_rerouted() { return false; }
     // Whether on_time() may have opened a socket since the last call.

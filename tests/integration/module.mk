@@ -99,6 +99,7 @@ cluster_scripts = \
 	tests/integration/transports/address_families.py \
 	tests/integration/transports/garbage.py \
 	tests/integration/transports/host_names.py \
+	tests/integration/transports/knet_at_rest.py \
 	tests/integration/transports/knet_links.py \
 	tests/integration/transports/lossy_links.py \
 	tests/integration/transports/shrinking_path.py \

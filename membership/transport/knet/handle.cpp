@@ -5,6 +5,9 @@ extern "C" {
 #include <libknet.h>
 }
 
+#ifdef __x86_64__
+#include <cpuid.h>
+#endif
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +23,7 @@ extern "C" {
 #include <atomic>
 #include <utility>
 
+#include "libs/base/log.h"
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
 #include "membership/transport/knet/path_search.h"
@@ -29,8 +33,6 @@ namespace {
 
 constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
-// Many nodes must not drown in pings: after a start or a split most links of the cluster connect at once.
-constexpr Duration kFastestPing = milliseconds(20), kEagerPerNode = milliseconds(25);
 constexpr Duration kTick = milliseconds(200);       // libknet sends a ping up to so much later than it is due
 constexpr std::int64_t kSolePings = 5;              // lost in a row, before libknet gives up the only link to a node
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
@@ -125,6 +127,25 @@ void map_plugins() {
         (void)dlopen((folder + name).c_str(), RTLD_NOW | RTLD_LOCAL);     // not installed: a peer that uses it cannot be heard
 }
 
+bool has_crypto_plugin(const std::string& model) { return access((plugin_folder() + "crypto_" + model + ".so").c_str(), R_OK) == 0; }
+
+// Without the processor's SHA instructions NSS hashes in plain C, and OpenSSL is much faster. With them NSS is.
+bool nss_hashes_slowly() {
+#ifdef __x86_64__
+    unsigned a = 0, features = 0, c = 0, d = 0;
+    return __get_cpuid_count(7, 0, &a, &features, &c, &d) == 0 || (features & bit_SHA) == 0 || secure_getenv("NSS_DISABLE_HW_SHA") != nullptr;
+#else
+    return false;
+#endif
+}
+
+// libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
+TimerSetter::Timers timers_of(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
+    const KnetLink& link = config.links[n];
+    const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
+    return {pings.interval, timeout + pings.grace, link.ping_precision};
+}
+
 }  // namespace
 
 // Where a frame goes. Called in libknet's threads; on the way in it sees what the network sent.
@@ -159,6 +180,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
         notes_.start(log_[0]);
         handle_ = knet_handle_new_ex(static_cast<knet_node_id_t>(config.self), log_[1], KNET_LOG_WARN, 0);
         why = errno;
+        if (handle_ != nullptr) timers_.start(handle_);
     };
     if (config.start_threads) {
         if (const Status started = config.start_threads(make); !started) return started;
@@ -180,6 +202,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
     const Result<int> data = add_data_socket(handle_);
     if (!data) return data.error();
     data_ = *data;
+    prefers_openssl_ = nss_hashes_slowly() && has_crypto_plugin("openssl");
     if (config.crypto.on()) {
         if (const Status set = set_slot(config.crypto, key, 1); !set) return set;
         if (knet_handle_crypto_use_config(handle_, 1) != 0) return failed("crypto");
@@ -201,7 +224,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
 void Handle::load_crypto_models(const Crypto& in_use) {
     constexpr std::uint8_t kSpareSlot = 2;
     for (const char* model : {"nss", "openssl"}) {
-        if ((in_use.on() && in_use.model == model) || access((plugin_folder() + "crypto_" + model + ".so").c_str(), R_OK) != 0) continue;
+        if ((in_use.on() && model_of(in_use) == model) || !has_crypto_plugin(model)) continue;
         knet_handle_crypto_cfg unused = crypto_config(model, "aes256", "sha256");
         unused.private_key_len = KNET_MIN_KEY_LEN;
         if (knet_handle_crypto_set_config(handle_, &unused, kSpareSlot) != 0) continue;   // the reload that needs it says so
@@ -210,18 +233,28 @@ void Handle::load_crypto_models(const Crypto& in_use) {
     }
 }
 
+// Both libraries make the same packets.
+std::string Handle::model_of(const Crypto& crypto) const {
+    if (!crypto.model.empty()) return crypto.model;
+    return prefers_openssl_ && crypto.hash == "sha256" ? "openssl" : "nss";
+}
+
 Status Handle::set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot) {
-    knet_handle_crypto_cfg c = crypto_config(crypto.model, crypto.cipher, crypto.hash);
+    const std::string model = model_of(crypto);
+    knet_handle_crypto_cfg c = crypto_config(model, crypto.cipher, crypto.hash);
     std::memcpy(c.private_key, key.bytes().data(), key.bytes().size());
     c.private_key_len = static_cast<unsigned>(key.bytes().size());
     const WipingAllocator wiping;
     const int result = knet_handle_crypto_set_config(handle_, &c, slot);
     const int why = errno;
     explicit_bzero(&c, sizeof c);
-    if (result == 0) return Done{};
+    if (result == 0) {
+        MOTET_LOG(info, "knet uses the library %s for its cryptography", model.c_str());
+        return Done{};
+    }
     return error("knet: %s with %s and %s cannot be set up: %s. Is the plug-in of crypto_model %s installed, and does the plug-in know the algorithm?",
-                 crypto.model.c_str(), crypto.cipher.c_str(), crypto.hash.c_str(), result == -2 ? "refused by the library" : std::strerror(why),
-                 crypto.model.c_str());
+                 model.c_str(), crypto.cipher.c_str(), crypto.hash.c_str(), result == -2 ? "refused by the library" : std::strerror(why),
+                 model.c_str());
 }
 
 Status Handle::install(const Crypto& crypto, const Key& key) {
@@ -288,7 +321,7 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
 Status Handle::tune_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     const auto id = static_cast<knet_node_id_t>(node);
     const KnetLink& link = config.links[n];
-    if (!set_timers(config, node, n, link.ping_interval)) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (!timers_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
     if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
     return Done{};
@@ -354,18 +387,8 @@ Status Handle::set_parameters(const KnetConfig& config) {
     return Done{};
 }
 
-void Handle::set_eager(const KnetConfig& config, NodeId node, std::uint8_t n, bool on) {
-    const Duration usual = config.links[n].ping_interval;
-    const Duration quick = std::max(kFastestPing, kEagerPerNode * static_cast<std::int64_t>(config.nodes.size()));
-    // A change waits for all of libknet's threads, and ends the measurement of paths.
-    if (quick < usual) (void)set_timers(config, node, n, on ? quick : usual);
-}
-
-// libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
-bool Handle::set_timers(const KnetConfig& config, NodeId node, std::uint8_t n, Duration interval) {
-    const KnetLink& link = config.links[n];
-    const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
-    return knet_link_set_ping_timers(handle_, static_cast<knet_node_id_t>(node), n, interval.ms(), timeout.ms(), link.ping_precision) == 0;
+void Handle::set_pings(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
+    timers_.set_soon({node, n}, timers_of(config, node, n, pings));
 }
 
 std::uint64_t Handle::taken() const { return routing_->taken; }
@@ -404,6 +427,7 @@ void Handle::close() {
     if (handle_ != nullptr) {
         // Without this the last frames, a leave among them, would be lost.
         (void)knet_handle_setfwd(handle_, 0);
+        timers_.stop();
         for (const NodeId host : std::vector<NodeId>(hosts_)) remove_node(host);
         if (data_ >= 0) (void)knet_handle_remove_datafd(handle_, std::exchange(data_, -1));     // closes both ends
         const WipingAllocator wiping;

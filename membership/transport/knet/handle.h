@@ -9,6 +9,8 @@
 #include "membership/transport/common/guard.h"
 #include "membership/transport/knet/knet.h"
 #include "membership/transport/knet/note_reader.h"
+#include "membership/transport/knet/ping_pace.h"
+#include "membership/transport/knet/timer_setter.h"
 
 struct knet_handle;
 
@@ -29,8 +31,8 @@ public:
     // Takes a configured link away and makes it again.
     Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
     void set_mode(NodeId node, KnetConfig::Mode mode);
-    // Whether a link is pinged more often than configured, so that it comes up sooner.
-    void set_eager(const KnetConfig& config, NodeId node, std::uint8_t link, bool on);
+    // Takes effect a moment later.
+    void set_pings(const KnetConfig& config, NodeId node, std::uint8_t link, PingTimers pings);
     // Whether data is sent to this node at all: a link is up, and its path is measured.
     bool reaches(NodeId node) const;
     // Whether that has changed for somebody since the last call, and what is readable then.
@@ -60,14 +62,16 @@ private:
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
     Status tune_link(const KnetConfig& config, NodeId node, std::uint8_t link);
     Status enable_link(NodeId node, std::uint8_t link);
-    bool set_timers(const KnetConfig& config, NodeId node, std::uint8_t link, Duration interval);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);
     void load_crypto_models(const Crypto& in_use);
+    std::string model_of(const Crypto& crypto) const;
     Status set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot);
 
     knet_handle* handle_ = nullptr;
     NoteReader notes_;
+    TimerSetter timers_;
+    bool prefers_openssl_ = false;
     int data_ = -1, log_[2] = {-1, -1};
     struct Changes {
         int readable = -1;

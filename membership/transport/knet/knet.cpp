@@ -14,6 +14,7 @@ extern "C" {
 #include <algorithm>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "libs/base/log.h"
@@ -42,6 +43,8 @@ constexpr Duration kTellIntrudersEvery = seconds(60);
 constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
 constexpr Duration kSilenceUnseen = milliseconds(500);  // a silence begins before one look at its link and ends after another
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
+// Many nodes must not drown in pings: after a start or a split most links of the cluster connect at once.
+constexpr Duration kFastestPing = milliseconds(20), kEagerPerNode = milliseconds(25);
 
 // libknet repeats for ever, with its locks held, a packet that the device drops. With the error queue off the kernel does not
 // report that, and it is a lost packet like any other. What routers say of a path's MTU then shows at the next send instead.
@@ -88,6 +91,7 @@ public:
     std::uint64_t ping(NodeId peer, unsigned link) override;
     void stalled() override { stalled_ = true; }
     void doubt(NodeId peer, Instant now) override;
+    void vouch(NodeId peer, Instant answered) override { answered_[peer] = answered; }
     bool take_rerouted() override { return std::exchange(rerouted_, false); }
     bool take_reopened() override { return std::exchange(reopened_, false); }
 
@@ -147,6 +151,7 @@ private:
     void tell_other(const std::string& line, Instant now);
     void look_at_links(std::size_t most, Instant now);
     void sample(std::size_t index, Instant now);
+    void set_pings(std::size_t index, PingTimers pings);
     void tell_intruders(Instant now);
     void end_detours(Instant now);
     void search_paths(Instant now);
@@ -175,9 +180,12 @@ private:
         Instant heard;                  // when that last grew
         std::uint64_t pings = 0;        // sent by then
         bool asked = false;             // by ping(), since the last look
+        std::optional<PingTimers> timers;   // as last set; none: as configured
+        PingPace pace;
     };
     std::vector<Sampled> sampled_;      // of each link
     std::map<NodeId, bool> reached_;
+    std::map<NodeId, Instant> answered_;
     bool news_ = false;
     bool deserted_ = true;              // nobody can be reached: libknet would take frames and drop them
     bool stalled_ = false, reopened_ = false, rerouted_ = false;
@@ -203,6 +211,7 @@ private:
 // One watch for each link of each peer; those of links that were there already go on.
 void Knet::watch_links() {
     std::vector<LinkWatch> watches;
+    std::vector<Sampled> sampled;
     std::vector<std::string> addresses;
     for (const KnetNode& node : config_.nodes) {
         if (node.id == config_.self) continue;
@@ -214,6 +223,7 @@ void Knet::watch_links() {
                 ++old;
             if (old < watches_.size()) watches.push_back(watches_[old]);
             else watches.emplace_back(node.id, n, node.addresses[n], config_.links[n].ping_interval);
+            sampled.emplace_back().pace = old < watches_.size() ? sampled_[old].pace : PingPace{};
             addresses.push_back(node.addresses[n]);
         }
     }
@@ -221,7 +231,7 @@ void Knet::watch_links() {
     handle_.notes().watch(addresses);
     links_.clear();
     for (const LinkWatch& watch : watches_) links_.push_back(watch.state());
-    sampled_.assign(watches_.size(), {});
+    sampled_ = std::move(sampled);
     next_sample_ = 0;
 }
 
@@ -363,7 +373,7 @@ void Knet::sample(std::size_t index, Instant now) {
     const std::uint64_t errors = std::uint64_t{s.tx_data_errors} + s.tx_ping_errors + s.tx_pong_errors;
     const auto seen = seen_.peers.find(state.address);
     const NoteReader::OfAddress notes = seen == seen_.peers.end() ? NoteReader::OfAddress{} : seen->second;
-    // libknet keeps the only link to a node for longer (Handle::set_timers). Silence is reported in the configured time.
+    // libknet keeps the only link to a node for longer (handle.cpp). Silence is reported in the configured time.
     Sampled& sampled = sampled_[index];
     const std::uint64_t packets = s.rx_data_packets + s.rx_ping_packets + s.rx_pong_packets;
     if (std::exchange(sampled.packets, packets) != packets) sampled.heard = now, sampled.pings = s.tx_ping_packets;
@@ -372,12 +382,16 @@ void Knet::sample(std::size_t index, Instant now) {
         stale_[state.peer].link_down();
     else if (s.tx_ping_packets != sampled.pings && now - sampled.heard + kSilenceUnseen >= config_.links[state.link].ping_timeout)
         stale_[state.peer].silent(now);
+    const KnetLink& link = config_.links[state.link];
+    // With more links than are looked at in one go, the pings could come back too late.
+    const bool vouched = config_.keeps_link(state.peer) && state.carries && watches_.size() <= kSamplesMax;
+    const PingTimers pings = sampled.pace.on_look({link.ping_interval, link.ping_timeout, vouched ? answered_[state.peer] : Instant{}, s.rx_pong_packets}, now);
     const bool was_connected = state.connected;
     const auto line = watch.on_sample({.enabled = status.enabled != 0,
                                        .connected = status.connected != 0 && !silent,
-                                       .pings_sent = s.tx_ping_packets,
+                                       .pings_sent = s.tx_ping_packets + sampled.pace.replaced(),
                                        .pings_received = s.rx_ping_packets,
-                                       .pongs_received = s.rx_pong_packets,
+                                       .pongs_received = s.rx_pong_packets + sampled.pace.replaced(),
                                        .send_errors = errors,
                                        .send_errno = notes.send_errno,
                                        .unauthenticated = notes.unauthenticated},
@@ -390,8 +404,8 @@ void Knet::sample(std::size_t index, Instant now) {
     const bool carried = std::exchange(state.carries, status.connected != 0 && reached_[state.peer]);
     rerouted_ |= state.carries && !carried;     // a token that was sent while the link was set up is lost
     // Not while paths are being measured: a change of timers would begin that anew.
-    const bool eager = std::exchange(sampled.asked, false) || status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
-    if (std::exchange(sampled.eager, eager) != eager) handle_.set_eager(config_, state.peer, static_cast<std::uint8_t>(state.link), eager);
+    sampled.eager = std::exchange(sampled.asked, false) || status.connected == 0 || (sampled.eager && !(state.carries && now - state.changed > kYoung));
+    set_pings(index, pings);
     links_[index] = state;
     if (errors == 0) return;
     std::uint64_t all = 0;
@@ -400,12 +414,23 @@ void Knet::sample(std::size_t index, Instant now) {
     send_errors_.note(state.peer, all, notes.send_errno);
 }
 
+// An eager link is pinged more often than configured, so that it comes up sooner. A change ends the measurement of paths.
+void Knet::set_pings(std::size_t index, PingTimers pings) {
+    const LinkState& link = links_[index];
+    Sampled& sampled = sampled_[index];
+    const PingTimers usual{config_.links[link.link].ping_interval};
+    if (sampled.eager && sampled.timers.value_or(usual).grace == Duration{}) pings.grace = {};     // no ping has been saved yet
+    if (sampled.eager) pings.interval = std::min(usual.interval, std::max(kFastestPing, kEagerPerNode * static_cast<std::int64_t>(config_.nodes.size())));
+    if (std::exchange(sampled.timers, pings).value_or(usual) != pings) handle_.set_pings(config_, link.peer, static_cast<std::uint8_t>(link.link), pings);
+}
+
 std::uint64_t Knet::ping(NodeId peer, unsigned link) {
     const auto found = std::ranges::find_if(links_, [&](const LinkState& l) { return l.peer == peer && l.link == link; });
     if (found == links_.end()) return 0;
-    Sampled& sampled = sampled_[static_cast<std::size_t>(found - links_.begin())];
-    sampled.asked = true;
-    if (!std::exchange(sampled.eager, true)) handle_.set_eager(config_, peer, static_cast<std::uint8_t>(link), true);
+    const auto index = static_cast<std::size_t>(found - links_.begin());
+    Sampled& sampled = sampled_[index];
+    sampled.asked = sampled.eager = true;
+    set_pings(index, sampled.timers.value_or(PingTimers{}));
     knet_link_status status{};
     const int failed = knet_link_get_status(handle_.get(), static_cast<knet_node_id_t>(peer), static_cast<std::uint8_t>(link), &status, sizeof status);
     return failed == 0 ? status.stats.rx_pong_packets : 0;
