@@ -46,11 +46,21 @@ void copy_name(char* to, std::size_t size, const std::string& from) {
 }
 
 // While one lives, memory that is given back is overwritten: libknet 1.25 frees its copies of keys as they are.
-// Small blocks go to this thread's cache untouched; they are taken out again and wiped at the end.
+// And new memory is zero: for a hash without a cipher, libknet uses sizes that it has never set.
+// Small blocks pass this thread's cache untouched, so that is wiped before and after.
 class WipingAllocator {
 public:
-    WipingAllocator() { mallopt(M_PERTURB, 0x5a); }
+    WipingAllocator() {
+        mallopt(M_PERTURB, 0xff);   // new blocks get its complement
+        wipe_cache();
+    }
     ~WipingAllocator() {
+        wipe_cache();
+        mallopt(M_PERTURB, 0);
+    }
+
+private:
+    static void wipe_cache() {
         constexpr std::size_t kCachedMax = 1032, kStep = 16, kPerSize = 7;   // glibc's
         for (std::size_t size = kStep + 8; size <= kCachedMax; size += kStep) {
             void* blocks[kPerSize];
@@ -58,7 +68,6 @@ public:
                 if ((block = std::malloc(size)) != nullptr) explicit_bzero(block, malloc_usable_size(block));
             for (void* block : blocks) std::free(block);
         }
-        mallopt(M_PERTURB, 0);
     }
 };
 

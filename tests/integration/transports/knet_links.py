@@ -2,7 +2,7 @@
 # Runs first: it has the most steps.
 """Transport knet among Motet nodes: failover between links, what is said of a link that is down, wrong keys, and rubbish at line rate.
 
-knet_links.py [failover firewall keys versions rubbish rotation mixed_rotation compression]: which. By default the short form of
+knet_links.py [failover firewall keys versions rubbish rotation mixed_rotation compression hash_only]: which. By default the short form of
 some; MOTET_LONG=1: the long form of all, with 100 replacements of the key.
 """
 import os
@@ -18,7 +18,7 @@ from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, check_complete, chec
 
 
 LONG = os.environ.get("MOTET_LONG")
-SHORT = ("failover", "keys", "versions", "rubbish", "rotation", "mixed_rotation")
+SHORT = ("failover", "keys", "versions", "rubbish", "rotation", "mixed_rotation", "hash_only")
 
 
 def down(cluster, node, peer, link):
@@ -313,10 +313,24 @@ def mixed_rotation(checks):
         print(f"# refused: {[cluster.node(n).report('links').get('rejected') for n in (1, 3)]}")
 
 
+# Goal: a hash without a cipher works with both libraries, from the start and after a reload.
+def hash_only(checks):
+    for model in ("nss", "openssl"):
+        with Cluster("mm", transport="knet", crypto="none/sha256", crypto_model=model) as cluster:
+            def mtu():
+                return cluster.node(1).links()[2, 0]["mtu"]
+
+            checks.that(f"hash only, {model}: the path is measured", wait_for("the MTU", lambda: 1400 < mtu() < 1500, 30, mtu))
+            for node in cluster.nodes:
+                cluster.must(node.number, "sed", "-i", "s/sha256/sha512/", "/etc/corosync/corosync.conf")
+            cluster.node(1).run("corosync-cfgtool", "-R")
+            checks.that(f"hash only, {model}: and again with a longer hash", wait_for("the MTU", lambda: 1300 < mtu() < 1400, 60, mtu))
+
+
 def main():
     need_namespaces()
     parts = {"failover": failover, "firewall": firewall, "keys": keys, "versions": versions, "rubbish": rubbish, "rotation": rotation, "mixed_rotation": mixed_rotation,
-             "compression": compression}
+             "compression": compression, "hash_only": hash_only}
     checks = Checks()
     for name in sys.argv[1:] or (parts if LONG else SHORT):
         parts[name](checks)
