@@ -1,6 +1,7 @@
 // What is known of each link, from samples of libknet's counters: state, cause, loss, one-way reachability, and the lines
 // that tell an administrator. Pure: no clock, no library.
 #pragma once
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <string>
@@ -31,6 +32,8 @@ public:
 
     // Updates the state; what is worth a line of the log is returned.
     std::optional<Line> on_sample(const LinkSample& sample, Instant now);
+    // By other means than a ping.
+    void answered_at(Instant at) { ponged_ = std::max(ponged_, at); }
     LinkState& state() { return state_; }
     const LinkState& state() const { return state_; }
 

@@ -303,6 +303,7 @@ void Handle::clear_link(NodeId node, std::uint8_t link) {
     const auto id = static_cast<knet_node_id_t>(node);
     (void)knet_link_set_enable(handle_, id, link, 0);
     (void)knet_link_clear_config(handle_, id, link);
+    graces_.erase({node, link});
 }
 
 void Handle::remove_node(NodeId node) {
@@ -330,7 +331,7 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
 Status Handle::tune_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     const auto id = static_cast<knet_node_id_t>(node);
     const KnetLink& link = config.links[n];
-    if (!timers_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (!timers_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval, grace(node, n)}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
     if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
     return Done{};
@@ -397,6 +398,7 @@ Status Handle::set_parameters(const KnetConfig& config) {
 }
 
 void Handle::set_pings(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
+    graces_[{node, n}] = pings.grace;
     timers_.set_soon({node, n}, timers_of(config, node, n, pings));
 }
 

@@ -33,6 +33,8 @@ public:
     void set_mode(NodeId node, KnetConfig::Mode mode);
     // Takes effect a moment later.
     void set_pings(const KnetConfig& config, NodeId node, std::uint8_t link, PingTimers pings);
+    // It outlasts set_nodes(), as the last ping may be long ago.
+    Duration grace(NodeId node, std::uint8_t link) { return graces_[{node, link}]; }
     // Whether data is sent to this node at all: a link is up, and its path is measured.
     bool reaches(NodeId node) const;
     // Whether that has changed for somebody since the last call, and what is readable then.
@@ -71,6 +73,7 @@ private:
     knet_handle* handle_ = nullptr;
     NoteReader notes_;
     TimerSetter timers_;
+    std::map<TimerSetter::Link, Duration> graces_;
     bool prefers_openssl_ = false;
     int data_ = -1, log_[2] = {-1, -1};
     struct Changes {

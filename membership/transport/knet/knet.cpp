@@ -223,7 +223,9 @@ void Knet::watch_links() {
                 ++old;
             if (old < watches_.size()) watches.push_back(watches_[old]);
             else watches.emplace_back(node.id, n, node.addresses[n], config_.links[n].ping_interval);
-            sampled.emplace_back().pace = old < watches_.size() ? sampled_[old].pace : PingPace{};
+            Sampled& kept = sampled.emplace_back();
+            kept.timers = {config_.links[n].ping_interval, handle_.grace(node.id, static_cast<std::uint8_t>(n))};
+            if (old < watches_.size()) kept.pace = sampled_[old].pace;
             addresses.push_back(node.addresses[n]);
         }
     }
@@ -386,12 +388,13 @@ void Knet::sample(std::size_t index, Instant now) {
     // With more links than are looked at in one go, the pings could come back too late.
     const bool vouched = config_.keeps_link(state.peer) && state.carries && watches_.size() <= kSamplesMax;
     const PingTimers pings = sampled.pace.on_look({link.ping_interval, link.ping_timeout, vouched ? answered_[state.peer] : Instant{}, s.rx_pong_packets}, now);
+    watch.answered_at(sampled.pace.vouched());
     const bool was_connected = state.connected;
     const auto line = watch.on_sample({.enabled = status.enabled != 0,
                                        .connected = status.connected != 0 && !silent,
-                                       .pings_sent = s.tx_ping_packets + sampled.pace.replaced(),
+                                       .pings_sent = s.tx_ping_packets,
                                        .pings_received = s.rx_ping_packets,
-                                       .pongs_received = s.rx_pong_packets + sampled.pace.replaced(),
+                                       .pongs_received = s.rx_pong_packets,
                                        .send_errors = errors,
                                        .send_errno = notes.send_errno,
                                        .unauthenticated = notes.unauthenticated},

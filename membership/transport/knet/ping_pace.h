@@ -34,12 +34,12 @@ public:
         works_since_ = works ? std::min(works_since_, now) : kNever;
         if (!works || now - works_since_ < look.timeout * kCalm)
             return {look.interval, std::max(vouched_ - ponged_, Duration{})};
-        replaced_ += std::exchange(vouched_, look.answered) != look.answered ? 1 : 0;
+        vouched_ = look.answered;
         return {sparse, sparse - look.interval};
     }
 
-    // Heartbeats that have stood for an answered ping.
-    std::uint64_t replaced() const { return replaced_; }
+    // The last heartbeat that has stood for an answered ping.
+    Instant vouched() const { return vouched_; }
 
 private:
     // The next look and libknet's next ping both come within this time: before a silence is reported, a ping has been
@@ -49,7 +49,7 @@ private:
     static constexpr std::int64_t kCalm = 3;
 
     Instant works_since_ = kNever, ponged_, vouched_;
-    std::uint64_t pongs_ = 0, replaced_ = 0;
+    std::uint64_t pongs_ = 0;
 };
 
 }  // namespace motet::transport
