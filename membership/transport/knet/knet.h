@@ -1,5 +1,5 @@
 // Totem over libknet: up to eight links to each peer, encryption, compression, fragmentation. libknet's threads do the
-// network; this room gives it frames and takes frames over one local socket, and watches the links.
+// network; this room gives it frames and takes frames over one local socket, and watches the links. Frames for one node may be sent directly.
 //
 // Threads. libknet starts seven threads when its handle is made, and none later. They are made without privileges
 // (`start_threads`); sockets are opened by the caller, who still has its own. They inherit its scheduling class. After start they need: epoll_wait, epoll_ctl, poll, futex, clock_nanosleep, sendmsg, sendmmsg,
