@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual has no dead link or anchor, also where it is installed, and only its page about upgrades speaks of commits and of
+"""The manual has no dead link or anchor, also where it is installed, and only its page about versions speaks of commits and of
 other releases."""
 import posixpath
 import re
@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-UPGRADING = TOP / "docs/guide/upgrading.md"
+VERSIONS = TOP / "docs/reference/versions.md"
 PACKAGING = TOP / "etc/packaging"
 DOCDIR = "usr/share/doc/motet/"
 LINK = re.compile(r"\]\(([^)\s]+)\)")
@@ -75,7 +75,7 @@ def packaged() -> Copy:
 
 def hashes(page: Path) -> list[str]:
     """Commits that are named outside the table of releases."""
-    return HASH.findall(RELEASE_ROW.sub("", page.read_text()) if page == UPGRADING else page.read_text())
+    return HASH.findall(RELEASE_ROW.sub("", page.read_text()) if page == VERSIONS else page.read_text())
 
 
 def main() -> int:
@@ -89,8 +89,8 @@ def main() -> int:
         "every link works after make install": list(dead_links(installed())),
         "every link works in Debian's package": list(dead_links(packaged())),
         "only the table of releases names commits": [(page, word) for page in everything for word in hashes(page)],
-        "only upgrading.md speaks of this or an older release": [
-            (page, words) for page in everything if page != UPGRADING for words in RELATIVE.findall(page.read_text())
+        "only versions.md speaks of this or an older release": [
+            (page, words) for page in everything if page != VERSIONS for words in RELATIVE.findall(page.read_text())
         ],
     }
     for rule, faults in found.items():

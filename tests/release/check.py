@@ -29,7 +29,7 @@ from harness.processes import alive, children, signal_all, tree
 
 RESULTS = Path("release-results.txt")
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
-DOCUMENT = re.compile(r"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md)(docs/.*|.*\.md)")
+DOCUMENT = re.compile(r"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md|docs/troubleshooting/health)(docs/.*|.*\.md)")
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)

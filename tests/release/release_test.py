@@ -86,7 +86,7 @@ def nothing_is_left_out():
     checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
     listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
     checks.that("every cluster on kernels has a part", sorted(parts.KERNELS) == sorted(listed.split()), listed)
-    released = dict(re.findall(r"^\| (0\.\d+) \| (\w{7}) \|", (check.TOP / "docs/guide/upgrading.md").read_text(), re.M))
+    released = dict(re.findall(r"^\| (0\.\d+) \| (\w{7}) \|", (check.TOP / "docs/reference/versions.md").read_text(), re.M))
     checks.that("every earlier release has a part", released == parts.RELEASES, released)
 
 
