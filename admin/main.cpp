@@ -161,28 +161,29 @@ private:
         return std::nullopt;
     }
 
-    std::vector<std::string> troubles() {
+    Troubles troubles() {
         // A pause of this whole process is no stall of one place.
         const Duration passed = std::min(now_ - std::exchange(judged_, now_), kPublishEvery);
-        std::vector<std::string> all;
+        Troubles all;
         for (History* file : std::initializer_list<History*>{&audit_, &events_}) {
             const std::string failure = file->trouble(), stall = file->stall(passed);
-            all.push_back(failure.empty() ? stall : failure);
+            all.push_back({"log-blocked", failure.empty() ? stall : failure});
         }
-        all.insert(all.end(), {log_files_.stall(passed), system_log_.stall(passed), errors_.stall(passed)});
-        std::erase(all, "");
+        for (Destination* log : std::initializer_list<Destination*>{&log_files_, &system_log_, &errors_})
+            all.push_back({"log-blocked", log->stall(passed)});
+        std::erase_if(all, [](const Trouble& one) { return one.text.empty(); });
         if (const spool::Progress& audit = shared_.progress(spool::Destination::audit);
             audit.lost != 0 && now_ - audit.lost_at < kLossShown)
-            all.push_back(std::to_string(audit.lost) + " entries of the audit log were lost, the last " +
-                          health::duration((now_ - audit.lost_at).ms()) +
-                          " ago: audit.log did not take them in time. The journal may have them");
+            all.push_back({"audit-lost", std::to_string(audit.lost) + " entries of the audit log were lost, the last " +
+                                             health::duration((now_ - audit.lost_at).ms()) +
+                                             " ago: audit.log did not take them in time. The journal may have them"});
         return all;
     }
 
     void publish() {
         publish_due_ = now_ + kPublishEvery;
         metrics::StatusWriter(page_.data(), metrics::kStatusArea)
-            .publish(JsonWriter().open('{').list("troubles", troubles()).close().str(), now_.ns);
+            .publish(write_troubles(JsonWriter().open('{'), troubles()).close().str(), now_.ns);
         if (now_ - compared_ < kDiagnoseEveryMin) return;
         compared_ = now_;
         const std::uint64_t digest = answers_.digest();

@@ -79,9 +79,9 @@ void WitnessContact::follow(node::Node& node, Instant now) {
         log::write(heard ? log::Level::notice : log::Level::warning, "%s", text.c_str());
     }
     other_since_ = !heard && choice.hears_other(now) ? std::min(other_since_, now) : kNever;
-    std::vector<std::string> troubles = caller_ ? find_troubles(node, now) : std::vector<std::string>();
-    for (const std::string& one : troubles)
-        if (std::ranges::count(troubles_, one) == 0) MOTET_LOG(warning, "%s", one.c_str());
+    Troubles troubles = caller_ ? find_troubles(node, now) : Troubles();
+    for (const Trouble& one : troubles)
+        if (std::ranges::count(troubles_, one.text, &Trouble::text) == 0) MOTET_LOG(warning, "%s", one.text.c_str());
     troubles_ = std::move(troubles);
 }
 
@@ -95,41 +95,44 @@ WitnessContact::Lookup WitnessContact::lookup(const node::Node& node, Instant no
     return Lookup::now;
 }
 
-std::vector<std::string> WitnessContact::find_troubles(const node::Node& node, Instant now) const {
+Troubles WitnessContact::find_troubles(const node::Node& node, Instant now) const {
     const std::string& host = where_.host;
     const witness::Answer last = node.hears_witness(now) ? node.witness().last_answer() : witness::Answer();
-    std::vector<std::string> out;
-    const auto say = [&out](bool holds, const std::string& text) {
-        if (holds) out.push_back(text);
+    Troubles out;
+    const auto say = [&out](TroubleName name, bool holds, const std::string& text) {
+        if (holds) out.push_back({name, text});
     };
-    say(where_.addresses.empty() && now - named_at_ > kLookupMax,
+    say("witness-unresolved", where_.addresses.empty() && now - named_at_ > kLookupMax,
         "the name of the witness, " + host +
             ", does not resolve, so the next failure may cost quorum; correct the name or the name server");
-    say(other_since_ != kNever && now - other_since_ > timeout_,
+    say("witness-replaced", other_since_ != kNever && now - other_since_ > timeout_,
         "another witness answers as " + host +
             " than the one that the nodes agreed on, and has no vote until all nodes are in the ring and hear it; bring "
             "the old one back, or the missing nodes");
-    say(node.leases().choice().hears_several(),
+    say("witness-twice", node.leases().choice().hears_several(),
         "the members hear several witnesses as " + host +
             ", so a split may leave two quorate halves or none; switch off all but one");
-    say(last.cluster_copy,
+    say("witness-cluster-copy", last.cluster_copy,
         "a copy of this cluster also calls the witness " + host +
             ", so the next failure may cost quorum; stop the copy, or run motetctl witness remove there");
     const bool lacks_key = caller_->routes().kept() != caller_->routes().key() || last.earlier_key;
-    say(node.hears_witness(now) && lacks_key,
+    say("witness-lacks-key", node.hears_witness(now) && lacks_key,
         "the witness " + host +
             " lacks the cluster's new key, and the earlier key still has access there; run motetctl witness add " + host);
-    say(last.several_keys && !lacks_key, "another key of this cluster still has access to the witness " + host +
-                                             "; that ends when all members of a quorate ring reach it with the newest key");
-    say(last.failing_disk,
+    say("witness-old-key", last.several_keys && !lacks_key,
+        "another key of this cluster still has access to the witness " + host +
+            "; that ends when all members of a quorate ring reach it with the newest key");
+    say("witness-disk", last.failing_disk,
         "the witness " + host + " cannot write to its disk, so a node that is behind may start alone; look at its log");
-    say(last.slow_disk && !last.failing_disk,
+    say("witness-disk", last.slow_disk && !last.failing_disk,
         "the disk of the witness " + host +
             " is slow, and the ring will wait for it when a node fails; give it a disk that does not sleep");
-    say(runs_on_ != 0, "the witness " + host + " is node " + std::to_string(runs_on_) +
-                           ", whose failure would take two votes; run motetctl witness add with another machine");
+    say("witness-on-node", runs_on_ != 0,
+        "the witness " + host + " is node " + std::to_string(runs_on_) +
+            ", whose failure would take two votes; run motetctl witness add with another machine");
     const std::string failure = file_->failure();
-    say(!failure.empty(), failure + "; after a restart this node may lose the witness's vote, or take that of another");
+    say("witness-not-stored", !failure.empty(),
+        failure + "; after a restart this node may lose the witness's vote, or take that of another");
     return out;
 }
 
@@ -146,9 +149,7 @@ void WitnessContact::write_status(JsonWriter& out, const node::Node& node, Insta
         if (route.key != routes.kept()) continue;
         out.open('{').key("address").value(route.address, kTextMax).field("answers", route.answers()).close();
     }
-    out.close().open("troubles", '[');
-    for (const std::string& one : troubles_) out.value(one, kTextMax);
-    out.close().close();
+    write_troubles(out.close(), troubles_, kTextMax).close();
 }
 
 }  // namespace motet

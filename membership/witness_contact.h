@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libs/base/json.h"
+#include "libs/base/trouble.h"
 #include "libs/config/totem_settings.h"
 #include "libs/loop/loop.h"
 #include "libs/witness/caller.h"
@@ -35,11 +36,11 @@ public:
     enum class Lookup : std::uint8_t { no, in_turn, now };
     Lookup lookup(const node::Node& node, Instant now);
 
-    const std::vector<std::string>& troubles() const { return troubles_; }
+    const Troubles& troubles() const { return troubles_; }
     void write_status(JsonWriter& out, const node::Node& node, Instant now) const;
 
 private:
-    std::vector<std::string> find_troubles(const node::Node& node, Instant now) const;
+    Troubles find_troubles(const node::Node& node, Instant now) const;
 
     std::optional<WitnessFile> file_;
     std::optional<witness::KeySource> keys_;
@@ -50,7 +51,7 @@ private:
     Duration timeout_;
     Instant named_at_, looked_up_at_, other_since_ = kNever;
     bool heard_ = false;
-    std::vector<std::string> troubles_;
+    Troubles troubles_;
 };
 
 }  // namespace motet

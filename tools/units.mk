@@ -6,7 +6,7 @@ ifneq ($(UNITS),no)
 units = build-aux/units
 unit_targets := $(subst /,_,$(subst .,_,$(subst -,_,$(LTLIBRARIES) $(check_LTLIBRARIES) $(PROGRAMS) $(check_PROGRAMS))))
 unit_sources := $(sort $(filter %.cpp,$(foreach target,$(unit_targets),$($(target)_SOURCES))))
-unit_list := $(strip $(foreach target,$(unit_targets),$(target) $($(target)_SOURCES) $(am_$(target)_OBJECTS);))
+unit_list := $(strip $(foreach target,$(unit_targets),$(target) $($(target)_SOURCES) $(am_$(target)_OBJECTS) $(nodist_$(target)_OBJECTS);))
 
 ifeq ($(filter %clean dist distdir distdir-am lint,$(MAKECMDGOALS)),)
 # Written while this is read and not by a rule, which could run with the lists of a GNUmakefile that is being replaced.

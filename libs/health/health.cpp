@@ -13,10 +13,10 @@ constexpr std::int64_t kJoinMs = 5000;
 
 // Why a node is not in the ring, as far as its links show. No ring forms across different keys or node lists, so the nodes
 // cannot compare those.
-std::string about_absent(const Json& membership, const Json& member) {
+Trouble about_absent(const Json& membership, const Json& member) {
     const std::string node = "node " + text_of(member, "id", "?") + " " + text_of(member, "name");
-    const auto differs = [&node](const char* how) {
-        return node + how + "; run motetctl apply on a node with the right files";
+    const auto differs = [&node](TroubleName name, const char* how) {
+        return Trouble{name, node + how + "; run motetctl apply on a node with the right files"};
     };
     bool silent = false, alone = true;
     for (const Json& link : list_of(membership, "links")) {
@@ -24,11 +24,13 @@ std::string about_absent(const Json& membership, const Json& member) {
         alone = alone && !up;
         if (number_of(link, "node") != number_of(member, "id")) continue;
         if (flag_of(link, "unresolved", false))
-            return node + " is not in the ring: " + text_of(link, "cause") + "; correct that, or remove the node";
+            return {"node-unresolved",
+                    node + " is not in the ring: " + text_of(link, "cause") + "; correct that, or remove the node"};
         if (up && number_of(link, "changed_ms_ago") > kJoinMs)
-            return differs(" answers but does not join the ring: unless its links are bad, its nodelist may differ");
+            return differs("node-not-joining",
+                           " answers but does not join the ring: unless its links are bad, its nodelist may differ");
         if (!up && flag_of(link, "unauthenticated", false))
-            return differs(" has another key than this node, or other encryption");
+            return differs("key-differs", " has another key than this node, or other encryption");
         silent = silent || !up;
     }
     const bool never = text_of(member, "state") != "left";
@@ -36,20 +38,23 @@ std::string about_absent(const Json& membership, const Json& member) {
     if (never && silent && alone && text_of(membership, "transport").starts_with("udps") &&
         number_of(membership.value("rejected", Json()), "unreachable_sender") > 0)
         return differs(
+            "key-differs",
             " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
             "lacks this node");
-    return node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why";
+    return {"node-absent",
+            node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why"};
 }
 
-void add_of_ring(const Json& membership, std::vector<std::string>& out) {
+void add_of_ring(const Json& membership, Troubles& out) {
     if (const std::string why = text_of(membership, "not_in_force"); !why.empty())
-        out.push_back("the last reload is not in force on this node: " + why);
+        out.push_back({"reload-failed", "the last reload is not in force on this node: " + why});
     if (const std::string state = text_of(membership, "state", "unknown"); state != "operational")
-        out.push_back("the ring is being formed (" + state + ")");
+        out.push_back({"ring-forming", "the ring is being formed (" + state + ")"});
     if (const std::string wait = text_of(membership.value("wait", Json()), "text"); !wait.empty())
-        out.push_back(wait + "; it goes on by itself");
+        out.push_back({"ring-waits", wait + "; it goes on by itself"});
     if (flag_of(membership, "stays_alone", false)) {
-        out.emplace_back("this node stays alone for 30 s, as its membership process has hung; it then joins by itself");
+        out.push_back(
+            {"stays-alone", "this node stays alone for 30 s, as its membership process has hung; it then joins by itself"});
         return;
     }
     std::vector<std::int64_t> away;
@@ -60,85 +65,116 @@ void add_of_ring(const Json& membership, std::vector<std::string>& out) {
     }
     for (const Json& link : list_of(membership, "links"))
         if (!flag_of(link, "connected", true) && std::ranges::count(away, number_of(link, "node")) == 0)
-            out.push_back("link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
-                          " is down: " + text_of(link, "cause"));
+            out.push_back({"link-down", "link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
+                                            " is down: " + text_of(link, "cause")});
     for (const Json& family : list_of(membership, "families"))
-        out.push_back("link " + text_of(family, "link") + " has " + text_of(family, "ip_version") +
-                      " addresses, as the other nodes have, but a start can take the other family from the host names; set "
-                      "totem.ip_version to " +
-                      text_of(family, "ip_version") + ", or correct the names");
+        out.push_back(
+            {"address-family",
+             "link " + text_of(family, "link") + " has " + text_of(family, "ip_version") +
+                 " addresses, as the other nodes have, but a start can take the other family from the host names; set "
+                 "totem.ip_version to " +
+                 text_of(family, "ip_version") + ", or correct the names"});
     for (const Json& node : list_of(membership, "bad_links_to"))
-        out.push_back("packets to or from node " + node.dump() +
-                      " get lost, and the next change of the ring may put a node out; see motetctl links");
+        out.push_back(
+            {"link-lossy", "packets to or from node " + node.dump() +
+                               " get lost, and the next change of the ring may put a node out; see motetctl links"});
 }
 
 // What a restart would change.
-void add_of_files(const Json& supervisor, const Json& confdb, std::vector<std::string>& out) {
+void add_of_files(const Json& supervisor, const Json& confdb, Troubles& out) {
     const bool changed = flag_of(supervisor, "file_changed", false);
     // With an unchanged file it is a host name that has another address.
     if (const std::string why = text_of(confdb, "cut_off");
         !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
-        out.push_back(
-            text_of(supervisor, "config") + " was refused, and a node that restarts with it may be cut off: " + why +
-            (changed ? "; mend that and reload, or put the old file back" : "; mend that or the host names, and reload"));
+        out.push_back({"file-refused", text_of(supervisor, "config") +
+                                           " was refused, and a node that restarts with it may be cut off: " + why +
+                                           (changed ? "; mend that and reload, or put the old file back"
+                                                    : "; mend that or the host names, and reload")});
     else if (changed)
-        out.push_back(text_of(supervisor, "config") +
-                      " is not what is in force, and the next restart would use it; run motetctl apply");
+        out.push_back(
+            {"file-changed", text_of(supervisor, "config") +
+                                 " is not what is in force, and the next restart would use it; run motetctl apply"});
     if (flag_of(supervisor, "key_changed", false))
-        out.push_back(text_of(supervisor, "key_file") +
-                      " is not the key in force, and the next restart would use it; run motetctl apply");
+        out.push_back(
+            {"key-changed", text_of(supervisor, "key_file") +
+                                " is not the key in force, and the next restart would use it; run motetctl apply"});
     std::string keys;
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string() && key != kOutdatedMembership)
             keys += (keys.empty() ? "" : ", ") + printable(key.get<std::string>());
     if (!keys.empty())
-        out.push_back("changed in the file, in force after a restart: " + keys + "; run motetctl cluster restart");
+        out.push_back({"restart-needed",
+                       "changed in the file, in force after a restart: " + keys + "; run motetctl cluster restart"});
 }
 
 }  // namespace
+
+Troubles troubles_in(const Json& object) {
+    const Json texts = list_of(object, "troubles"), names = list_of(object, "trouble_names");
+    Troubles out;
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+        const std::string name = i < names.size() && names[i].is_string() ? names[i].get<std::string>() : "";
+        if (texts[i].is_string()) out.push_back({TroubleName::read(name), printable(texts[i].get<std::string>())});
+    }
+    return out;
+}
+
+Json trouble_fields(const Troubles& troubles) {
+    Json out{{"troubles", Json::array()}, {"trouble_names", Json::array()}};
+    for (const Trouble& one : troubles) {
+        out["troubles"].push_back(one.text);
+        out["trouble_names"].push_back(one.name.str());
+    }
+    return out;
+}
 
 Diagnosis diagnose(const Answer& answer) {
     const Json supervisor = section(answer, "supervisor"), membership = section(answer, "membership"),
                quorum = section(answer, "quorum");
     Diagnosis out;
-    std::vector<std::string>& all = out.troubles;
+    Troubles& all = out.troubles;
     for (const auto& [name, body] : answer)
         if (!body.body.empty() && body.age_ms > kHangNoticeMs)
-            all.push_back(name + " has not answered for " + duration(body.age_ms) + "; its values here are that old");
+            all.push_back({"process-hangs",
+                           name + " has not answered for " + duration(body.age_ms) + "; its values here are that old"});
     for (const Json& child : list_of(supervisor, "children"))
         if (const std::string state = text_of(child, "state", "?"); state != "ready")
-            all.push_back(text_of(child, "name", "?") + " is not ready: " + state);
+            all.push_back({"process-not-ready", text_of(child, "name", "?") + " is not ready: " + state});
     const bool quorate = flag_of(quorum, "quorate", true), critical = !all.empty() || !quorate;
-    if (const std::string held = text_of(supervisor, "held_mounts"); !held.empty()) all.insert(all.begin(), held);
+    if (const std::string held = text_of(supervisor, "held_mounts"); !held.empty())
+        all.insert(all.begin(), {"held-mounts", held});
     // It may be the cause of all that follows, and no other advice about the files holds until it is finished.
     const std::string unfinished = text_of(supervisor, "unfinished_change");
-    if (!unfinished.empty()) all.push_back(unfinished);
-    if (!quorate) all.emplace_back("this part of the cluster is not quorate: nothing that needs quorum runs here");
+    if (!unfinished.empty()) all.push_back({"change-unfinished", unfinished});
+    if (!quorate)
+        all.push_back({"not-quorate", "this part of the cluster is not quorate: nothing that needs quorum runs here"});
 
-    if (flag_of(supervisor, "stopping", false)) all.emplace(all.begin(), "motet is stopping");
+    if (flag_of(supervisor, "stopping", false)) all.insert(all.begin(), {"stopping", "motet is stopping"});
     const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
     for (const Json& process :
          {witness, quorum, section(answer, "admin"), section(answer, "motet-admin"), section(answer, "motetctl")})
-        for (const Json& trouble : list_of(process, "troubles"))
-            if (trouble.is_string()) all.push_back(printable(trouble.get<std::string>()));
+        for (const Trouble& trouble : troubles_in(process)) all.push_back(trouble);
     // The worker knows only that no vote comes, and would blame a witness that was never called, or that answers.
     if (const Json routes = list_of(witness, "addresses");
         !list_of(witness, "troubles").empty() &&
         (routes.empty() || std::ranges::any_of(routes, [](const Json& one) { return flag_of(one, "answers", false); })))
-        std::erase_if(all, [](const std::string& trouble) { return trouble.starts_with("the witness does not answer"); });
+        std::erase_if(all, [](const Trouble& trouble) { return trouble.name == "witness-silent"; });
     for (const char* service : {"cpg", "confdb", "quorum", "sam"})
         for (const Json& slow : list_of(section(answer, service), "slow_readers"))
-            all.push_back("process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +
-                          text_of(slow, "uid") + ") reads its events of " + service +
-                          " too slowly: " + std::to_string(number_of(slow, "waiting_bytes") >> 20) + " MiB are waiting");
+            all.push_back({"slow-reader", "process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +
+                                              text_of(slow, "uid") + ") reads its events of " + service + " too slowly: " +
+                                              std::to_string(number_of(slow, "waiting_bytes") >> 20) + " MiB are waiting"});
     if (const std::string mark = text_of(supervisor, "audit_incomplete"); !mark.empty())
-        all.push_back("entries of the audit log were lost when motet stopped; the journal may have them. Then delete " +
-                      mark);
-    if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty()) all.push_back(ignored);
-    if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty()) all.push_back(exposed);
+        all.push_back(
+            {"audit-lost",
+             "entries of the audit log were lost when motet stopped; the journal may have them. Then delete " + mark});
+    if (const std::string ignored = text_of(supervisor, "ignored_config"); !ignored.empty())
+        all.push_back({"file-ignored", ignored});
+    if (const std::string exposed = text_of(supervisor, "key_exposed"); !exposed.empty())
+        all.push_back({"key-exposed", exposed});
     if (!membership.is_null()) add_of_ring(membership, all);
     for (const Json& objection : list_of(supervisor, "objections"))
-        if (objection.is_string()) all.push_back(printable(objection.get<std::string>()));
+        if (objection.is_string()) all.push_back({"file-fault", printable(objection.get<std::string>())});
     if (unfinished.empty()) add_of_files(supervisor, section(answer, "confdb"), all);
     out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +
@@ -148,14 +184,15 @@ Diagnosis diagnose(const Answer& answer) {
 
 Json Diagnosis::as_json() const {
     constexpr std::array kNames{"good", "warning", "critical", "unknown"};
-    return {
-        {"state", kNames.at(static_cast<std::size_t>(health))}, {"code", static_cast<int>(health)}, {"troubles", troubles}};
+    Json out{{"state", kNames.at(static_cast<std::size_t>(health))}, {"code", static_cast<int>(health)}};
+    out.update(trouble_fields(troubles));
+    return out;
 }
 
 // A plug-in's performance data would begin at a "|".
 std::string Diagnosis::line() const {
     constexpr std::array kNames{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
-    std::string text = troubles.empty() ? summary : troubles[0];
+    std::string text = troubles.empty() ? summary : troubles[0].line();
     if (troubles.size() > 1) text += " (and " + std::to_string(troubles.size() - 1) + " more: motetctl status)";
     std::ranges::replace(text, '|', '?');
     return std::string(kNames.at(static_cast<std::size_t>(health))) + ": " + printable(text);

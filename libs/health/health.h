@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/trouble.h"
 #include "libs/health/fields.h"
 
 namespace motet::health {
@@ -12,12 +13,16 @@ enum class Health : std::uint8_t { good = 0, warning = 1, critical = 2, unknown 
 
 struct Diagnosis {
     Health health = Health::good;
-    std::vector<std::string> troubles;  // what somebody should look at, the worst first
-    std::string summary;                // where there are none
+    Troubles troubles;    // what somebody should look at, the worst first
+    std::string summary;  // where there are none
 
     Json as_json() const;
     std::string line() const;
 };
+
+// The fields that write_troubles() makes.
+Troubles troubles_in(const Json& object);
+Json trouble_fields(const Troubles& troubles);
 
 // Critical: the node does not serve, or has no quorum. Warning: it serves, with less reserve than it should have.
 Diagnosis diagnose(const Answer& answer);

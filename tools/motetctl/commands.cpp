@@ -17,6 +17,7 @@
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/rsm/command.h"
+#include "tools/motetctl/view/explain.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
 #include "tools/motetctl/view/why.h"
@@ -65,8 +66,9 @@ int run_health(const Invocation& invocation) {
     Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
     if (answer) answer->emplace("motetctl", own_flaws(invocation, *answer));
     barred = barred || (access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT);
-    const Diagnosis found = answer ? health::diagnose(*answer)
-                                   : Diagnosis{barred ? Health::unknown : Health::critical, {answer.error().text}, {}};
+    const Diagnosis found = answer   ? health::diagnose(*answer)
+                            : barred ? Diagnosis{Health::unknown, {{"not-allowed", answer.error().text}}, {}}
+                                     : Diagnosis{Health::critical, {{"not-running", answer.error().text}}, {}};
     std::puts(invocation.json ? dumped({{"schema", kSchema}, {"health", found.as_json()}}).c_str() : found.line().c_str());
     return static_cast<int>(found.health);
 }
@@ -85,6 +87,7 @@ constexpr std::array kCommands{
     Command{"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
             "this node, its ring, members, processes, and what needs attention"},
     Command{"health", run_health, "", "the status in one line; exit status 0 good, 1 warning, 2 critical, 3 unknown"},
+    Command{"explain", run_explain, "[NAME]", "what a message of Health means, how urgent it is, and what to do"},
     Command{"members", [](const Invocation& i) { return show(i, "members", print_members); }, "", "the nodes of the ring"},
     Command{"links", [](const Invocation& i) { return show(i, "members", print_links); }, "",
             "every link to every other node: up or down and why, latency, loss, path MTU"},

@@ -21,6 +21,13 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
+tools_libmotetctl_la_SOURCES += tools/motetctl/view/explain.cpp tools/motetctl/view/explain.h
+nodist_tools_libmotetctl_la_SOURCES = build-aux/health_page.cpp
+CLEANFILES += build-aux/health_page.cpp
+build-aux/health_page.cpp: $(srcdir)/docs/troubleshooting/health.md config.status
+	$(AM_V_GEN)$(MKDIR_P) build-aux && { echo '#include "tools/motetctl/view/explain.h"'; \
+		echo 'const char* const motet::ctl::kHealthPageFolder = "$(docdir)/docs/troubleshooting";'; \
+		echo 'const char* const motet::ctl::kHealthPage = R"page('; cat $(srcdir)/docs/troubleshooting/health.md; echo ')page";'; } >$@
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \

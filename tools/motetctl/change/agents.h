@@ -79,7 +79,7 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool file_changed = false;
     Words waiting;  // for a restart: keys and programs
     int health = -1;
-    Words troubles;
+    Words troubles, trouble_names;
 
     Unit engine, pacemaker, qdevice, sbd;  // release 0.4 does not tell the first
     bool diskless_sbd = false;             // it runs, with the watchdog alone

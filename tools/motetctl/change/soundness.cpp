@@ -13,24 +13,27 @@ using Kind = Flaw::Kind;
 
 void add_of_units(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
     if (expected.running.engine && !node.running)
-        out.push_back({Kind::stopped, "Motet does not run; see systemctl status motet"});
+        out.push_back({Kind::stopped, {}, "Motet does not run; see systemctl status motet"});
     if (expected.running.pacemaker && !node.pacemaker.active)
-        out.push_back({Kind::stopped, "Pacemaker does not run; see systemctl status pacemaker"});
+        out.push_back({Kind::stopped, {}, "Pacemaker does not run; see systemctl status pacemaker"});
     for (const auto& [wanted, unit, name] : {std::tuple(expected.enabled.engine, node.engine, "motet"),
                                              {expected.enabled.pacemaker, node.pacemaker, "pacemaker"},
                                              {expected.enabled.qdevice, node.qdevice, "corosync-qdevice"}})
         if (wanted && unit.installed && !unit.enabled)
-            out.push_back({Kind::disabled, std::string(name) + " would not start at boot; run systemctl enable " + name});
+            out.push_back(
+                {Kind::disabled, {}, std::string(name) + " would not start at boot; run systemctl enable " + name});
 }
 
 void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
     for (const std::string& key : stale_device_keys(node, node.loaded))
-        out.push_back({Kind::device, "corosync-qdevice still runs with quorum.device." + key + " " + node.device.at(key) +
-                                         "; run motetctl apply, and restart no node before that"});
+        out.push_back({Kind::device, "device-outdated",
+                       "corosync-qdevice still runs with quorum.device." + key + " " + node.device.at(key) +
+                           "; run motetctl apply, and restart no node before that"});
     if (expected.running.qdevice && !node.qdevice.active && !node.device_votes)
-        out.push_back({Kind::device, node.qdevice.installed
-                                         ? "the quorum device does not run; see systemctl status corosync-qdevice"
-                                         : "the file names an arbiter; install corosync-qdevice and set it up"});
+        out.push_back({Kind::device,
+                       {},
+                       node.qdevice.installed ? "the quorum device does not run; see systemctl status corosync-qdevice"
+                                              : "the file names an arbiter; install corosync-qdevice and set it up"});
 }
 
 // A member that Pacemaker has not met yet is unclean, too.
@@ -38,28 +41,31 @@ void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw
     for (const std::string& name : managed.unclean) {
         const auto is_member = [&](const auto& known) { return known.second == name && node.ring.contains(known.first); };
         if (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member))
-            out.push_back({Kind::pacemaker, about_unclean(name)});
+            out.push_back({Kind::pacemaker, "node-unclean", about_unclean(name)});
     }
     if (managed.activity == Managed::Activity::looping)
-        out.push_back(
-            {Kind::loop, "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
-    for (const std::string& stall : managed.starting ? Words() : stalls_of(node)) out.push_back({Kind::pacemaker, stall});
+        out.push_back({Kind::loop, "pacemaker-loops",
+                       "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
+    for (const Trouble& stall : managed.starting ? Troubles() : stalls_of(node))
+        out.push_back({Kind::pacemaker, stall.name, stall.text});
 }
 
 }  // namespace
 
-Words stalls_of(const Seen& node) {
+Troubles stalls_of(const Seen& node) {
     if (!node.managed) return {};
     if (node.managed->activity == Managed::Activity::unknown)
-        return {"Pacemaker does not answer; see crm_mon -1 and journalctl -u pacemaker"};
+        return {{"pacemaker-stalled", "Pacemaker does not answer; see crm_mon -1 and journalctl -u pacemaker"}};
     if (node.managed->activity == Managed::Activity::electing)
-        return {"Pacemaker does not end its election, and moves no resource; see crm_mon -1 and journalctl -u pacemaker"};
-    Words out;
+        return {{"pacemaker-stalled",
+                 "Pacemaker does not end its election, and moves no resource; see crm_mon -1 and journalctl -u pacemaker"}};
+    Troubles out;
     for (const Node& member : node.loaded.nodes())
         if (node.ring.contains(member.id) && !node.managed->online.contains(member.id) &&
             !node.managed->standby.contains(member.id))
-            out.push_back("Pacemaker does not have " + (member.name.empty() ? member.first_address() : member.name) +
-                          " online, although that node is in the ring; see systemctl status pacemaker there");
+            out.push_back({"pacemaker-offline",
+                           "Pacemaker does not have " + (member.name.empty() ? member.first_address() : member.name) +
+                               " online, although that node is in the ring; see systemctl status pacemaker there"});
     return out;
 }
 
@@ -96,15 +102,17 @@ Words removal_from_stored_cib(const std::string& name) {
 
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected) {
     if (cluster.size() > 1 && node.unused())
-        return {{Kind::files, "the node does not have the cluster's files; run motetctl apply"}};
+        return {{Kind::files, "files-missing", "the node does not have the cluster's files; run motetctl apply"}};
     std::vector<Flaw> out;
     add_of_units(node, expected, out);
     if (!node.running) return out;
     if (const auto name = node.cib_nodes.find(node.id);
         name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
-        out.push_back({Kind::fencing, "no device can fence " + name->second +
-                                          ", so its resources would not fail over; add it to a fence device"});
-    if (const std::string text = about_other_name(node); !text.empty()) out.push_back({Kind::pacemaker, text});
+        out.push_back(
+            {Kind::fencing, "no-fence-device",
+             "no device can fence " + name->second + ", so its resources would not fail over; add it to a fence device"});
+    if (const std::string text = about_other_name(node); !text.empty())
+        out.push_back({Kind::pacemaker, "pacemaker-other-name", text});
     if (node.managed) add_of_pacemaker(node, *node.managed, out);
     if (has_arbiter(node.loaded)) add_of_device(node, expected, out);
     return out;

@@ -1,5 +1,6 @@
 // What a sound node is: for the end of a command, for cluster status and for Health. Pure.
 #pragma once
+#include "libs/base/trouble.h"
 #include "tools/motetctl/change/agents.h"
 
 namespace motet::change {
@@ -11,6 +12,7 @@ struct Expected {
 
 struct Flaw {
     enum class Kind : std::uint8_t { files, stopped, disabled, fencing, pacemaker, loop, device } kind;
+    TroubleName name;  // none for what only a command expects
     std::string text;
 };
 
@@ -20,7 +22,7 @@ using Sights = std::vector<const Seen*>;
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected = {});
 
 // What is wrong with its Pacemaker, unless an ordinary start or election is under way.
-Words stalls_of(const Seen& node);
+Troubles stalls_of(const Seen& node);
 // What Pacemaker calls a node at its start.
 std::string pacemaker_name(const Node& node, const std::string& host_name);
 // Empty unless a running Pacemaker has another name for it.

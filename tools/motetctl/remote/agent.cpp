@@ -131,7 +131,10 @@ Status Agent::look_at_engine(Seen& seen) {
     }
     const health::Diagnosis diagnosis = health::diagnose(*status);
     seen.health = static_cast<int>(diagnosis.health);
-    seen.troubles = diagnosis.troubles;
+    for (const Trouble& trouble : diagnosis.troubles) {
+        seen.troubles.push_back(trouble.text);
+        seen.trouble_names.push_back(trouble.name.str());
+    }
     return Done{};
 }
 

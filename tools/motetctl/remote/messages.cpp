@@ -142,6 +142,7 @@ struct Fields {
         for (const auto& [name, words] : {std::pair("addresses", &seen.addresses),
                                           {"waiting", &seen.waiting},
                                           {"troubles", &seen.troubles},
+                                          {"trouble_names", &seen.trouble_names},
                                           {"remote_nodes", &seen.remote_nodes},
                                           {"lockspaces", &seen.lockspaces},
                                           {"witness_at", &seen.witness_at},

@@ -107,9 +107,9 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     examine(invocation, seen,
             seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
             pacemaker::Depth::glance);
-    change::Words troubles;
-    for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back(flaw.text);
-    return {dumped({{"troubles", troubles}}), 0};
+    Troubles troubles;
+    for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back({flaw.name, flaw.text});
+    return {dumped(health::trouble_fields(troubles)), 0};
 }
 
 }  // namespace motet::ctl

@@ -1,6 +1,7 @@
 // motetctl cluster status: one table of all nodes.
 #include <array>
 
+#include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/fields.h"
@@ -32,11 +33,12 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     Json row{{"id", node.id},
              {"name", node.name.empty() ? node.first_address() : node.name},
              {"health", health_of(one, !flaws.empty())}};
-    Words troubles = seen.reached() ? seen.troubles : Words{seen.problem};
+    Troubles troubles = health::troubles_in({{"troubles", seen.troubles}, {"trouble_names", seen.trouble_names}});
+    if (!seen.reached()) troubles = {{"not-reached", seen.problem}};
     if (!seen.running && !seen.unfinished.empty())
-        troubles.push_back(seen.unfinished.substr(0, seen.unfinished.find('\n')));
-    for (const change::Flaw& flaw : flaws) troubles.push_back(flaw.text);
-    row["troubles"] = troubles;
+        troubles.push_back({"change-unfinished", seen.unfinished.substr(0, seen.unfinished.find('\n'))});
+    for (const change::Flaw& flaw : flaws) troubles.push_back({flaw.name, flaw.text});
+    row.update(health::trouble_fields(troubles));
     if (!seen.reached() || one.stranger()) return row;
     row["release"] = seen.release.empty() ? "0.3" : seen.release;  // the first with an agent does not tell
     row["config_version"] = seen.state() == nullptr ? 0 : seen.state()->version();
@@ -90,8 +92,8 @@ int run_cluster_status(const Invocation& invocation) {
     for (const change::Node& node : survey->settings().nodes()) {
         rows.push_back(row_of(node, *survey));
         table.push_back(cells_of(rows.back()));
-        for (const Json& trouble : rows.back()["troubles"])
-            below += table.back()[0] + ": " + printable(trouble.get<std::string>()) + "\n";
+        for (const Trouble& trouble : health::troubles_in(rows.back()))
+            below += table.back()[0] + ": " + trouble.line() + "\n";
     }
     std::string out;
     for (const Words& cells : table) {

@@ -85,10 +85,11 @@ Printed print_status(const Answer& answer, bool json) {
     std::string out;
     const std::string node_name = text_of(supervisor, "node_name"), cluster = text_of(membership, "cluster");
     out += line("Node", text_of(supervisor, "node", "?") + (node_name.empty() ? "" : " " + node_name) + (cluster.empty() ? "" : ", cluster " + cluster));
-    const std::vector<std::string>& wrong = health.troubles;
+    const Troubles& wrong = health.troubles;
     out += line("Health", wrong.empty() ? "good" : "LOOK AT THIS:");
-    for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += "  ! " + wrong[i] + "\n";
+    for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += "  ! " + wrong[i].line() + "\n";
     if (wrong.size() > kTroublesShown) out += "  ! and " + std::to_string(wrong.size() - kTroublesShown) + " more\n";
+    if (!wrong.empty()) out += "  What a message means, and what to do: motetctl explain " + wrong[0].name.str() + "\n";
     if (membership.is_null()) {
         out += line("State", "unknown: membership does not run or has said nothing yet");
     } else {

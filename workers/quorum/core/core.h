@@ -11,6 +11,7 @@
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/base/trouble.h"
 #include "libs/wire/client_quorum.h"
 #include "libs/wire/leases.h"
 #include "workers/quorum/core/files.h"
@@ -86,7 +87,7 @@ public:
     NodeId self() const { return votes_.voters().self; }
     std::uint32_t service_of(ConnId conn) const;   // Corosync's number of what a client uses
     std::string status_json(Instant now) const;    // bounded; for the status page: the decision, its reasons, and what would change it
-    std::vector<std::string> troubles() const;   // for Health, beside the lack of quorum
+    Troubles troubles() const;   // for Health, beside the lack of quorum
     std::size_t differences() const { return comparison_.troubles().size() + (unsatisfied_file() != nullptr ? 1 : 0); }
     bool device_is_silent() const { return rule().has_device() && !votes_.local().has(wire::votequorum::kQdeviceAlive); }
     bool witness_answers() const { return has_witness_in(leases_.entries) || has_witness_in(leases_.pending); }

@@ -155,24 +155,25 @@ void Core::note_reason() {
     note("no quorum: " + why() + " [" + std::string(text_of(noted_).name) + "]");
 }
 
-std::vector<std::string> Core::troubles() const {
-    std::vector<std::string> out = comparison_.troubles();
+Troubles Core::troubles() const {
+    Troubles out;
+    for (const std::string& text : comparison_.troubles()) out.push_back({"settings-differ", text});
     if (reason() == Reason::other_file) {
-        out.push_back(why() + "; " + change());
+        out.push_back({"binding-file", why() + "; " + change()});
     } else if (const FileRule* gone = comparison_.held_by_nobody()) {
-        out.push_back(name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with that file, " +
-                      (rule().has_votes() ? "run corosync-quorumtool -e " + std::to_string(votes_.last().expected()) : "reload with a higher totem.config_version"));
+        out.push_back({"binding-file", name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with that file, " +
+                      (rule().has_votes() ? "run corosync-quorumtool -e " + std::to_string(votes_.last().expected()) : "reload with a higher totem.config_version")});
     }
     if (rule().has_witness() && !witness_answers())
-        out.emplace_back("the witness does not answer, so the next failure may cost quorum; look at motet-witness there, its firewall, and whether it has this cluster's key");
+        out.push_back({"witness-silent", "the witness does not answer, so the next failure may cost quorum; look at motet-witness there, its firewall, and whether it has this cluster's key"});
     if (device_is_silent())
-        out.emplace_back("the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice");
+        out.push_back({"device-silent", "the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice"});
     else if (rule().has_device() && !votes_.local().device_casts())
-        out.emplace_back(leases_.device != wire::LeaseTable::Device::counts ? "the vote of the quorum device does not count yet" : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server");
+        out.push_back({"device-no-vote", leases_.device != wire::LeaseTable::Device::counts ? "the vote of the quorum device does not count yet" : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server"});
     const Rule& r = rule();
     const NodeId own = self();
     if (r.has_votes() && r.nodes.size() == 2 && r.expected_votes == 2 * r.votes_of({&own, 1}) && !r.two_node && !r.breaks_ties() && !r.has_device())
-        out.emplace_back("a pair without a tie breaker: either node's failure stops both; run motetctl witness add HOST, or else add a quorum device or set quorum.two_node");
+        out.push_back({"no-tie-breaker", "a pair without a tie breaker: either node's failure stops both; run motetctl witness add HOST, or else add a quorum device or set quorum.two_node"});
     return out;
 }
 
@@ -182,9 +183,8 @@ std::string Core::status_json(Instant now) const {
     json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", self());
     json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
     write_leases(json, leases_, now);
-    json.field("overruled", unsatisfied_file() != nullptr).open("troubles", '[');
-    for (const std::string& trouble : troubles()) json.value(trouble);
-    json.close().field("reason_name", text_of(reason()).name).field("why", why()).field("change", change());
+    json.field("overruled", unsatisfied_file() != nullptr);
+    write_troubles(json, troubles()).field("reason_name", text_of(reason()).name).field("why", why()).field("change", change());
     const Rule& s = rule();
     if (!s.has_votes()) return json.close().str();
     const Count& last = votes_.last();

@@ -41,7 +41,7 @@ struct Site : Cluster {
     }
     std::string troubles(NodeId id) {
         std::string all;
-        for (const std::string& line : node(id).core.troubles()) all += line + "\n";
+        for (const Trouble& one : node(id).core.troubles()) all += one.text + "\n";
         return all;
     }
     bool ever_lost_quorum(NodeId id) {
