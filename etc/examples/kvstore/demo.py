@@ -97,7 +97,8 @@ class Demo:
         self.write_config()
 
     def say(self, text):
-        print(f"{time.monotonic() - self.start:6.2f} s  {text}", flush=True)
+        counts = "".join(f"{'down' if node in self.ended else self.applied.get(node, 0):>8}" for node in NODES)
+        print(f"{time.monotonic() - self.start:4.1f} s{counts}   {text}", flush=True)
 
     def write_config(self):
         with open(os.open(os.path.join(self.dir, "authkey"), os.O_WRONLY | os.O_CREAT, 0o400), "wb") as f:
@@ -145,18 +146,14 @@ class Demo:
             self.applied[node], self.written[node] = int(m[1]), int(m[2])
         elif m := re.match(r"done (\w+) applied (\d+)", line):
             self.done[node], self.applied[node] = (m[1], int(m[2])), int(m[2])
-            self.say(f"node {node}: all {m[2]} updates applied, hash {m[1]}")
         elif line.startswith("view"):
             self.views[node] = line.split()[1].rstrip(",")
             self.voters[node] = int(line.split()[-2])
-            self.say(f"node {node}: {line}")
         else:
             self.say(f"node {node}: {line}")
 
     def wait_until(self, what, condition):
-        """Handles lines until the condition holds; a live line per second meanwhile."""
-        shown = time.monotonic()
-        before = dict(self.applied)
+        """Handles lines until the condition holds."""
         while not condition():
             if time.monotonic() - self.start > LIMIT_S:
                 raise TimeoutError(f"{what}: not within {LIMIT_S} s of the start")
@@ -167,11 +164,6 @@ class Demo:
                 self.handle(*self.lines.get(timeout=0.1))
             except queue.Empty:
                 pass
-            if time.monotonic() - shown >= 1:
-                rates = "  ".join(f"node {n}: {self.applied.get(n, 0):6d} ({(self.applied.get(n, 0) - before.get(n, 0)) / (time.monotonic() - shown):5.0f}/s)"
-                                  for n in NODES)
-                self.say("applied  " + rates)
-                shown, before = time.monotonic(), dict(self.applied)
 
     def goes_on_without(self, node):
         """Until the others have applied more than was under way."""
@@ -184,45 +176,43 @@ class Demo:
 
     def run(self):
         total = len(NODES) * self.args.updates
-        self.say(f"three nodes on 127.0.0.1-3, port {self.port}; {total} updates; logs in {self.dir}")
+        print(f"Three nodes on 127.0.0.1-3 each write {self.args.updates} updates to one replicated store.\n"
+              "The columns show how many updates each node has applied.\n\n"
+              "  time  node 1  node 2  node 3", flush=True)
         for node in NODES:
             self.start_node(node)
         self.wait_until("first view of three", lambda: all(self.views.get(n) == "primary" for n in NODES))
-        ring_at = time.monotonic() - self.start
-        self.say("all three are replicas; writing begins")
+        self.say("The nodes have met, and begin to write.")
         self.wait_until("the first updates", lambda: max(self.applied.values(), default=0) > total // 8)
-        at_kill, written = dict(self.applied), self.written.get(2, 0)
+        written = self.written.get(2, 0)
         self.ended.append(2)
         killed = self.kill_node(2)
-        kill_time = time.monotonic()
-        self.say(f"node 2: {killed} processes killed with SIGKILL, after {at_kill.get(2, 0)} updates")
+        self.say(f"CRASH: all {killed} processes of node 2 are killed.")
         self.goes_on_without(2)
-        detect_s = time.monotonic() - kill_time
+        self.say("Nodes 1 and 3 are a majority, and go on.")
         self.applied.pop(2, None)
         self.views.pop(2)
         self.start_node(2)
         self.ended.remove(2)
-        self.say("node 2: started again")
+        self.say("Node 2 starts again, with an empty store.")
         self.wait_until("node 2 with the state and its vote", lambda: self.voters.get(2) == 3 and self.views.get(2) == "primary" and self.written.get(2, 0) > written + 500)
+        self.say("Node 2 has caught up, and writes again.")
         self.switch.cut = {3}
-        self.say("node 3: cut off")
+        self.say("PARTITION: node 3 is cut off.")
         self.wait_until("node 3 in a minority", lambda: self.views[3] == "minority")
+        self.say("Node 3 is a minority, and refuses writes.")
         self.goes_on_without(3)
+        self.say("Nodes 1 and 2 have gone on without it.")
         self.switch.cut = set()
-        self.say(f"node 3: connected again; it has {self.applied[3]} updates, the others {self.applied[1]}")
+        self.say("The network is repaired.")
         self.wait_until("all updates on all nodes", lambda: len(self.done) == len(NODES))
+        self.say("All nodes have all updates.")
         hashes = {h for h, _ in self.done.values()}
         counts = {n for _, n in self.done.values()}
         clean = self.stop()
-        print(f"\n  updates            {total} from three writers, applied on each node: {', '.join(map(str, sorted(counts)))}\n"
-              f"  first full view    {ring_at:.2f} s after the start\n"
-              f"  crash of node 2    writes went on within {detect_s:.2f} s (token 1000 ms + consensus 1200 ms)\n"
-              f"  hashes             {' '.join(sorted(hashes))}\n"
-              f"  orderly end        {'yes' if clean else 'NO'}\n"
-              f"  time               {time.monotonic() - self.start:.1f} s")
         if len(hashes) != 1 or counts != {total} or not clean:
             raise RuntimeError("the stores differ" if len(hashes) != 1 else "updates are missing or a daemon did not stop cleanly")
-        print("\nThe three stores are equal.")
+        print(f"\nThe three stores are equal. Each has the hash {hashes.pop()}.")
 
     def stop(self):
         """Ends everything; True if all ended in order."""
@@ -263,7 +253,9 @@ def main():
                 print("".join(open(path, errors="replace").readlines()[-12:]), file=sys.stderr)
     finally:
         demo.stop()
-        if not demo.args.keep:
+        if demo.args.keep:
+            print(f"The logs are in {demo.dir}.")
+        else:
             shutil.rmtree(demo.dir, ignore_errors=True)
     sys.exit(status)
 
