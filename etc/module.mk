@@ -4,6 +4,7 @@ etc_examples_kvstore_kvstore_CPPFLAGS = $(rsm_CPPFLAGS)
 etc_examples_kvstore_kvstore_LDADD = libs/client/libmotet-rsm.la
 
 EXTRA_DIST += etc/examples/kvstore/demo.py
+dist_examples_DATA += etc/examples/announce.c
 
 # A complete service of somebody else's, built like one: against the installed interface alone.
 noinst_PROGRAMS += etc/examples/counter/counter etc/examples/counter/counter-client

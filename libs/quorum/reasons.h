@@ -1,4 +1,4 @@
-// Why a node has no quorum. Status, log, metrics and docs/reference/quorum.md all take their words from here.
+// Why a node has no quorum. Status, log and metrics all take their words from here.
 #pragma once
 #include <array>
 #include <cstdint>

@@ -22,7 +22,7 @@ Copy = dict[str, Path]  # the name of each file in a copy of the manual, and its
 
 def prose(page: Path) -> str:
     """A page without its fenced examples."""
-    return re.sub(r"^```.*?^```", "", page.read_text(), flags=re.M | re.S)
+    return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.M | re.S)
 
 
 def anchors(page: Path) -> set[str]:
@@ -78,6 +78,12 @@ def hashes(page: Path) -> list[str]:
     return HASH.findall(RELEASE_ROW.sub("", page.read_text()) if page == VERSIONS else page.read_text())
 
 
+def foreign_code(page: Path) -> list[str]:
+    """The first line of each piece of C that no example has, and that therefore no test compiles."""
+    examples = "".join(file.read_text() for file in TOP.glob("etc/examples/**/*.c"))
+    return [code.splitlines()[0] for code in re.findall(r"^```c\n(.*?)^```", page.read_text(), re.M | re.S) if code not in examples]
+
+
 def main() -> int:
     """A line for each rule."""
     pages = sorted([*TOP.glob("*.md"), *TOP.glob("docs/**/*.md")])
@@ -88,6 +94,8 @@ def main() -> int:
         "every relative link leads somewhere": list(dead_links(in_tree)),
         "every link works after make install": list(dead_links(installed())),
         "every link works in Debian's package": list(dead_links(packaged())),
+        "no link leads to troff": [(page, link) for page in pages for link in LINK.findall(prose(page)) if re.search(r"\bman/", link)],
+        "code in C is quoted from an example": [(page, line) for page in pages for line in foreign_code(page)],
         "only the table of releases names commits": [(page, word) for page in everything for word in hashes(page)],
         "only versions.md speaks of this or an older release": [
             (page, words) for page in everything if page != VERSIONS for words in RELATIVE.findall(page.read_text())

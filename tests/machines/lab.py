@@ -125,9 +125,9 @@ def apt(node: str, words: str) -> str:
 
 def back_to_corosync(node: str) -> str:
     """The two apt commands of the guide."""
-    page = (HERE.parents[1] / "docs/guide/migration.md").read_text()
-    remove, libraries = re.findall(r"`apt ((?:remove|install) corosync[^`]*)`", page.split("## Back")[1])
-    return apt(node, remove) + apt(node, f"-o Dpkg::Options::=--force-confold {libraries}")
+    page = (HERE.parents[1] / "docs/tasks/back-to-corosync.md").read_text()
+    remove, exchange = re.findall(r"# apt (.*)", page)
+    return apt(node, remove) + apt(node, exchange)
 
 
 def engine_pid(node: str) -> str:

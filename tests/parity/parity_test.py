@@ -200,10 +200,9 @@ def rules():
         expect(f"both show the old ring without {gone}", wanted, history(arbitrated, Kill(nodes(gone))), *old)
     checks.that("every rule was shown a case", shown == set(RULES), set(RULES) - shown)
 
+    listed = re.findall(r"^### (\S+)\n\nThis is a reason", pathlib.Path(TOP, "docs/troubleshooting/health.md").read_text(), re.M)
+    checks.that("the manual explains the product's reasons, and no other", set(listed) == set(REASONS), listed)
     page = pathlib.Path(TOP, "docs/reference/quorum.md").read_text()
-    rows = re.findall(r"^\| `([\w-]+)` \| (.+) \| (.+) \|$", page.partition("\n## Why a node has no quorum\n")[2], re.M)
-    listed = {name: (sentence.replace("*nodes*", "NODES"), remedy.replace("`", "")) for name, sentence, remedy in rows}
-    checks.that("docs/reference/quorum.md has the product's reasons in its words", listed == REASONS, listed)
     stricter = re.findall(r"^- `([\w-]+)`", page.partition("\n### Where Corosync may have quorum\n")[2].partition("\n## ")[0], re.M)
     checks.that("and names those of the rules, and no other", set(stricter) == set(RULES) - {STOPPED} <= set(REASONS), stricter)
 
