@@ -5,6 +5,7 @@
 
 Machines are containers with systemd of their own (tests/machines/machines). Steps:
   tutorial  the commands of docs/guide/tutorial.md on three empty machines print what that page shows
+  tasks     the same for the tasks, troubleshooting and programming, each on a new cluster; TASKS=PATTERN chooses headings
   migrate   three nodes of Debian's corosync with Pacemaker and a resource, Debian 12 and 13 mixed, become Motet one by one
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged
@@ -39,8 +40,10 @@ import automation
 import cluster_tools
 import database
 import day_two
+import example_cluster
 import fencing
 import package
+import tasks
 import tutorial
 import witness
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
@@ -77,6 +80,7 @@ FRESH_BOOKWORM = """
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
+USUAL_STEPS = "tutorial,tasks,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,pair,database,fencing,tools"
 ON_FRESH = {"package", "pcs", "crmsh", "day_two"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
 UPGRADED = {"d": "bookworm", "e": "bookworm"}
@@ -410,7 +414,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tarball", type=Path, required=True)
     parser.add_argument("--version", required=True)
-    parser.add_argument("--only", default="tutorial,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,pair,database,fencing,tools")
+    parser.add_argument("--only", default=USUAL_STEPS)
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
@@ -432,7 +436,7 @@ def main() -> int:
     if unknown := set(steps) - {*parser.get_default("only").split(","), "releases", "units"}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
     suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
-    if set(steps) <= {"tutorial", "pair", "database", "fencing", "tools"}:
+    if set(steps) <= {"tutorial", "tasks", "pair", "database", "fencing", "tools"}:
         suites = ("bookworm",)
     root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
     if ON_FRESH & set(steps):
@@ -504,6 +508,8 @@ def main() -> int:
     def first_cluster() -> None:
         if "tutorial" in steps:
             tutorial.check(checks, make_root("bookworm", directory / "empty", tutorial.EMPTY), packages["bookworm"])
+        if "tasks" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
+            tasks.check(checks, make_root("bookworm", directory / "manual", example_cluster.PACKAGES), packages["bookworm"], old)
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     tool("down", "--all")  # of a run that was killed, or kept

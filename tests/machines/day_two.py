@@ -1,4 +1,4 @@
-"""The tasks of docs/guide/operations.md, on machines as apt leaves them, with real ssh and a resource of Pacemaker's."""
+"""One change of a cluster after the other, on machines as apt leaves them, with real ssh and a resource of Pacemaker's."""
 import itertools
 from pathlib import Path
 

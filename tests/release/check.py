@@ -3,7 +3,7 @@
 
 It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
 release-results.txt in the working directory. A result counts for all commits that differ only in documents; the others are dropped.
-The pages of the guide whose commands the machines run count as sources.
+The pages of the manual whose commands the machines run count as sources.
 Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
 """
 
@@ -29,7 +29,8 @@ from harness.processes import alive, children, signal_all, tree
 
 RESULTS = Path("release-results.txt")
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
-DOCUMENT = re.compile(r"(?!docs/guide/(tutorial|migration|installation|fencing-setup)\.md|docs/troubleshooting/health)(docs/.*|.*\.md)")
+TESTED_PAGES = r"docs/(guide/(tutorial|migration|installation|fencing-setup|upgrading)\.md|tasks/|troubleshooting/|programming/)"
+DOCUMENT = re.compile(rf"(?!{TESTED_PAGES})(docs/.*|.*\.md)")
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)

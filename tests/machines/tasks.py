@@ -1,0 +1,164 @@
+"""The manual's tasks, word for word, each on a new example cluster.
+
+The `console` blocks are read as in tutorial.py. The prompt `all#` stands for every node. A command that only looks is repeated until it
+prints what is shown, and a `diff` block is an edit of alpha's configuration. What a page says in words is done by BEFORE.
+"""
+import multiprocessing
+import os
+import re
+import signal
+import textwrap
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+from example_cluster import NODES, ExampleCluster, make_image, until
+from lab import HERE, Checks, run, tool
+from tutorial import WAIT_SECONDS, Step, fits, steps
+
+DOCS = HERE.parents[1] / "docs"
+PAGES = [page for name in ("tasks/*", "guide/upgrading.md", "troubleshooting/README.md", "programming/*") for page in sorted(DOCS.glob(name))]
+FILE = "/etc/motet/motet.yaml"
+LOOKS = re.compile(
+    r"motetctl (health|status|cluster status|quorum|links|why|members)|crm_mon|crm_resource .*--locate|stonith_admin --(list|history)|"
+    r"corosync-quorumtool -s|systemctl status|motetctl (lock --list|sam list)|cat |tail |grep |for .* grep "
+)
+FAILS = re.compile(r"Nothing was changed|The change is not finished")
+CLOSED = """nft add table inet filter
+nft add chain inet filter input '{ type filter hook input priority 0; }'
+nft add rule inet filter input meta l4proto udp drop"""
+UPGRADE = "Upgrading"
+AT_ONCE = 3
+
+
+def close_firewall(cluster: ExampleCluster) -> None:
+    """The node is stopped meanwhile, or it would be fenced."""
+    run("gamma", f"set -e; systemctl stop motet; {CLOSED}; systemctl start motet")
+    for node in cluster.nodes[:-1]:
+        run(node, CLOSED.rpartition("\n")[0])
+
+
+def second_network(cluster: ExampleCluster) -> None:
+    for number, node in enumerate(cluster.nodes, 1):
+        run(node, f"ip address add 10.78.0.{number}/24 dev eth0")
+
+
+def lose_all_but_the_backup(cluster: ExampleCluster) -> None:
+    backup = run("alpha", "tar -c backup | base64")
+    tool("down", *NODES)
+    tool("up", *NODES, "--from", cluster.image)
+    run("alpha", "base64 -d | tar -x", text=backup)
+
+
+def crash(cluster: ExampleCluster) -> None:
+    cluster.power_off("gamma")
+    until("alpha", "stonith_admin --history gamma | grep -q 'was able\\|succe'")
+    until("gamma", "motetctl health")
+
+
+START: dict[str, Callable[[ExampleCluster], None]] = {
+    "Fence a pair": lambda cluster: cluster.start(NODES[:2], fencing=False),
+    "Move from knet to udps": lambda cluster: cluster.start(options="--transport knet"),
+}
+# For each heading: a part of a command, and what happens before the first command that has it.
+BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
+    "Service or reboot a node": {"systemctl start": lambda cluster: (cluster.power_off("gamma"), tool("up", "gamma"))},
+    "Add a node": {
+        "apt": lambda cluster: cluster.add_empty_machine("delta"),
+        "stonith_admin": lambda cluster: cluster.add_fence_devices("delta"),
+    },
+    "Replace a dead node": {
+        "": lambda cluster: cluster.destroy("gamma"),
+        "apt": lambda cluster: cluster.add_empty_machine("delta"),
+        "stonith_admin --list": lambda cluster: cluster.add_fence_devices("delta"),
+    },
+    "Open the firewall": {"": close_firewall},
+    "Change addresses, or move to another network": {"": second_network},
+    "Add a second link": {"": second_network},
+    "Fence a pair": {
+        "apt": lambda cluster: cluster.add_empty_machine("gamma"),
+        "stonith-enabled": lambda cluster: cluster.add_fence_devices("alpha", "beta"),
+    },
+    "Rebuild from a backup": {"node reset": lose_all_but_the_backup},
+    "Recover when most nodes are lost": {"": lambda cluster: cluster.destroy("beta", "gamma")},
+    UPGRADE: {"apt": lambda cluster: cluster.bring_packages(*NODES)},
+    "A node is not quorate": {"": lambda cluster: cluster.destroy("beta", "gamma")},
+    "A node will not join": {"": lambda _: run("gamma", "systemctl stop motet; corosync-keygen -k /etc/motet/authkey; systemctl start motet")},
+    "A node will not start": {"": lambda _: run("gamma", f"systemctl stop motet; sed -i s/transport:/transprot:/ {FILE}; ! systemctl start motet")},
+    "A node was fenced": {"": crash},
+    "A reload or a change is refused": {"": lambda _: run("alpha", f"sed -i s/10.77.0.3/10.77.0.33/ {FILE}")},
+}
+FENCED = {"Fence a pair": ["beta"], "A node was fenced": ["gamma"]}
+
+
+def steps_of(section: str) -> Iterator[Step]:
+    for block, kind in re.findall(r"^( *```(console|diff)\n.*?^ *```)", section, re.M | re.S):
+        block = textwrap.dedent(block)
+        yield from steps(block) if kind == "console" else [Step("edit", "alpha", f"edit {FILE}", block.partition("\n")[2][:-3])]
+
+
+def tasks() -> dict[str, list[Step]]:
+    sections = [section for page in PAGES for section in re.split(r"^##? ", page.read_text(), flags=re.M)]
+    return {section.partition("\n")[0]: todo for section in sections if (todo := list(steps_of(section)))}
+
+
+def edit(node: str, diff: str) -> tuple[bool, str]:
+    old, new = ("".join(line[1:] for line in diff.splitlines(True) if line[0] != other) for other in "+-")
+    text = run(node, f"cat {FILE}") + "\n"
+    run(node, f"cat >{FILE}", text=text.replace(old, new))
+    return text.count(old) == 1, text
+
+
+def type_at(node: str, step: Step) -> tuple[bool, str]:
+    looks = LOOKS.match(step.command) and step.shown
+    end = time.monotonic() + (WAIT_SECONDS if looks else 0)
+    while True:
+        done = tool("run", node, "bash", "-c", f"exec 2>&1; {step.command}", check=False, text="", timeout=600)
+        good = fits(step.shown, done.stdout) and bool(looks or done.returncode == bool(FAILS.search(step.shown)))
+        if good or time.monotonic() > end:
+            return good, f"status {done.returncode}:\n{done.stdout}"
+        time.sleep(3)
+
+
+def follow(checks: Checks, cluster: ExampleCluster, heading: str) -> None:
+    """Stops at the first command that goes wrong, as a reader would."""
+    START.get(heading, ExampleCluster.start)(cluster)
+    before = dict(BEFORE.get(heading, {}))
+    for step in tasks()[heading]:
+        for part in [part for part in before if part in step.command]:
+            before.pop(part)(cluster)
+        for node in cluster.nodes if step.node == "all" else [step.node]:
+            result = edit(node, step.shown) if step.manner == "edit" else type_at(node, step)
+            if not checks.that(f"{heading}: {node}# {step.command.splitlines()[0]}", *result):
+                return
+    checks.that(f"{heading}: all that the page says in words was done", not before, list(before))
+    checks.that(f"{heading}: no node was fenced by accident", cluster.fenced == FENCED.get(heading, []), cluster.fenced)
+
+
+def in_own_lab(lab: str, heading: str, root: Path, image: Path, packages: Path) -> bool:
+    """In a process of its own, because the environment names the lab."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    os.environ["MACHINES"] = lab
+    tool("down", "--all")
+    checks, cluster = Checks(), ExampleCluster(root, image, packages)
+    try:
+        follow(checks, cluster, heading)
+    finally:
+        cluster.end()
+    return not checks.bad
+
+
+def check(checks: Checks, root: Path, packages: Path, earlier: Path) -> None:
+    """$TASKS is a pattern that chooses headings."""
+    chosen = [heading for heading in tasks() if re.search(os.environ.get("TASKS", ""), heading)]
+    checks.that("tasks: the manual has the headings that the test names", bool(chosen) and {*START, *BEFORE} <= set(tasks()), list(tasks()))
+    new, old = make_image("new", root, packages), make_image("old", root, earlier)
+    with ProcessPoolExecutor(AT_ONCE, multiprocessing.get_context("spawn")) as pool:
+        runs = [
+            pool.submit(in_own_lab, f"{os.environ['MACHINES']}{number}", heading, root, old if heading == UPGRADE else new, packages)
+            for number, heading in enumerate(chosen)
+        ]
+        for heading, one in zip(chosen, runs):
+            checks.that(f"tasks: {heading}", not one.exception() and one.result(), one.exception() or "see above")
+    tool("down", "new", "old")
