@@ -28,7 +28,7 @@ PRINTS = {
 def pkg_config(arguments: str) -> str:
     """The libraries that it names for the build tree's files; their folders are those of an installation."""
     folders = ":".join(os.path.join(BUILD, folder) for folder in ("libs/rsm", "libs/client/pkgconfig"))
-    env = dict(os.environ, PKG_CONFIG_LIBDIR=folders, PKG_CONFIG_PATH="")
+    env = dict(os.environ, PKG_CONFIG_PATH=f"{folders}:{os.environ.get('PKG_CONFIG_PATH', '')}")
     told = subprocess.run(["pkg-config", *arguments.split()], env=env, capture_output=True, text=True, timeout=30, check=True)
     return " ".join(word for word in told.stdout.split() if word.startswith("-l"))
 
