@@ -4,6 +4,7 @@
 // motet-membership up to release 0.4 has a copy of all mounts. The unit's own namespace has a copy of those that the host
 // does not propagate; it is looked at only if PATHs name the files that the node needs.
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -108,17 +109,27 @@ std::string about_held(const std::string& pid, const std::string& points) {
            pid + " -m umount -l MOUNTPOINT, or, unless DLM runs here, restart Motet in Pacemaker's maintenance mode";
 }
 
-// The host's table is read again for each mount: the host may unmount one at any time.
+// Since this mountinfo was opened.
+bool has_changed(const UniqueFd& table) {
+    pollfd event{table.get(), POLLPRI, 0};
+    return !table || poll(&event, 1, 0) != 0;
+}
+
+// The host may unmount a file system at any time, so the tables are read again as soon as the host's has changed.
 std::string release(const Proc& proc, const std::string& pid, const std::string& host, const Paths& needed, bool in_use) {
     const UniqueFd place = proc.open(pid + "/ns/mnt");
     if (!place || geteuid() != 0) return {};  // the process has ended, or the node is an ordinary user's
     if (setns(place.get(), CLONE_NEWNS) != 0) return in_use ? "" : about_held(pid, names(proc.mounts(host)));
     const auto look = [&] { return Copies(proc.mounts("self"), proc.mounts(host), needed, in_use); };
-    Paths failed;
+    std::set<std::string> failed;
     for (std::size_t left = proc.mounts("self").size(); left > 0; --left) {
-        const std::optional<std::string> point = look().next(failed);
-        if (!point) break;
-        if (umount2(point->c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.push_back(*point);
+        const UniqueFd of_host = proc.open(host + "/mountinfo");
+        const Paths points = look().next(failed);
+        if (points.empty()) break;
+        for (const std::string& point : points) {
+            if (umount2(point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.insert(point);
+            if (has_changed(of_host)) break;
+        }
     }
     const Copies rest = look();
     if (const Table stale = rest.stale(); !stale.empty()) return about_stale(pid, names(stale));

@@ -34,6 +34,13 @@ bool within(const std::string& path, const std::string& folder) {
     return folder == "/" || path == folder || path.starts_with(folder + "/");
 }
 
+Paths folders_above(const std::string& path) {
+    Paths folders;
+    for (std::size_t slash = 0; slash < path.size() && path != "/"; slash = path.find('/', slash + 1))
+        folders.push_back(slash == 0 ? "/" : path.substr(0, slash));
+    return folders;
+}
+
 }  // namespace
 
 Table parse(std::string_view text) {
@@ -61,48 +68,62 @@ bool writes_to_disk(const Mount& mount) {
     return mount.writable && (!mount.device.starts_with("0:") || named || mount.type == "zfs");
 }
 
-Copies::Copies(Table inside, Table host, Paths needed, bool in_use)
-    : inside_(std::move(inside)), host_(std::move(host)), needed_(std::move(needed)), in_use_(in_use) {}
+Copies::Copies(Table inside, const Table& host, Paths needed, bool in_use)
+    : inside_(std::move(inside)), needed_(std::move(needed)), in_use_(in_use) {
+    for (std::size_t row = 0; row < inside_.size(); ++row) {
+        const Mount& mount = inside_[row];
+        row_of_id_.emplace(mount.id, row);
+        ++count_at_point_[mount.point];
+        ++count_in_group_[mount.peer_group];
+        if (mount.parent != mount.id) parents_and_points_.emplace(mount.parent, mount.point);
+    }
+    for (const Mount& mount : host) {
+        host_groups_.insert(mount.peer_group);
+        host_devices_.insert(mount.device);
+        host_points_and_devices_.emplace(mount.point, mount.device);
+    }
+}
 
 const Mount* Copies::parent_of(const Mount& mount) const {
-    const auto found = std::ranges::find(inside_, mount.parent, &Mount::id);
-    return found == inside_.end() || found->id == mount.id ? nullptr : &*found;
+    const auto found = row_of_id_.find(mount.parent);
+    return found == row_of_id_.end() || mount.parent == mount.id ? nullptr : &inside_[found->second];
 }
 
 bool Copies::is_held(const Mount& mount) const {
     const Mount* const parent = parent_of(mount);
     if (parent == nullptr || parent->slave || mount.point == "/") return false;
     // There an umount of ours would reach the host.
-    if (!parent->peer_group.empty() && std::ranges::count(host_, parent->peer_group, &Mount::peer_group) != 0) return false;
+    if (!parent->peer_group.empty() && host_groups_.contains(parent->peer_group)) return false;
     if (std::ranges::any_of(needed_, [&](const std::string& path) { return within(path, mount.point); })) return false;
     const auto in = [&](const char* tree) { return within(mount.point, tree); };
     if (!writes_to_disk(mount) && std::ranges::any_of(kKernelTrees, in)) return false;
     if (!in_use_ || is_stale(mount)) return true;
-    const auto same = [&](const Mount& other) { return other.point == mount.point && other.device == mount.device; };
-    return mount.type != "tmpfs" && !in("/etc") && std::ranges::any_of(host_, same);
+    return mount.type != "tmpfs" && !in("/etc") && host_points_and_devices_.contains({mount.point, mount.device});
 }
 
-bool Copies::is_stale(const Mount& mount) const {
-    return writes_to_disk(mount) && std::ranges::count(host_, mount.device, &Mount::device) == 0;
-}
+bool Copies::is_stale(const Mount& mount) const { return writes_to_disk(mount) && !host_devices_.contains(mount.device); }
 
 // Whether its mount point leads to it, and not into another mount that covers it.
 bool Copies::is_visible(const Mount& mount) const {
-    return std::ranges::none_of(inside_, [&](const Mount& other) {
-        if (!within(mount.point, other.point) || has_below(other, mount)) return false;
-        if (other.parent == mount.id) return true;
-        return std::ranges::any_of(inside_, [&](const Mount& sibling) {
-            return sibling.parent == other.parent && within(sibling.point, other.point) && has_below(sibling, mount);
-        });
+    if (parents_and_points_.contains({mount.id, mount.point})) return false;
+    return std::ranges::none_of(way_up(mount), [this](const Mount* step) {
+        const auto has_sibling = [&](const std::string& at) { return parents_and_points_.contains({step->parent, at}); };
+        return parents_and_points_.count({step->parent, step->point}) > 1 ||
+               std::ranges::any_of(folders_above(step->point), has_sibling);
     });
 }
 
-// A mount counts as below itself.
-bool Copies::has_below(const Mount& top, const Mount& mount) const {
-    const Mount* at = &mount;
-    for (std::size_t depth = 0; at != nullptr && depth < inside_.size(); ++depth, at = parent_of(*at))
-        if (at->id == top.id) return true;
-    return false;
+// An umount below a peer of its parent can take this mount along, and its path then leads to the one that it has covered.
+bool Copies::may_go_with_another(const Mount& mount) const {
+    const std::string& group = parent_of(mount)->peer_group;
+    return !group.empty() && count_in_group_.at(group) > 1 && count_at_point_.at(mount.point) > 1;
+}
+
+// The mount itself, its parent, and so on.
+std::vector<const Mount*> Copies::way_up(const Mount& mount) const {
+    std::vector<const Mount*> way;
+    for (const Mount* at = &mount; at != nullptr && way.size() < inside_.size(); at = parent_of(*at)) way.push_back(at);
+    return way;
 }
 
 Table Copies::held() const {
@@ -119,13 +140,20 @@ Table Copies::stale() const {
 }
 
 // A mount is detached with all that lies below it.
-std::optional<std::string> Copies::next(const Paths& failed) const {
-    const Table dangerous = stale();
-    for (const Mount& mount : inside_) {
-        if (!is_held(mount) || std::ranges::count(failed, mount.point) != 0 || !is_visible(mount)) continue;
-        if (std::ranges::none_of(dangerous, [&](const Mount& one) { return has_below(mount, one); })) return mount.point;
-    }
-    return std::nullopt;
+Paths Copies::next(const std::set<std::string>& failed) const {
+    std::set<std::string> dangerous;
+    for (const Mount& mount : stale())
+        for (const Mount* step : way_up(mount)) dangerous.insert(step->id);
+    std::map<std::string, const Mount*> ready;
+    for (const Mount& mount : inside_)
+        if (is_held(mount) && !dangerous.contains(mount.id) && !failed.contains(mount.point) && is_visible(mount))
+            ready.emplace(mount.point, &mount);
+    const auto is_ready = [&](const std::string& point) { return ready.contains(point); };
+    Paths points;
+    for (const auto& [point, mount] : ready)
+        if (std::ranges::none_of(folders_above(point), is_ready) && (points.empty() || !may_go_with_another(*mount)))
+            points.push_back(point);
+    return points;
 }
 
 }  // namespace motet::mounts

@@ -1,8 +1,10 @@
 // The mounts of one namespace, and which of its copies of the host's mounts may be detached. Pure.
 #pragma once
-#include <optional>
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace motet::mounts {
@@ -26,23 +28,30 @@ class Copies {
 public:
     // `needed`: the mounts on the way to these paths stay. `in_use`: processes still open files in this namespace, so
     // the mounts that confine them stay too.
-    Copies(Table inside, Table host, Paths needed, bool in_use);
+    Copies(Table inside, const Table& host, Paths needed, bool in_use);
 
     // The host's umount does not reach these, and nobody needs them.
     Table held() const;
     // The host has unmounted these already. To detach one would write old pages to a disk that another host may own.
     Table stale() const;
-    // The mount point to detach next.
-    std::optional<std::string> next(const Paths& failed) const;
+    // The mount points to detach next, in this order. That may uncover more.
+    Paths next(const std::set<std::string>& failed) const;
 
 private:
     const Mount* parent_of(const Mount& mount) const;
     bool is_held(const Mount& mount) const;
     bool is_stale(const Mount& mount) const;
     bool is_visible(const Mount& mount) const;
-    bool has_below(const Mount& top, const Mount& mount) const;
+    bool may_go_with_another(const Mount& mount) const;
+    std::vector<const Mount*> way_up(const Mount& mount) const;
 
-    Table inside_, host_;
+    using Pair = std::pair<std::string, std::string>;
+
+    Table inside_;
+    std::map<std::string, std::size_t> row_of_id_, count_at_point_, count_in_group_;
+    std::multiset<Pair> parents_and_points_;
+    std::set<std::string> host_groups_, host_devices_;
+    std::set<Pair> host_points_and_devices_;
     Paths needed_;
     bool in_use_;
 };

@@ -14,28 +14,45 @@ constexpr const char* kData = "2 1 8:16 / /usr/sap/a\\040b rw - ext4 /dev/sdb rw
 
 TEST(Mounts, ACopyIsDetachedWhileTheHostHasIt) {
     const Copies copies(below_root(kData), below_root(kData), {"/usr/libexec"}, false);
-    EXPECT_EQ(copies.next({}), "/usr/sap/a b");
-    EXPECT_EQ(copies.next({"/usr/sap/a b"}), std::nullopt);
+    EXPECT_EQ(copies.next({}), Paths{"/usr/sap/a b"});
+    EXPECT_EQ(copies.next({"/usr/sap/a b"}), Paths{});
     EXPECT_TRUE(copies.stale().empty());
 }
 
 TEST(Mounts, WhatTheHostHasUnmountedStaysWithAllAboveIt) {
     const std::string above = "2 1 0:30 / /srv rw - tmpfs tmpfs rw\n";
     const Copies copies(below_root(above + "3 2 0:40 / /srv/x rw - btrfs /dev/sdb rw\n"), below_root(above), {}, false);
-    EXPECT_EQ(copies.next({}), std::nullopt);
+    EXPECT_EQ(copies.next({}), Paths{});
     ASSERT_EQ(copies.stale().size(), 1U);
     EXPECT_EQ(copies.stale()[0].point, "/srv/x");
 }
 
 TEST(Mounts, WhatWritesToNoDiskIsNeverStale) {
     for (const char* line : {"2 1 0:30 / /x rw - tmpfs tmpfs rw\n", "2 1 7:0 / /x ro - squashfs /dev/loop0 ro\n"})
-        EXPECT_EQ(Copies(below_root(line), below_root(""), {}, false).next({}), "/x") << line;
+        EXPECT_EQ(Copies(below_root(line), below_root(""), {}, false).next({}), Paths{"/x"}) << line;
 }
 
 TEST(Mounts, ThePathOfACoveredMountIsNotUsed) {
     const std::string covered = "2 1 8:16 / /srv/x rw - ext4 /dev/sdb rw\n";
     const std::string covering = "3 1 0:30 / /srv rw - tmpfs tmpfs rw\n4 3 8:32 / /srv/x rw - ext4 /dev/sdc rw\n";
-    EXPECT_EQ(Copies(below_root(covered + covering), below_root(covered), {}, false).next({}), std::nullopt);
+    EXPECT_EQ(Copies(below_root(covered + covering), below_root(covered), {}, false).next({}), Paths{});
+}
+
+TEST(Mounts, OneLookServesAllThatLieSideBySide) {
+    std::string lines;
+    for (int id = 2; id < 5002; ++id)
+        lines += std::to_string(id) + " 1 8:16 / /m/" + std::to_string(id) + " rw - ext4 /dev/sdb rw\n";
+    EXPECT_EQ(Copies(below_root(lines, "shared:9 "), below_root(lines), {}, true).next({}).size(), 5000U);
+}
+
+TEST(Mounts, NoPathIsUsedThatAnEarlierUmountMayHaveUncovered) {
+    const std::string stale = "2 1 8:16 / /b/x rw - ext4 /dev/sdb rw\n";
+    const std::string peers =
+        "3 1 0:30 / /a rw shared:7 - tmpfs tmpfs rw\n4 3 0:31 / /a/x rw - tmpfs tmpfs rw\n"
+        "5 1 0:30 / /b rw shared:7 - tmpfs tmpfs rw\n6 5 0:31 / /b/x rw - tmpfs tmpfs rw\n";
+    const Copies copies(below_root(stale + peers), below_root(""), {}, false);
+    EXPECT_EQ(copies.next({}), (Paths{"/a", "/b"}));
+    EXPECT_EQ(copies.next({"/a", "/b"}), Paths{"/a/x"});
 }
 
 TEST(Mounts, WhatFollowsTheHostOrIsNeededIsLeftAlone) {
