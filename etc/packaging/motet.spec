@@ -85,6 +85,7 @@ fi
 rm -f %{was_enabled}
 
 %post
+mkdir -p %{_sysconfdir}/motet %{_sysconfdir}/corosync/uidgid.d
 %{_libexecdir}/motet/motet-selinux install || :
 systemd-sysusers motet.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create motet.conf >/dev/null 2>&1 || :
@@ -135,9 +136,10 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %{_prefix}/lib/systemd/system/*
 %{_prefix}/lib/sysusers.d/motet.conf
 %{_prefix}/lib/tmpfiles.d/motet.conf
-%dir %{_sysconfdir}/motet
-%dir %{_sysconfdir}/corosync
-%dir %{_sysconfdir}/corosync/uidgid.d
+# rpm would reset the modes of directories that it unpacks itself.
+%ghost %dir %{_sysconfdir}/motet
+%ghost %dir %{_sysconfdir}/corosync
+%ghost %dir %{_sysconfdir}/corosync/uidgid.d
 %config(noreplace) %{_sysconfdir}/logrotate.d/motet
 %{_datadir}/motet
 %{_datadir}/bash-completion/completions/*

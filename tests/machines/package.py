@@ -100,6 +100,20 @@ def upgrade(checks: Checks, packages: Path, before: Path) -> None:
     checks.that("no process is left of the old unit", len(said_by("pgrep -x motet").split()) == 1 and not succeeds(NODE, f"kill -0 {pid}"))
 
 
+def modes_stay(checks: Checks, packages: Path) -> None:
+    """What the administrator has chosen for the directories outlasts an upgrade and a start."""
+    folders = "/etc/motet /etc/corosync /etc/corosync/uidgid.d /var/lib/motet /var/log/cluster /var/log/corosync /var/log/motet"
+    look = f"stat -c '%a %G' {folders} | sort -u"
+    install(NODE, packages)
+    checks.that("new directories are root's, with mode 755", said_by(look) == "755 root", said_by(look))
+    run(NODE, f"chmod 750 {folders}; chgrp adm {folders}")
+    for command in ("dpkg -i packages/*.deb", "systemd-tmpfiles --create motet.conf", "systemctl restart motet"):
+        run(NODE, command)
+        checks.that(f"modes and groups stay through {command}", said_by(look) == "750 adm", said_by(f"ls -ld {folders}"))
+    run(NODE, "systemctl stop motet && rm -r /var/lib/motet /var/log/cluster && systemctl start motet")
+    checks.soon("a start makes the missing ones", lambda: succeeds(NODE, "ls /var/lib/motet/ringid_* /var/log/cluster"), 20, evidence(NODE))
+
+
 def without_address(checks: Checks, packages: Path) -> None:
     """A node that waits for a name does not hold apt up."""
     run(NODE, "mkdir -p /etc/corosync")
@@ -155,6 +169,7 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
+    parts.append(modes_stay)
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:
