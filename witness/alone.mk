@@ -1,6 +1,6 @@
 # The witness without the engine, and without autotools. It needs a compiler, libcrypto, libseccomp and libcap-ng.
 #   make witness          OUT/motet-witness, for this machine
-#   make witness-static   OUT/motet-witness-ARCH and OUT/motet-witness-ARCH.oci.tar for each of ARCHITECTURES
+#   make witness-static   OUT/motet-witness-ARCH, its image .oci.tar and its bill of materials .cdx.json, for each of ARCHITECTURES
 SRC ?= .
 OUT ?= build-witness
 ARCHITECTURES ?= amd64 arm64 armhf
@@ -18,7 +18,7 @@ linking = -pthread -Wl,--gc-sections,-z,relro,-z,now $(LDFLAGS) -lseccomp -lcap-
 .SECONDARY:
 .DELETE_ON_ERROR:
 witness: $(OUT)/motet-witness
-witness-static: $(ARCHITECTURES:%=$(OUT)/motet-witness-%.oci.tar)
+witness-static: $(ARCHITECTURES:%=$(OUT)/motet-witness-%.oci.tar) $(ARCHITECTURES:%=$(OUT)/motet-witness-%.cdx.json)
 
 $(OUT)/version.cpp: always
 	@mkdir -p $(OUT) && echo 'namespace motet { const char* version() { return "$(version)"; } }' >$@.new
@@ -45,7 +45,7 @@ define static_program
 $(call objects,$1,$2-g++ -isystem $(OUT)/$1/root/usr/include -isystem $(OUT)/$1/root/usr/include/$2,$(OUT)/$1/root)
 $(OUT)/motet-witness-$1: $(sources:$(SRC)/%.cpp=$(OUT)/$1/%.o) $(OUT)/$1/witness/static_program.o $(OUT)/version.cpp
 	@echo "  CXXLD    $$@" && $2-g++ $(if $(filter armhf,$1),-static,-static-pie) -s -o $$@ $$^ -L$(OUT)/$1/root/usr/lib/$2 -L$(OUT)/$1/root/lib/$2 $$(linking) -latomic \
-		2>$$@.log || { cat $$@.log; false; }
+		-Wl,--trace >$$@.inputs 2>$$@.log || { cat $$@.log; false; }
 endef
 $(foreach one,$(ARCHITECTURES),$(eval $(call static_program,$(one),$(triplet_$(one)))))
 
@@ -54,3 +54,6 @@ $(OUT)/%/root:
 
 $(OUT)/motet-witness-%.oci.tar: $(OUT)/motet-witness-% $(SRC)/etc/packaging/oci_image.py
 	@echo "  OCI      $@" && python3 $(SRC)/etc/packaging/oci_image.py $< $* '$(version)' $@
+
+$(OUT)/motet-witness-%.cdx.json: $(OUT)/motet-witness-% $(SRC)/etc/packaging/bill_of_materials.py
+	@echo "  SBOM     $@" && python3 $(SRC)/etc/packaging/bill_of_materials.py '$(version)' $< >$@

@@ -58,7 +58,7 @@ uninstall-local:
 	for file in $(manual_files); do rm -f "$(DESTDIR)$(docdir)/$$file"; done
 
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
-EXTRA_DIST += etc/packaging/oci_image.py etc/packaging/static_libraries
+EXTRA_DIST += etc/packaging/bill_of_materials.py etc/packaging/oci_image.py etc/packaging/static_libraries
 
 # The version of this build. Only the programs that print it are linked again after a commit.
 build_version = $(srcdir)/etc/packaging/version '$(PACKAGE_VERSION)'
@@ -72,14 +72,29 @@ build-aux/version.cpp: look-at-version
 	@$(MKDIR_P) build-aux && version=$$($(build_version)) && \
 		printf '#include "libs/base/version.h"\nconst char* motet::version() { return MOTET_VERSION "%s"; }\n' "$${version#$(PACKAGE_VERSION)}" >$@.new && \
 		{ cmp -s $@.new $@ && rm $@.new || mv $@.new $@; }
+
+# One commit gives one tarball: its files have the last time that the version names, and nothing of the user or the file system.
+source_time = $$($(build_version) | sed -nE 's/.*[+.]([0-9]{8})([0-9]{2})([0-9]{2})([0-9]{2})(\..*)?$$/\1 \2:\3:\4 UTC/p' | grep . || \
+	date -r $(srcdir)/configure.ac +@%s)
+am__tar = $${TAR-tar} --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX,a-s --mtime="$(source_time)" \
+	-chf - "$$tardir"
+# Folders that are distributed whole also hold what builds and tests have left there.
 dist-hook:
-	@version=$$($(build_version)) && echo "$$version" >$(distdir)/.tarball-version
+	@test ! -e $(srcdir)/.git || git -C $(srcdir) ls-files -z --others --ignored --exclude-standard --directory docs etc tests | \
+		(cd $(distdir) && xargs -0 rm -rf)
+	@version=$$($(build_version)) && echo "$$version" >$(distdir)/.tarball-version && spec=etc/packaging/motet.spec && \
+		rm -f $(distdir)/$$spec && { sed -e "s/%global version_motet [^}]*/%global version_motet $$version/" -e '/^%changelog/q' $(srcdir)/$$spec && \
+		echo "* $$(LC_ALL=C date -u -d "$(source_time)" '+%a %b %d %Y') Motet developers - $$version-1" && \
+		echo "- CHANGELOG.md says what is new."; } >$(distdir)/$$spec
 
 # Packages of this source for the machine's own release, in packages/. The compiler, with its cache if it has one, is that of this tree.
-.PHONY: deb rpm
+.PHONY: deb deb-source rpm
 deb: dist
 	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_deb '$(distdir).tar.xz' "$$($(build_version))" packages
+deb-source: dist
+	@$(srcdir)/etc/packaging/make_deb --source '$(distdir).tar.xz' "$$($(build_version))" packages/source
 rpm: dist
+	@$(prepare_goal)
 	@CC='$(CC)' CXX='$(CXX)' $(srcdir)/etc/packaging/make_rpm '$(distdir).tar.xz' "$$($(build_version))" packages
 
 include tests/machines/module.mk

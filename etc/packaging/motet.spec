@@ -1,5 +1,6 @@
-# Built by `make rpm`, which gives the version.
-%{!?version_motet: %global version_motet 0}
+# `make dist` writes the version of its commit here and adds the changelog, so `rpmbuild -tb` builds its tarball.
+%{!?version_motet: %global version_motet 0.6.0}
+%global source_name motet-%(echo %{version_motet} | cut -d+ -f1)
 %global provided 3.1.9
 %global documents %{_datadir}/doc/motet
 %global unit %{_prefix}/lib/systemd/system/corosync.service
@@ -10,12 +11,13 @@ Version:        %{version_motet}
 Release:        1%{?dist}
 Summary:        Cluster engine compatible with Corosync
 License:        BSD-3-Clause
-Source0:        motet.tar.xz
+Source0:        %{source_name}.tar.xz
 ExclusiveArch:  x86_64 aarch64 ppc64le
 
 BuildRequires:  gcc-c++ make python3 pkgconfig
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
 BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd)
+BuildRequires:  pkgconfig(gtest_main) git-core
 %if 0%{?suse_version}
 BuildRequires:  nlohmann_json-devel
 %else
@@ -48,6 +50,7 @@ versions, and the libraries for replicated state machines and for services of yo
 %package devel
 Summary:        Development files of the cluster engine Motet
 Requires:       motet-libs%{?_isa} = %{version}-%{release}
+Requires:       pkgconfig(libqb)
 Provides:       corosynclib-devel = %{provided}
 Conflicts:      corosynclib-devel
 
@@ -61,8 +64,7 @@ Summary:        Tie breaker for clusters of Motet
 A voter outside the cluster. When a pair of nodes, or two equal sites, lose each other, it lets exactly one half go on.
 
 %prep
-%setup -q -c -T
-tar --strip-components=1 -xf %{SOURCE0}
+%setup -q -n %{source_name}
 
 %build
 %configure --docdir=%{documents} --with-knet --with-rdma --with-microhttpd
@@ -72,6 +74,9 @@ tar --strip-components=1 -xf %{SOURCE0}
 %make_install noinst_PROGRAMS=
 rm -f %{buildroot}%{_libdir}/*.la
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
+
+%check
+%make_build check
 
 %pre
 # In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
@@ -153,11 +158,13 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %exclude %{_mandir}/man8/motet-witness.8*
 
 %files witness
+%license LICENSE
 %{_sbindir}/motet-witness
 %{_prefix}/lib/systemd/system/motet-witness.service
 %{_mandir}/man8/motet-witness.8*
 
 %files libs
+%license LICENSE
 %{_libdir}/*.so.*
 
 %files devel
@@ -167,3 +174,5 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %{_mandir}/man3/*
 %{_mandir}/man7/motet-service.7*
 %{documents}/examples
+
+%changelog

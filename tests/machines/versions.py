@@ -142,6 +142,8 @@ def main() -> int:
         checks.that("a repository around the tree does not count", version(tree / "shallow") == "0.1.0~deb13", version(tree / "shallow"))
         (tree / "shallow/.tarball-version").write_text("0.1.0+7\n")
         checks.that("a tarball keeps its version", version(tree / "shallow") == "0.1.0+7~deb13", version(tree / "shallow"))
+    release = present_packages()[0]["motet"].split("+")[0].split("~")[0]
+    checks.that("the RPM spec names this release", f"%global version_motet {release}" in (SOURCE / "etc/packaging/motet.spec").read_text())
     upgrades(checks)
     return int(checks.bad > 0)
 

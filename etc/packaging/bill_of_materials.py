@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""bill_of_materials.py VERSION FILE...: prints a CycloneDX document of these packages, or of a static witness.
+
+It names what is compiled into each file as this machine's package manager knows it, so it runs where they were built.
+A witness has the linker's list of inputs beside it, in FILE.inputs. There is no time or serial number, so equal files give equal bills.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from urllib.parse import quote
+
+Component = dict[str, object]
+DEB_FIELDS = "${Package} ${Version} ${Architecture} ${source:Package}"  # as static_libraries writes them
+RPM_FIELDS = "%{NAME} %{VERSION}-%{RELEASE} %{ARCH} %{SOURCERPM}"
+
+
+def output(*command: str | Path) -> str:
+    """Empty if the program is missing or fails."""
+    if not shutil.which(command[0]):
+        return ""
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    return done.stdout.strip() if done.returncode == 0 else ""
+
+
+def library(kind: str, fields: str) -> Component:
+    """Scanners for vulnerabilities go by the source package, and by the release of the distribution."""
+    name, version, *more = fields.split()
+    vendor, _, release = output("sh", "-c", ". /etc/os-release && echo $ID $VERSION_ID").partition(" ")
+    known = dict(zip(("arch", "upstream"), more)) | {"distro": f"{vendor}-{release}".rstrip("-")}
+    qualifiers = "&".join(f"{key}={quote(value)}" for key, value in sorted(known.items()))
+    purl = f"pkg:{kind}/{vendor}/{quote(name)}@{quote(version)}?{qualifiers}"
+    return {"type": "library", "name": name, "version": version, "purl": purl}
+
+
+def owner(file: Path) -> Component:
+    if package := output("dpkg-query", "--search", file).partition(": ")[0]:
+        return library("deb", output("dpkg-query", "--show", f"--showformat={DEB_FIELDS}", package))
+    if fields := output("rpm", "-qf", "--queryformat", RPM_FIELDS, file):
+        return library("rpm", fields)
+    return {"type": "file", "name": file.name}
+
+
+def in_witness(program: Path) -> list[Component]:
+    """Its own objects and the libraries that static_libraries has unpacked are in the folder of its architecture."""
+    folder = program.resolve().with_name(program.name.rpartition("-")[2])
+    inputs = {Path(line).resolve() for line in Path(f"{program}.inputs").read_text().splitlines()}
+    unpacked = [library("deb", line) for line in (folder / "root/versions").read_text().splitlines()]
+    return unpacked + [owner(file) for file in inputs if file.exists() and folder not in file.parents]
+
+
+def in_package(name: str) -> list[Component]:
+    """Every program has code of the compiler's libraries, from their headers and start files; the witness has libstdc++ itself."""
+    if name == "corosync" or name.endswith(("-dev", "-devel")):
+        return []
+    compiler = shlex.split(os.environ.get("CXX", "c++"))
+    files = [Path(output(*compiler, f"-print-file-name={file}")).resolve() for file in ("crti.o", "libgcc.a", "libstdc++.so")]
+    files += [Path("/usr/include/nlohmann/json.hpp")] if name in ("motet", "libmotet-service0", "motet-libs") else []
+    return list(map(owner, files))
+
+
+def described(file: Path, version: str) -> Component:
+    if file.suffix == ".deb":
+        name, version, needs = (output("dpkg-deb", "--field", file, field) for field in ("Package", "Version", "Depends"))
+        inside = in_package(name)
+    elif file.suffix == ".rpm":
+        name, version = output("rpm", "-qp", "--queryformat", RPM_FIELDS, file).split()[:2]
+        needs, inside = ", ".join(output("rpm", "-qp", "--requires", file).splitlines()), in_package(name)
+    else:
+        name, needs, inside = file.name, "", in_witness(file)
+    by_name = {str(one["name"]): one for one in inside}
+    return {
+        "type": "application",
+        "name": name,
+        "version": version,
+        "hashes": [{"alg": "SHA-256", "content": hashlib.sha256(file.read_bytes()).hexdigest()}],
+        "properties": [{"name": "motet:depends", "value": needs}] if needs else [],
+        "components": [by_name[key] for key in sorted(by_name)],
+    }
+
+
+def bill(version: str, *files: str) -> Component:
+    motet = {"type": "application", "name": "motet", "version": version, "licenses": [{"license": {"id": "BSD-3-Clause"}}]}
+    components = [described(Path(file), version) for file in sorted(files)]
+    return {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1, "metadata": {"component": motet}, "components": components}
+
+
+if __name__ == "__main__":
+    print(json.dumps(bill(*sys.argv[1:]), indent=2))
