@@ -1,11 +1,11 @@
 # Front door of an unconfigured tree. `configure` writes GNUmakefile, which GNU make prefers to this file; until then
 # every target below installs what is missing, configures and goes on there.
 #   make | make check | make demo | make bench | make sim SEED=n | make lint | make install | make help
-.PHONY: all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb deb-source rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness witness witness-static help prepare
+.PHONY: all check check-cluster check-long check-parity check-sanitized demo bench sim lint install dist distcheck check-rdma bench-rdma model fuzz deb deb-source rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness witness witness-static help prepare
 .NOTPARALLEL:
 jobs := $(shell nproc 2>/dev/null || echo 1)
 
-all check check-cluster check-long check-parity check-sanitized demo bench sim lint install distcheck check-rdma bench-rdma model fuzz deb deb-source rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness: prepare
+all check check-cluster check-long check-parity check-sanitized demo bench sim lint install dist distcheck check-rdma bench-rdma model fuzz deb deb-source rpm check-machines check-administrator check-kernels check-architectures check-release check-earlier check-witness: prepare
 	@$(MAKE) --no-print-directory -f GNUmakefile -j$(jobs) $@
 
 # These need neither the engine's libraries nor configure.
@@ -28,6 +28,7 @@ help:
 	@echo "make sim SEED=n one simulated run; SEEDS=n for many"
 	@echo "make lint       include layering, format, static analysis"
 	@echo "make fuzz       feed every parser and service with rubbish"
+	@echo "make dist       the source tarball"
 	@echo "make deb        Debian packages; make deb-source: their source package; make rpm: RPM packages"
 	@echo "make witness    only the witness; make witness-static: as one file and as an image, for three architectures"
 	@echo "make check-witness   a pair with each of these, the foreign ones emulated"
