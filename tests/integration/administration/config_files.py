@@ -2,6 +2,7 @@
 """motetctl and files: a check says what a start would, a converted file is valid, and create leads from nothing to a cluster's files."""
 
 import os
+import re
 import socket
 import stat
 import subprocess
@@ -18,7 +19,10 @@ ELSEWHERE = HERE.replace("127.0.0.1", "192.0.2.77").replace("alpha", "far-away")
 def motetctl(*words: str) -> "subprocess.CompletedProcess[str]":
     """Runs motetctl; its messages about files are on standard error."""
     program = os.path.join(BUILD, "motetctl")
-    return subprocess.run([program, *words], text=True, capture_output=True, timeout=30, check=False)
+    done = subprocess.run([program, *words], text=True, capture_output=True, timeout=30, check=False)
+    # Distributions build in a chroot, where an ordinary user gets no namespaces.
+    done.stderr = re.sub(r"motet-config: not enforced here: .*own namespaces.*\n", "", done.stderr)
+    return done
 
 
 def write(path: str, text: str | bytes, mode: int = 0o644) -> str:
