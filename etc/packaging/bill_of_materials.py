@@ -7,6 +7,7 @@ A witness has the linker's list of inputs beside it, in FILE.inputs. There is no
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import json
 import os
@@ -40,6 +41,7 @@ def library(kind: str, fields: str) -> Component:
     return {"type": "library", "name": name, "version": version, "purl": purl}
 
 
+@functools.cache
 def owner(file: Path) -> Component:
     if package := output("dpkg-query", "--search", file).partition(": ")[0]:
         return library("deb", output("dpkg-query", "--show", f"--showformat={DEB_FIELDS}", package))
