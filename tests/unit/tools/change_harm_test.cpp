@@ -1,5 +1,6 @@
 // The verdict of a command: what counts as worse, what is taken back, and what is left to a person.
 #include "tests/unit/tools/change_cases.h"
+#include "tools/motetctl/change/soundness.h"
 
 namespace motet::change::model {
 namespace {
@@ -84,6 +85,17 @@ TEST_F(ChangeHarm, WhatWasWrongBeforeStopsNothing) {
             start_with(harm, 1);
             EXPECT_EQ(apply().kind, Kind::done) << text;
         }
+}
+
+TEST(Soundness, OnlyAQuorateNodeAdvisesToConfirmAFencing) {
+    Seen seen;
+    seen.running = seen.pacemaker.active = true;
+    seen.managed.emplace().unclean = {"far"};
+    const auto advises = [](const Flaw& flaw) { return flaw.text.ends_with("--confirm far"); };
+    for (const bool quorate : {true, false}) {
+        seen.quorate = quorate;
+        EXPECT_EQ(std::ranges::any_of(flaws_of(seen, {&seen}), advises), quorate);
+    }
 }
 
 TEST_F(ChangeHarm, AKeyInForceStays) {

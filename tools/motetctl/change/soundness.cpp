@@ -36,11 +36,12 @@ void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>
                                               : "the file names an arbiter; install corosync-qdevice and set it up"});
 }
 
-// A member that Pacemaker has not met yet is unclean, too.
+// A member that Pacemaker has not met yet is unclean, too. So are all absent nodes to a node without quorum, though
+// they may run the services: advice to confirm their fencing would point at the healthy ones.
 void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw>& out) {
     for (const std::string& name : managed.unclean) {
         const auto is_member = [&](const auto& known) { return known.second == name && node.ring.contains(known.first); };
-        if (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member))
+        if (node.quorate && (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member)))
             out.push_back({Kind::pacemaker, "node-unclean", about_unclean(name)});
     }
     if (managed.activity == Managed::Activity::looping)
@@ -87,7 +88,7 @@ std::string about_other_name(const Seen& node) {
 
 std::string about_unclean(const std::string& name) {
     return "Pacemaker starts no resource, and stops no clone, until " + name +
-           " is fenced; mend the fence device, or make sure that the node is off and run stonith_admin --confirm " +
+           " is fenced; fix the fence device, or make sure that the node is off and run stonith_admin --confirm " +
            ctl::quoted(name);
 }
 
