@@ -113,7 +113,7 @@ Result<Options> parse_options(int argc, char** argv) {
         }
         if (!ok) return ok.error();
     }
-    if (optind < argc) return error("%s: motet takes options only. See motet --help.", argv[optind]);
+    if (optind < argc) return error("%s: motet takes options only; the commands are those of motetctl. See motet --help.", argv[optind]);
     return o;
 }
 

@@ -12,10 +12,11 @@
 namespace motet::config {
 
 std::string key_file_fault(const std::string& path, const struct stat& file, bool strict) {
-    if (!S_ISREG(file.st_mode)) return path + ": the cluster's key must be a regular file; make one with corosync-keygen";
+    const char* const remedy = "; copy it from another node, or, in a new cluster, make it with corosync-keygen";
+    if (!S_ISREG(file.st_mode)) return path + ": the cluster's key must be a regular file" + remedy;
     if (file.st_size < static_cast<off_t>(kKeyBytesMin))
         return path + ": " + std::to_string(file.st_size) + " bytes, but a key has at least " +
-               std::to_string(kKeyBytesMin) + "; make one with corosync-keygen and copy it to all nodes";
+               std::to_string(kKeyBytesMin) + remedy;
     if ((file.st_mode & (strict ? 027 : 022)) != 0) {
         char mode[8];
         std::snprintf(mode, sizeof mode, "%03o", static_cast<unsigned>(file.st_mode & 0777));

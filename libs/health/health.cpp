@@ -16,7 +16,7 @@ constexpr std::int64_t kJoinMs = 5000;
 Trouble about_absent(const Json& membership, const Json& member) {
     const std::string node = "node " + text_of(member, "id", "?") + " " + text_of(member, "name");
     const auto differs = [&node](TroubleName name, const char* how) {
-        return Trouble{name, node + how + "; run motetctl apply on a node with the right files"};
+        return Trouble{name, node + how + "; run motetctl apply on a node with the right files, usually a quorate one"};
     };
     bool silent = false, alone = true;
     for (const Json& link : list_of(membership, "links")) {
@@ -88,8 +88,8 @@ void add_of_files(const Json& supervisor, const Json& confdb, Troubles& out) {
         !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
         out.push_back({"file-refused", text_of(supervisor, "config") +
                                            " was refused, and a node that restarts with it may be cut off: " + why +
-                                           (changed ? "; mend that and reload, or put the old file back"
-                                                    : "; mend that or the host names, and reload")});
+                                           (changed ? "; fix that and reload, or put the old file back"
+                                                    : "; fix that or the host names, and reload")});
     else if (changed)
         out.push_back(
             {"file-changed", text_of(supervisor, "config") +

@@ -69,7 +69,7 @@ TEST(Timing, ReadsWhatMembershipPublishes) {
     const std::string text = print_timing(m, false).text;
     for (const char* what : {"for 2 h", "0.2 ms     0.9 ms     45.0 ms", "0.3 ms                9.0 ms", "lost once",
                              "token 1000 ms", "up to 1.0 s costs no member", "2.2 s to 2.5 s",
-                             "Longer than this cluster needs", "token time: 200 ms", "less than a day"})
+                             "Longer than this cluster has needed", "token time: 200 ms", "less than a day"})
         EXPECT_NE(text.find(what), std::string::npos) << what << "\n" << text;
     const auto json = nlohmann::json::parse(print_timing(m, true).text);
     EXPECT_EQ(json["smallest_token_ms"], 200);

@@ -47,7 +47,7 @@ void add_lost_instances(const Managed& was, const Managed& is, const NodeIds& st
         const auto runs = is.instances.contains(name) ? std::ssize(is.instances.at(name)) : 0;
         if ((runs > 0 && runs >= kept) || is.disabled.contains(name) || std::ranges::count(allowed, name) != 0) continue;
         out.push_back(name + (runs == 0 ? " runs nowhere any more" : " runs on fewer nodes than before") +
-                      "; see crm_mon -1, mend the cause, and run crm_resource --cleanup");
+                      "; see crm_mon -1, fix the cause, and run crm_resource --cleanup");
     }
 }
 

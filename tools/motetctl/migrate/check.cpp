@@ -88,8 +88,7 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
     const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
     std::istringstream lines(read.errors);
     for (std::string line; std::getline(lines, line);) steps.notes.push_back(line);
-    if (read.status == 1)
-        steps.obstacles.push_back("Motet would not start with " + file + "; mend the errors in the notes");
+    if (read.status == 1) steps.obstacles.push_back("Motet would not start with " + file + "; fix the errors in the notes");
     // The check only warns of this, but the node would wait for its place in the list.
     const Result<std::string> text = read_file(file);
     const Result<config::Snapshot> config = text ? compile(*text, file, 0, Scrutiny::as_start) : text.error();

@@ -48,6 +48,7 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
         seen.running && !seen.disk.key_fingerprint.empty() && seen.disk.key_fingerprint != seen.key_in_force;
     row["quorate"] = seen.quorate;
     row["pacemaker"] = seen.pacemaker.active;
+    row["standby"] = seen.managed && seen.managed->standby.contains(node.id);
     row["restart_needed_for"] = seen.waiting;
     Words boot;
     if (seen.engine.enabled || seen.pacemaker.enabled) boot.emplace_back("motet");  // the second requires the first
@@ -63,12 +64,13 @@ Words cells_of(const Json& row) {
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
     const Words boot = row.value("at_boot", Words{"-"});
     const std::string key = text_of(row, "key_fingerprint");
+    const char* const running = flag_of(row, "standby", false) ? "standby" : "runs";
     return {text_of(row, "name"),
             text_of(row, "id"),
             text_of(row, "release"),
             "version " + text_of(row, "config_version") + changed("file_changed"),
             (key.empty() ? "-" : key) + changed("key_changed"),
-            flag_of(row, "pacemaker", false) ? "runs" : "-",
+            flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
             row["restart_needed_for"].empty() ? "-" : "needed",
             boot.empty() ? "nothing" : change::joined(boot, ",")};

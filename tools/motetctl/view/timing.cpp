@@ -91,7 +91,7 @@ std::string advice_text(const Measured& m, const Advice& a) {
             break;
         case Advice::Verdict::fits: out += "\nThis fits. Smallest safe token time: " + smallest + "\n"; break;
         case Advice::Verdict::long_:
-            out += "\nLonger than this cluster needs. Smallest safe token time: " + smallest +
+            out += "\nLonger than this cluster has needed so far. Smallest safe token time: " + smallest +
                    "\n  With that time the other nodes stand still for about " + shown_ms(a.smallest_cut_off_ms) +
                    " when a node is cut off.\n";
             break;
