@@ -104,7 +104,7 @@ class Cluster:
         self.goes_on()
 
     def follow_guide(self, heading):
-        block = GUIDE.read_text().split(f"\n## {heading}\n")[1].split("```")[1]
+        block = GUIDE.read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
         for node, command in re.findall(r"^(\w+)# (.*)", block.replace("\\\n", ""), re.M):
             self.rack.on_all(command.replace("/dev/disk/by-id/YOUR-DISK", "/dev/vdc"), None if node == "all" else [node])
             if "start pacemaker" in command:

@@ -11,7 +11,7 @@ import tutorial
 from lab import HERE, install, root_of, run, succeeds, tool
 
 NODES = tuple(tutorial.ADDRESSES)
-PACKAGES = [*tutorial.EMPTY, "fence-agents", "nftables", "man-db", "gcc", "libc6-dev", "pkgconf", "libqb-dev"]
+PACKAGES = [*tutorial.EMPTY, "fence-agents", "nftables", "man-db", "gcc", "libc6-dev", "pkgconf"]
 POWER = "var/lib/power"
 IPMITOOL = f"""#!/bin/sh
 for word; do case $word in *-ipmi) node=/{POWER}/${{word%-ipmi}} ;; esac; done
@@ -96,9 +96,10 @@ class ExampleCluster:
             tool("copy", *self.packages.glob("*.deb"), self.packages / "witness", f"{machine}:/root/packages")
 
     def power_off(self, machine: str) -> None:
-        """Its network outlives it here, and would go on answering for the resource's address."""
+        """Its network outlives it here, with the resource's address and the firewall."""
         tool("off", machine)
-        subprocess.run(["ip", "-n", f"{os.environ['MACHINES']}-{machine}", "-4", "address", "flush", "dev", "eth0", "secondary"], check=True)
+        forget = "ip -4 address flush dev eth0 secondary && nft flush ruleset"
+        subprocess.run(["ip", "netns", "exec", f"{os.environ['MACHINES']}-{machine}", "sh", "-c", forget], check=True, timeout=30)
 
     def destroy(self, *machines: str) -> None:
         """With their management controllers, so that fencing fails."""

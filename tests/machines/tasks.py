@@ -18,7 +18,8 @@ from lab import HERE, Checks, run, tool
 from tutorial import WAIT_SECONDS, Step, fits, steps
 
 DOCS = HERE.parents[1] / "docs"
-PAGES = [page for name in ("tasks/*", "guide/upgrading.md", "troubleshooting/README.md", "programming/*") for page in sorted(DOCS.glob(name))]
+PATTERNS = ("tasks/*.md", "guide/upgrading.md", "troubleshooting/README.md", "programming/*.md")
+PAGES = [page for pattern in PATTERNS for page in sorted(DOCS.glob(pattern))]
 FILE = "/etc/motet/motet.yaml"
 LOOKS = re.compile(
     r"motetctl (health|status|cluster status|quorum|links|why|members)|crm_mon|crm_resource .*--locate|stonith_admin --(list|history)|"
@@ -30,6 +31,10 @@ nft add chain inet filter input '{ type filter hook input priority 0; }'
 nft add rule inet filter input meta l4proto udp drop"""
 UPGRADE = "Upgrading"
 AT_ONCE = 3
+
+
+def on(node: str, command: str) -> Callable[[ExampleCluster], object]:
+    return lambda _: run(node, command)
 
 
 def close_firewall(cluster: ExampleCluster) -> None:
@@ -84,12 +89,13 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
     "Recover when most nodes are lost": {"": lambda cluster: cluster.destroy("beta", "gamma")},
     UPGRADE: {"apt": lambda cluster: cluster.bring_packages(*NODES)},
     "A node is not quorate": {"": lambda cluster: cluster.destroy("beta", "gamma")},
-    "A node will not join": {"": lambda _: run("gamma", "systemctl stop motet; corosync-keygen -k /etc/motet/authkey; systemctl start motet")},
-    "A node will not start": {"": lambda _: run("gamma", f"systemctl stop motet; sed -i s/transport:/transprot:/ {FILE}; ! systemctl start motet")},
+    "A node will not join": {"": on("gamma", "systemctl stop motet; corosync-keygen -k /etc/motet/authkey; systemctl start motet")},
+    "A node will not start": {"": on("gamma", f"systemctl stop motet; sed -i s/transport:/transprot:/ {FILE}; ! systemctl start motet")},
     "A node was fenced": {"": crash},
-    "A reload or a change is refused": {"": lambda _: run("alpha", f"sed -i s/10.77.0.3/10.77.0.33/ {FILE}")},
+    "After a repair": {"": on("gamma", "crm_standby -N beta -v on; systemctl stop pacemaker")},
+    "A reload or a change is refused": {"": on("alpha", f"sed -i s/10.77.0.3/10.77.0.33/ {FILE}")},
 }
-FENCED = {"Fence a pair": ["beta"], "A node was fenced": ["gamma"]}
+FENCED = {"Fence a pair": ["beta", "beta"], "A node was fenced": ["gamma"]}
 
 
 def steps_of(section: str) -> Iterator[Step]:

@@ -9,6 +9,7 @@ from releases import RELEASES
 
 MACHINES = {
     "tutorial": "tutorial",
+    "tasks": "tasks",
     "migration": "migrate,cluster,back,upgrade",
     "packages": "package,pcs,crmsh",
     "changes": "day_two,fencing",
