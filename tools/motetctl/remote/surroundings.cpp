@@ -98,7 +98,7 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     const auto snapshot = answer ? config::Snapshot::decode(as_bytes((*answer)["snapshot"].body)) : answer.error();
     if (!snapshot) return {};
     change::Seen seen;
-    seen.running = true;
+    seen.running = seen.quorate = true;  // or its health would be critical
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
     pacemaker::look_at_cib(seen);
