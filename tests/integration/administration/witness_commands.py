@@ -75,10 +75,11 @@ with Site(4) as site:
     switch_off(site)
     shutil.rmtree(site.dir / "4" / "witness")
     before = site.ctl(1, "witness", "key").stdout.split()[0]
-    done = site.ctl(1, "witness", "add", WITNESS)
+    done = site.ctl(1, "witness", "add", "--port", "5402", WITNESS)
     checks.that("a witness that lacks the key gets a new id", done.returncode == 0 and not entries(site).startswith(before + ":"), done)
     wait_vote(site, 1, 3)
     file = site.file(1).read_text()
-    checks.that("and then keeps it", site.ctl(1, "witness", "add", WITNESS).returncode == 0 and site.file(1).read_text() == file)
+    done = site.ctl(1, "witness", "add", WITNESS)
+    checks.that("and then keeps it, and its port", done.returncode == 0 and site.file(1).read_text() == file and "5402" in file, done)
     checks.steady("the first node has never lost quorum", site.losses(1) == lost, site.losses(1))
 checks.end()

@@ -170,7 +170,8 @@ Result<std::vector<Settings>> witness_course(const Survey& survey, const Request
         return Error{why};
     erase_below(after, "quorum.device.");
     after.set(kWitnessHost, request.witness);
-    after.set(kPort, request.witness_port);
+    if (!request.witness_port.empty() || request.witness != before.get(kWitnessHost))
+        after.set(kPort, request.witness_port);
     if (!after.get("quorum.two_node").empty()) after.set("quorum.two_node", "0");
     if (const std::optional<Node> node = request.prefer.empty() ? std::nullopt : before.node_called(request.prefer))
         after.set(kPrefer, std::to_string(node->id));
