@@ -127,8 +127,8 @@ std::string release(const Proc& proc, const std::string& pid, const std::string&
         const Paths points = look().next(failed);
         if (points.empty()) break;
         for (const std::string& point : points) {
-            if (umount2(point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.insert(point);
             if (has_changed(of_host)) break;
+            if (umount2(point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.insert(point);
         }
     }
     const Copies rest = look();
