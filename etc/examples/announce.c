@@ -54,12 +54,12 @@ int main(int argc, char** argv) {
     setvbuf(stdout, NULL, _IOLBF, 0);
 
     cpg_callbacks_t cpg_callbacks = {.cpg_deliver_fn = on_message, .cpg_confchg_fn = on_view};
-    must(cpg_initialize(&cpg, &cpg_callbacks), "cpg_initialize");
+    while (!accepted(cpg_initialize(&cpg, &cpg_callbacks), "cpg_initialize")) sleep(1);
     must(cpg_local_get(cpg, &own_node), "cpg_local_get");
     must(cpg_fd_get(cpg, &events[0].fd), "cpg_fd_get");
 
     quorum_callbacks_t quorum_callbacks = {.quorum_notify_fn = on_quorum};
-    must(quorum_initialize(&quorum, &quorum_callbacks, &quorum_type), "quorum_initialize");
+    while (!accepted(quorum_initialize(&quorum, &quorum_callbacks, &quorum_type), "quorum_initialize")) sleep(1);
     must(quorum_trackstart(quorum, CS_TRACK_CHANGES_ONLY), "quorum_trackstart");
     must(quorum_fd_get(quorum, &events[1].fd), "quorum_fd_get");
 

@@ -31,6 +31,7 @@ nft add chain inet filter input '{ type filter hook input priority 0; }'
 nft add rule inet filter input meta l4proto udp drop"""
 UPGRADE = "Upgrading"
 AT_ONCE = 3
+FENCING_SECONDS = 12  # from a failure until the power is cut
 
 
 def on(node: str, command: str) -> Callable[[ExampleCluster], object]:
@@ -95,6 +96,8 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
     "After a repair": {"": on("gamma", "crm_standby -N beta -v on; systemctl stop pacemaker")},
     "A reload or a change is refused": {"": on("alpha", f"sed -i s/10.77.0.3/10.77.0.33/ {FILE}")},
 }
+NEW_KEY = {"Change the key", "Remove a node", "Replace a dead node", "Recover when most nodes are lost", "Rebuild from a backup"}
+UNDISTURBED = {"Change a setting", "Change the key", "Change addresses, or move to another network", "Add a second link"}
 FENCED = {"Fence a pair": ["beta", "beta"], "A node was fenced": ["gamma"]}
 
 
@@ -106,7 +109,10 @@ def steps_of(section: str) -> Iterator[Step]:
 
 def tasks() -> dict[str, list[Step]]:
     sections = [section for page in PAGES for section in re.split(r"^##? ", page.read_text(), flags=re.M)]
-    return {section.partition("\n")[0]: todo for section in sections if (todo := list(steps_of(section)))}
+    found = [(section.partition("\n")[0], todo) for section in sections if (todo := list(steps_of(section)))]
+    if len(dict(found)) != len(found):
+        raise ValueError("two tasks have the same heading")
+    return dict(found)
 
 
 def edit(node: str, diff: str) -> tuple[bool, str]:
@@ -127,10 +133,19 @@ def type_at(node: str, step: Step) -> tuple[bool, str]:
         time.sleep(3)
 
 
+def unshown_facts() -> dict[str, str]:
+    """What the pages promise to change or to keep, and their output does not show."""
+    return {
+        "key": run("alpha", "sha256sum /etc/motet/authkey"),
+        "version": run("alpha", "motet --version"),
+        "last start": run("alpha", "cibadmin -Q -o status | grep address_last_0"),
+    }
+
+
 def follow(checks: Checks, cluster: ExampleCluster, heading: str) -> None:
     """Stops at the first command that goes wrong, as a reader would."""
     START.get(heading, ExampleCluster.start)(cluster)
-    before = dict(BEFORE.get(heading, {}))
+    before, first = dict(BEFORE.get(heading, {})), unshown_facts()
     for step in tasks()[heading]:
         for part in [part for part in before if part in step.command]:
             before.pop(part)(cluster)
@@ -138,6 +153,12 @@ def follow(checks: Checks, cluster: ExampleCluster, heading: str) -> None:
             result = edit(node, step.shown) if step.manner == "edit" else type_at(node, step)
             if not checks.that(f"{heading}: {node}# {step.command.splitlines()[0]}", *result):
                 return
+    time.sleep(FENCING_SECONDS)
+    changed = {name for name, fact in unshown_facts().items() if fact != first[name]}
+    if heading not in UNDISTURBED:
+        changed.discard("last start")
+    wanted = {"key"} if heading in NEW_KEY else {"version"} if heading == UPGRADE else set()
+    checks.that(f"{heading}: key, version and resource are as promised", changed == wanted, changed)
     checks.that(f"{heading}: all that the page says in words was done", not before, list(before))
     checks.that(f"{heading}: no node was fenced by accident", cluster.fenced == FENCED.get(heading, []), cluster.fenced)
 

@@ -157,9 +157,9 @@ class Demo:
         while not condition():
             if time.monotonic() - self.start > LIMIT_S:
                 raise TimeoutError(f"{what}: not within {LIMIT_S} s of the start")
-            for node, process in self.daemons.items():
+            for node, process in [*self.daemons.items(), *self.stores.items()]:
                 if process.poll() is not None and node not in self.ended:
-                    raise RuntimeError(f"the daemon of node {node} has exited with status {process.returncode}")
+                    raise RuntimeError(f"{os.path.basename(process.args[0])} of node {node} has exited with status {process.returncode}")
             try:
                 self.handle(*self.lines.get(timeout=0.1))
             except queue.Empty:
@@ -195,7 +195,7 @@ class Demo:
         self.start_node(2)
         self.ended.remove(2)
         self.say("Node 2 starts again, with an empty store.")
-        self.wait_until("node 2 with the state and its vote", lambda: self.voters.get(2) == 3 and self.views.get(2) == "primary" and self.written.get(2, 0) > written + 500)
+        self.wait_until("node 2 with the state and its vote", lambda: self.voters.get(2) == 3 and self.views.get(2) == "primary" and self.written.get(2, 0) >= min(written + 500, self.args.updates))
         self.say("Node 2 has caught up, and writes again.")
         self.switch.cut = {3}
         self.say("PARTITION: node 3 is cut off.")
