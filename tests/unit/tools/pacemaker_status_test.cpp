@@ -32,5 +32,13 @@ TEST(PacemakerStatus, OnlyAStartThatIsTriedAgainAndAgainIsALoop) {
     EXPECT_FALSE(fails_again_and_again(failed("monitor_10000", "3"), 5010));
 }
 
+TEST(PacemakerStatus, TheConfigurationTellsWhichNodesWerePutInStandby) {
+    EXPECT_EQ(configured_standby(R"(<nodes> <node id="1" uname="a"/>
+        <node id="2" uname="b"><instance_attributes id="x"><nvpair name="standby" value="on"/></instance_attributes></node>
+        <node id="3" uname="c"><instance_attributes id="y"><nvpair name="standby" value="off"/></instance_attributes></node>
+        </nodes> <primitive id="database"><nvpair name="standby" value="true"/></primitive>)"),
+              NodeIds{2});
+}
+
 }  // namespace
 }  // namespace motet::ctl::pacemaker

@@ -119,6 +119,19 @@ change::Managed status_in(std::string_view xml, bool managed_only) {
     return out;
 }
 
+NodeIds configured_standby(std::string_view cib) {
+    const std::set<std::string> yes{"on", "true", "yes", "y", "1"};
+    NodeIds out;
+    for (const std::string_view tag : tags(cib, "nvpair")) {
+        if (attribute(tag, "name") != "standby" || !yes.contains(attribute(tag, "value"))) continue;
+        const std::string_view before = cib.substr(0, static_cast<std::size_t>(tag.data() - cib.data()));
+        const std::size_t node = before.rfind("<node ");
+        if (node != std::string_view::npos && before.find("</nodes>") == std::string_view::npos)
+            out.insert(member_id(attribute(before.substr(node), "id")));
+    }
+    return out;
+}
+
 change::Managed observe(std::chrono::seconds limit, Depth depth) {
     const auto read = [&] { return tool({"crm_mon", "--output-as=xml", "--inactive"}, limit); };
     Result<std::string> xml = read();

@@ -81,14 +81,17 @@ void examine(const Invocation& invocation, change::Seen& seen, const change::Wor
         return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
     };
     if (!std::ranges::all_of(nodes, is_known)) pacemaker::look_at_former_remotes(seen);
-    change::Managed& managed = seen.managed.emplace(pacemaker::observe(limit, depth));
-    const auto is_starting = [&] { return controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime); };
-    managed.starting = is_starting();
-    if (managed.starting || change::stalls_of(seen).empty()) return;
+    const auto observe = [&] {
+        change::Managed managed = pacemaker::observe(limit, depth);
+        managed.starting = controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime);
+        for (const NodeId id : pacemaker::configured_standby(*cib))
+            if (!managed.online.contains(id)) managed.standby.insert(id);
+        return managed;
+    };
+    if (seen.managed.emplace(observe()).starting || change::stalls_of(seen).empty()) return;
     // The change may be too new to show, and a busy machine may have made a tool late.
     std::this_thread::sleep_for(kPublishTime);
-    managed = pacemaker::observe(limit, depth);
-    managed.starting = is_starting();
+    seen.managed = observe();
 }
 
 // The other programs of a machine use the node in the usual directory. One that hangs would hold their answers up.
