@@ -126,7 +126,7 @@ def apt(node: str, words: str) -> str:
 def back_to_corosync(node: str) -> str:
     """The two apt commands of the guide."""
     page = (HERE.parents[1] / "docs/tasks/back-to-corosync.md").read_text()
-    remove, exchange = re.findall(r"# apt (.*)", page)
+    remove, exchange = re.findall(r"# apt ((?:remove|install) .*)", page)
     return apt(node, remove) + apt(node, exchange)
 
 

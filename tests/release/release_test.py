@@ -82,7 +82,7 @@ def results():
 
 def nothing_is_left_out():
     tests = check.TOP / "tests"
-    steps = re.findall(r'"--only", default="(.*?)"', (tests / "machines/check.py").read_text())[0]
+    steps = re.findall(r'USUAL_STEPS = "(.*?)"', (tests / "machines/check.py").read_text())[0]
     checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
     listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
     checks.that("every cluster on kernels has a part", sorted(parts.KERNELS) == sorted(listed.split()), listed)
