@@ -193,10 +193,10 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
     const bool changes = !before.nodes().empty() && !is_same_witness(before, after);
     if (changes) guard_change(survey, before, after, plan);
     if (!before.get(kWitnessHost).empty() && after.get(kWitnessHost).empty())
-        plan.notes.push_back(
-            "If motet-witness --list on " + before.get(kWitnessHost) +
-            " still shows the old entry, and no other cluster uses it, run there: motet-witness --remove " +
-            name_at_witness(before));
+        plan.notes.push_back("If motet-witness --list on " + before.get(kWitnessHost) +
+                             " still shows the old entry, and neither another cluster nor a copy of this one uses it, run "
+                             "there: motet-witness --remove " +
+                             name_at_witness(before));
     if (after.get(kWitnessHost).empty()) return;
 
     const std::string host = after.get(kWitnessHost);
