@@ -2,8 +2,8 @@
 """Says whether the current commit can be released; `make check-release` runs it.
 
 It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
-release-results.txt in the working directory. A result counts for all commits that differ only in documents; the others are dropped.
-The pages of the manual whose commands the machines run count as sources.
+release-results.txt in the working directory. A result counts for all commits that differ only in what its part does not run
+(parts.py); the others are dropped.
 Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
 """
 
@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from parts import PARTS
+from parts import DOCUMENT, PARTS, depends
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
@@ -29,8 +29,6 @@ from harness.processes import alive, children, signal_all, tree
 
 RESULTS = Path("release-results.txt")
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
-TESTED_PAGES = r"docs/(guide/(tutorial|migration|installation|fencing-setup|upgrading)\.md|tasks/|troubleshooting/|programming/)"
-DOCUMENT = re.compile(rf"(?!{TESTED_PAGES})(docs/.*|.*\.md)")
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
@@ -54,6 +52,12 @@ def git(*words: object, place: Path) -> str:
     return subprocess.run(["git", *map(str, words)], cwd=place, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+def digest(part: str, files: list[str]) -> str:
+    """Of the part's command and of what it depends on among these lines of git ls-tree."""
+    lines = [PARTS.get(part, ""), *(line for line in files if depends(part, line.split("\t")[1]))]
+    return hashlib.sha256("\n".join(lines).encode()).hexdigest()[:12]
+
+
 def judge(status: int, log: str) -> str:
     if WRONG.search(log) or status not in (0, 77):
         return "failed"
@@ -74,11 +78,12 @@ class Release:
     def __init__(self, top: Path, home: Path, parts: dict[str, str]) -> None:
         self.top, self.home, self.parts = top, home, parts
         self.commit = git("rev-parse", "--short=7", "HEAD", place=top).strip()
-        files = [line for line in git("ls-tree", "-r", "HEAD", place=top).splitlines() if not DOCUMENT.fullmatch(line.split("\t")[1])]
-        self.sources = hashlib.sha256("\n".join(files).encode()).hexdigest()[:12]
-        self.work = home / self.sources
+        files = git("ls-tree", "-r", "HEAD", place=top).splitlines()
+        self.sources = {part: digest(part, files) for part in parts}
+        # The clone and its packages serve as long as the files stay on which every part depends.
+        self.work = home / digest("", files)
         text = RESULTS.read_text(errors="replace") if RESULTS.exists() else ""
-        self.runs = [Run(*words) for words in RUN.findall(text) if words[0] == self.sources]
+        self.runs = [Run(*words) for words in RUN.findall(text) if words[0] == self.sources.get(words[2])]
 
     def of(self, part: str) -> list[Run]:
         return [run for run in self.runs if run.part == part]
@@ -102,9 +107,9 @@ class Release:
 
     def run(self, part: str) -> None:
         """It stands as interrupted until it has ended, so that even a power cut leaves a trace."""
-        place, log = self.clone(), self.work / f"{part.replace('/', '-')}.{len(self.of(part)) + 1}.log"
+        place, log = self.clone(), self.work / f"{part.replace('/', '-')}.{self.commit}.{len(self.of(part)) + 1}.log"
         print(f"{part}: {log}", flush=True)
-        self.runs.append(Run(self.sources, self.commit, part, "interrupted", "0"))
+        self.runs.append(Run(self.sources[part], self.commit, part, "interrupted", "0"))
         self.save()
         environment = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
         # The clone is built as CI builds it, whichever part comes first.

@@ -1,6 +1,7 @@
 """The parts of make check-release. Each is a shell command for a clone of the commit, and needs no other part, so the work can go on at
 another machine. $EARLIER is the folder for the build trees of earlier releases."""
 
+import re
 import sys
 from pathlib import Path
 
@@ -36,3 +37,32 @@ PARTS = {
     "administrator": "make check-administrator SEEDS=4",
     **{f"kernels-{part}": f'{PACKAGES} && make check-kernels KERNELS="--packages packages --only {part}"' for part in KERNELS},
 }
+
+TESTED_PAGES = r"docs/(guide/(tutorial|migration|installation|fencing-setup|upgrading)\.md|tasks/.*|troubleshooting/.*|programming/.*)"
+DOCUMENT = re.compile(rf"(?!{TESTED_PAGES})(docs/.*|.*\.md)")
+# These run `make check` or the linters, which read something of every suite.
+RUN_EVERY_SUITE = ("ci", "lint", "distcheck", "source-package", "rpm")
+# The files that few other parts run, and how the names of those parts begin.
+RUN_ONLY_BY = {
+    TESTED_PAGES: ("machines", "administrator", "kernels"),
+    "tests/administrator/.*": ("administrator",),
+    "tests/integration/(?!harness/|clients/).*": ("release", "witness", "rdma", "parity"),
+    "tests/kernels/.*": ("kernels",),
+    "tests/machines/.*": ("machines", "administrator"),
+    "tests/parity/.*": ("parity",),
+    "tests/rdma/.*": ("rdma",),
+    "tests/release/(build-earlier|earlier.py)": ("release",),
+    "tests/release/two-builds": ("two-builds",),
+    "tests/release/(check.py|parts.py|release_test.py|source-package)": (),
+    "tests/(fuzz|lint|model|sim|unit)/.*": ("models",),
+}
+
+
+def depends(part: str, file: str) -> bool:
+    """Whether a change of the file voids the results of the part. Every part reads all makefiles."""
+    if DOCUMENT.fullmatch(file):
+        return False
+    for pattern, users in RUN_ONLY_BY.items():
+        if re.fullmatch(pattern, file) and not file.endswith(".mk"):
+            return part.startswith(users + RUN_EVERY_SUITE)
+    return True

@@ -57,10 +57,20 @@ def results():
     expect("a commit of documents keeps the results", release(good), 0, done, [])
     changes = check.git("status", "--porcelain", "--ignored", place=top)
     checks.that("they lie in the build tree, and nothing is written to the sources", check.RESULTS.exists() and not changes, changes)
-    commit("docs/guide/tutorial.md", "text")
-    expect("a commit of a page whose commands are run does not", release(good), 0, ["a passed", "b passed"], ["a", "b"])
+    suites = dict.fromkeys(("ci", "machines-x", "kernels-x"), "true")
+    release(suites)
+    for name, again in (
+        ("docs/guide/tutorial.md", "ci machines-x kernels-x"),
+        ("tests/kernels/rack.py", "ci kernels-x"),
+        ("tests/kernels/module.mk", "ci machines-x kernels-x"),
+        ("tests/integration/cpg/order.py", "ci"),
+        ("tests/integration/harness/node.py", "ci machines-x kernels-x"),
+    ):
+        commit(name, "text")
+        expect(f"a commit of {name} voids {again}", release(suites), 0, [f"{part} passed" for part in suites], again.split())
+    release(good)
     commit("source", "two")
-    expect("nor does a commit of sources", release(good), 1, ["a failed", "b passed"], ["a", "b"])
+    expect("a commit of other sources voids all", release(good), 1, ["a failed", "b passed"], ["a", "b"])
     for command, result in (
         ("exit 77", "skipped"),
         ("echo 'skip - it: no root'", "skipped"),
