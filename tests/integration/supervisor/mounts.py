@@ -139,6 +139,26 @@ def upgrade(checks):
         checks.that("membership has stayed", children(node)["membership"] == pid)
 
 
+def umount_meanwhile(checks):
+    """strace stops motet-mounts behind its first detach, when it has already chosen the second."""
+    with Cluster(1, start=False) as cluster:
+        first, second = Disk(cluster, "first"), Disk(cluster, "second")
+        stand_in, trace = shutil.copy(shutil.which("sleep"), cluster.file("motet-membership")), cluster.write("trace", "")
+        old = subprocess.Popen(["unshare", "-m", "--propagation", "private", stand_in, "120"])
+        wait_for("the stand-in", lambda: os.readlink(f"/proc/{old.pid}/exe") == stand_in, 20)
+        stopping = ["strace", "-o", trace, "-P", first.point, "-e", "inject=umount2:signal=STOP"]
+        tracer = subprocess.Popen([*stopping, binary("motet-mounts"), str(os.getpid())], stderr=subprocess.PIPE, text=True)
+        wait_for("the first detach", lambda: "stopped by SIGSTOP" in must("cat", trace), 20)
+        must("umount", second.point)
+        for pid in tree(tracer.pid):
+            os.kill(pid, signal.SIGCONT)
+        said = tracer.communicate(timeout=30)[1]
+        checks.that("what the host unmounts meanwhile is not written to, and is named", second.in_use() and second.point in said, said)
+        checks.that("the copy before it is gone", first.unmounts())
+        old.kill()
+        old.wait(30)
+
+
 def main():
     if os.getpid() != 1:
         need_namespaces()
@@ -153,6 +173,10 @@ def main():
         start_and_replacements(checks, transport)
     under_a_unit(checks)
     upgrade(checks)
+    if shutil.which("strace"):
+        umount_meanwhile(checks)
+    else:
+        print("skip - an umount while copies are detached: needs strace")
     checks.end()
 
 
