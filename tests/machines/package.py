@@ -112,6 +112,11 @@ def modes_stay(checks: Checks, packages: Path) -> None:
         checks.that(f"modes and groups stay through {command}", said_by(look) == "750 adm", said_by(f"ls -ld {folders}"))
     run(NODE, "systemctl stop motet && rm -r /var/lib/motet /var/log/cluster && systemctl start motet")
     checks.soon("a start makes the missing ones", lambda: succeeds(NODE, "ls /var/lib/motet/ringid_* /var/log/cluster"), 20, evidence(NODE))
+    drop_in = "/etc/systemd/system/corosync.service.d"
+    run(NODE, f"mkdir -p {drop_in} && cat >{drop_in}/modes.conf", text="[Service]\nStateDirectoryMode=0711\nLogsDirectoryMode=0700\n")
+    run(NODE, "systemctl daemon-reload && systemctl restart motet")
+    modes = said_by("stat -c %a /var/lib/motet /var/log/cluster /var/log/corosync /var/log/motet").split()
+    checks.that("a drop-in sets the modes", modes == ["711", "700", "700", "700"], modes)
 
 
 def without_address(checks: Checks, packages: Path) -> None:
