@@ -1,4 +1,6 @@
 """Whether a command's result is true. It knows only what was asked for and what was seen, and nothing of how motetctl decides."""
+from __future__ import annotations
+
 from collections import Counter
 from dataclasses import dataclass, field
 

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """motetctl and files: a check says what a start would, a converted file is valid, and create leads from nothing to a cluster's files."""
 
+from __future__ import annotations
+
 import os
 import re
 import socket
