@@ -25,7 +25,7 @@ constexpr unsigned kUsed[] = {
     CAP_SYSLOG,            // which system call a child was killed for
     CAP_SYS_BOOT,          // recovery: reboot, which a reload can ask for
     CAP_DAC_READ_SEARCH,   // files of the configuration that belong to others
-    CAP_DAC_OVERRIDE,      // log files in directories of others; the unit leaves this one out
+    CAP_DAC_OVERRIDE,      // logs and state in directories of others
     CAP_NET_BIND_SERVICE,  // ports below 1024; the unit leaves this one out
 };
 constexpr unsigned kCapabilitiesMax = 64;

@@ -110,6 +110,11 @@ def modes_stay(checks: Checks, packages: Path) -> None:
     for command in ("dpkg -i packages/*.deb", "systemd-tmpfiles --create motet.conf", "systemctl restart motet"):
         run(NODE, command)
         checks.that(f"modes and groups stay through {command}", said_by(look) == "750 adm", said_by(f"ls -ld {folders}"))
+    run(NODE, "systemctl stop motet && rm /var/lib/motet/ringid_* && chown nobody /var/lib/motet /var/log/cluster")
+    run(NODE, "cat >>/etc/motet/motet.yaml", text="logging: {to_logfile: yes, logfile: /var/log/cluster/corosync.log}\n")
+    run(NODE, "systemctl start motet")
+    written = "ls /var/lib/motet/ringid_* && test -s /var/log/cluster/corosync.log && test $(stat -c %U /var/log/cluster) = nobody"
+    checks.soon("directories of another user stay so, and are written", lambda: succeeds(NODE, written), 20, evidence(NODE))
     run(NODE, "systemctl stop motet && rm -r /var/lib/motet /var/log/cluster && systemctl start motet")
     checks.soon("a start makes the missing ones", lambda: succeeds(NODE, "ls /var/lib/motet/ringid_* /var/log/cluster"), 20, evidence(NODE))
     drop_in = "/etc/systemd/system/corosync.service.d"
