@@ -11,6 +11,7 @@ import functools
 import hashlib
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -19,7 +20,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 Component = dict[str, object]
-DEB_FIELDS = "${Package} ${Version} ${Architecture} ${source:Package}"  # as static_libraries writes them
+DEB_FIELDS = "${Package} ${Version} ${Architecture} ${source:Package}@${source:Version}"  # as static_libraries writes them
 RPM_FIELDS = "%{NAME} %{VERSION}-%{RELEASE} %{ARCH} %{SOURCERPM}"
 
 
@@ -44,7 +45,11 @@ def library(kind: str, fields: str) -> Component:
 @functools.cache
 def owner(file: Path) -> Component:
     if package := output("dpkg-query", "--search", file).partition(": ")[0]:
-        return library("deb", output("dpkg-query", "--show", f"--showformat={DEB_FIELDS}", package))
+        fields, _, used = output("dpkg-query", "--show", f"--showformat={DEB_FIELDS}|${{Built-Using}}", package).partition("|")
+        # Advisories do not name the source packages of the cross compilers, but those from which these take their code.
+        if package.endswith("-cross") and (source := re.search(r"(glibc) \(= (.*?)\)", used) or re.search(r"(gcc-\d+) \(= (.*?)\)", used)):
+            fields = f"{fields.rpartition(' ')[0]} {source[1]}@{source[2]}"
+        return library("deb", fields)
     if fields := output("rpm", "-qf", "--queryformat", RPM_FIELDS, file):
         return library("rpm", fields)
     return {"type": "file", "name": file.name}

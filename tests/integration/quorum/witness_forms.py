@@ -62,6 +62,9 @@ def serves(form, command, directory="", emulated=False):
 serves("the witness that was built alone", [str(BUILT / "motet-witness")])
 for arch in PROCESSORS:
     serves(f"the static witness for {arch}", static(arch), emulated=arch != OWN)
+    bill = json.loads(Path(BUILT, f"motet-witness-{arch}.cdx.json").read_text())["components"][0]["components"]
+    sources = {re.search(r"upstream=(.*?)(-\d+)?%40", part["purl"])[1] for part in bill}
+    checks.that("its bill names the sources of its libraries", sources == {"gcc", "glibc", "libcap-ng", "libseccomp", "openssl"}, sources)
     for kind in ("oci-archive", "docker-archive"):
         image = json.loads(subprocess.check_output(["skopeo", "inspect", f"{kind}:{BUILT}/motet-witness-{arch}.oci.tar"], timeout=120))
         checks.that(f"its image is an {kind}", image["Architecture"] == arch.removesuffix("hf"), image)
