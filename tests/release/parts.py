@@ -45,6 +45,7 @@ RUN_EVERY_SUITE = ("ci", "lint", "distcheck", "source-package", "rpm")
 # The files that few other parts run, and how the names of those parts begin.
 RUN_ONLY_BY = {
     TESTED_PAGES: ("machines", "administrator", "kernels"),
+    "etc/packaging/(make_rpm|motet.spec)": ("two-builds",),
     "tests/administrator/.*": ("administrator",),
     "tests/integration/(?!harness/|clients/).*": ("release", "witness", "rdma", "parity"),
     "tests/kernels/.*": ("kernels",),
