@@ -108,10 +108,13 @@ Result<TakeOver> TakeOver::load(int fd) {
     return TakeOver(std::move(all));
 }
 
-// Older programs must not take over: they do not read the quorum worker's state, know only CLOCK_MONOTONIC, and no motet-admin.
-std::string TakeOver::needed() { return older_format() + ":boottime:admin"; }
+// Older programs must not take over, so a release adds a word when they lack something: CLOCK_BOOTTIME, motet-admin, or its
+// formats of the workers' snapshots. Each release takes over from those with fewer words.
+std::string TakeOver::needed() { return older_format() + ":boottime:admin:snapshots-0.6"; }
 
-bool TakeOver::reads(const std::string& needed) { return needed == TakeOver::needed() || needed == older_format() + ":boottime" || needed == older_format(); }
+bool TakeOver::reads(const std::string& needed) {
+    return needed.size() >= older_format().size() && (TakeOver::needed() + ":").starts_with(needed + ":");
+}
 
 Result<std::string> own_program() {
     char self[PATH_MAX];

@@ -37,7 +37,7 @@ public:
     // Into a memory file, its descriptor; and back. kEnvironment names it to the process that takes over.
     Result<UniqueFd> save() const;
     static Result<TakeOver> load(int fd);
-    // What a program must read to take over from this one, and whether this one does: "4:membership,cpg:boottime:admin".
+    // What a program must read to take over from this one, and whether this one does: "4:membership,cpg:boottime:...".
     static std::string needed();
     static bool reads(const std::string& needed);
     static constexpr const char* kEnvironment = "MOTET_TAKE_OVER";

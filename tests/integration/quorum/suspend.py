@@ -11,7 +11,6 @@ import struct
 import subprocess
 import sys
 import time
-from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import BUILD, Checks, Cluster, Node, binary, freeze, wait_for
@@ -103,7 +102,7 @@ def replaced(checks: Checks, name: str, before: str) -> None:
 
 
 def going_back(checks: Checks, older: str) -> None:
-    """Its workers would take the leases for longer than they are."""
+    """Its workers could not read the snapshots of ours, and would lose their clients."""
     with Cluster(1, start=False) as cluster:
         node, folder = cluster.node(1), cluster.file("programs")
         os.mkdir(folder)
@@ -124,8 +123,7 @@ def main() -> None:
         replaced(checks, "from this release", BUILD)
         if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
             replaced(checks, "from an older release", older)
-            if "CLOCK_BOOTTIME" not in Path(older, "libs/loop/loop.cpp").read_text():  # one with today's clock may take over
-                going_back(checks, older)
+            going_back(checks, older)
         else:
             print("skip - the upgrade from an older release: MOTET_OTHER_BUILD names no build tree")
     checks.end()
