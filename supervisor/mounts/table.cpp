@@ -144,15 +144,23 @@ Paths Copies::next(const std::set<std::string>& failed) const {
     std::set<std::string> dangerous;
     for (const Mount& mount : stale())
         for (const Mount* step : way_up(mount)) dangerous.insert(step->id);
-    std::map<std::string, const Mount*> ready;
+    std::map<std::string, std::vector<const Mount*>> free_at;  // sorted, so a folder comes before what lies in it
     for (const Mount& mount : inside_)
-        if (is_held(mount) && !dangerous.contains(mount.id) && !failed.contains(mount.point) && is_visible(mount))
-            ready.emplace(mount.point, &mount);
-    const auto is_ready = [&](const std::string& point) { return ready.contains(point); };
+        if (is_held(mount) && !dangerous.contains(mount.id) && !failed.contains(mount.point))
+            free_at[mount.point].push_back(&mount);
+    std::set<std::string> ready;
     Paths points;
-    for (const auto& [point, mount] : ready)
-        if (std::ranges::none_of(folders_above(point), is_ready) && (points.empty() || !may_go_with_another(*mount)))
+    for (const auto& [point, mounts] : free_at) {
+        if (std::ranges::any_of(folders_above(point), [&](const std::string& at) { return ready.contains(at); })) continue;
+        const auto top = std::ranges::find_if(mounts, [this](const Mount* mount) { return is_visible(*mount); });
+        if (top == mounts.end()) continue;
+        ready.insert(point);
+        // Where all mounts of a point may go, it does not matter which of them an umount meets.
+        if (mounts.size() == count_at_point_.at(point))
+            points.insert(points.end(), mounts.size(), point);
+        else if (points.empty() || !may_go_with_another(**top))
             points.push_back(point);
+    }
     return points;
 }
 

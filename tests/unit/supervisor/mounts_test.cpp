@@ -45,6 +45,13 @@ TEST(Mounts, OneLookServesAllThatLieSideBySide) {
     EXPECT_EQ(Copies(below_root(lines, "shared:9 "), below_root(lines), {}, true).next({}).size(), 5000U);
 }
 
+TEST(Mounts, OneLookServesAStackUnlessAPartOfItMustStay) {
+    const std::string upper = "3 2 0:30 / /x rw - tmpfs tmpfs rw\n4 3 0:31 / /x rw - tmpfs tmpfs rw\n";
+    const std::string all = "2 1 8:16 / /x rw - ext4 /dev/sdb rw\n" + upper;
+    EXPECT_EQ(Copies(below_root(all), below_root(all), {}, false).next({}), (Paths{"/x", "/x", "/x"}));
+    EXPECT_EQ(Copies(below_root(all), below_root(upper), {}, false).next({}), Paths{"/x"});
+}
+
 TEST(Mounts, NoPathIsUsedThatAnEarlierUmountMayHaveUncovered) {
     const std::string stale = "2 1 8:16 / /b/x rw - ext4 /dev/sdb rw\n";
     const std::string peers =
