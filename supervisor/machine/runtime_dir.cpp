@@ -28,7 +28,10 @@ Status make_directory(const std::string& path, mode_t mode) {
         if (slash == std::string::npos) break;
     }
     struct stat st {};
-    if (stat(path.c_str(), &st) != 0 || !S_ISDIR(st.st_mode)) return error("%s: not a directory. Choose another one.", path.c_str());
+    if (stat(path.c_str(), &st) != 0)
+        return error("%s: its link cannot be followed: %s. Let it lead to a directory outside /home, /root and /tmp, which the unit hides.",
+                     path.c_str(), std::strerror(errno));
+    if (!S_ISDIR(st.st_mode)) return error("%s: not a directory. Choose another one.", path.c_str());
     return Done{};
 }
 

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from lab import Checks, engine_pid, evidence, install, ring_of, run, succeeds, tool
+from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, ring_of, run, succeeds, tool
 
 NODE = "n"
 PAIR = """totem {
@@ -124,6 +124,22 @@ def modes_stay(checks: Checks, packages: Path) -> None:
     checks.that("a drop-in sets the modes", modes == ["711", "700", "700", "700"], modes)
 
 
+def links_stay(checks: Checks, packages: Path) -> None:
+    """Without its link to the configuration, a node that moves would become a quorate cluster of its own."""
+    linked = "/etc/corosync /var/lib/corosync /var/log/corosync"
+    apt(NODE, "install corosync")
+    run(NODE, f"systemctl stop corosync; for d in {linked}; do mkdir -p /srv$d && rmdir /srv$d && mv $d /srv$d && ln -s /srv$d $d; done")
+    write_corosync_conf(PAIR + "logging {\n    to_logfile: yes\n    logfile: /var/log/corosync/corosync.log\n}\n")
+    for name, step in (("the move", lambda: install(NODE, packages)), ("the way back", lambda: back_to_corosync(NODE))):
+        said = step()
+        links = said_by(f"find {linked} -maxdepth 0 -type l").split()
+        checks.that(f"links in place of Corosync's directories outlast {name}", links == linked.split(), (said, links))
+        run(NODE, "systemctl stop corosync; rm -f /srv/var/log/corosync/*; systemctl start corosync")
+        works = "corosync-cmapctl -g totem.cluster_name | grep real && test -s /srv/var/log/corosync/corosync.log"
+        checks.soon("and the node reads its file and writes its log there", functools.partial(succeeds, NODE, works), 20, evidence(NODE))
+        run(NODE, "systemctl stop corosync")
+
+
 def without_address(checks: Checks, packages: Path) -> None:
     """A node that waits for a name does not hold apt up."""
     run(NODE, "mkdir -p /etc/corosync")
@@ -179,7 +195,7 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
-    parts.append(modes_stay)
+    parts += [modes_stay, links_stay]
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:
