@@ -144,10 +144,11 @@ def umount_meanwhile(checks):
     with Cluster(1, start=False) as cluster:
         first, second = Disk(cluster, "first"), Disk(cluster, "second")
         stand_in, trace = shutil.copy(shutil.which("sleep"), cluster.file("motet-membership")), cluster.write("trace", "")
-        old = subprocess.Popen(["unshare", "-m", "--propagation", "private", stand_in, "120"])
-        wait_for("the stand-in", lambda: os.readlink(f"/proc/{old.pid}/exe") == stand_in, 20)
+        # timeout plays the supervisor. This process cannot, since it inherits the dead processes of earlier nodes.
+        old = subprocess.Popen(["timeout", "120", "unshare", "-m", "--propagation", "private", stand_in, "120"])
+        wait_for("the stand-in", lambda: any(os.readlink(f"/proc/{pid}/exe") == stand_in for pid in tree(old.pid)), 20)
         stopping = ["strace", "-o", trace, "-P", first.point, "-e", "inject=umount2:signal=STOP"]
-        tracer = subprocess.Popen([*stopping, binary("motet-mounts"), str(os.getpid())], stderr=subprocess.PIPE, text=True)
+        tracer = subprocess.Popen([*stopping, binary("motet-mounts"), str(old.pid)], stderr=subprocess.PIPE, text=True)
         wait_for("the first detach", lambda: "stopped by SIGSTOP" in must("cat", trace), 20)
         must("umount", second.point)
         for pid in tree(tracer.pid):
@@ -155,7 +156,7 @@ def umount_meanwhile(checks):
         said = tracer.communicate(timeout=30)[1]
         checks.that("what the host unmounts meanwhile is not written to, and is named", second.in_use() and second.point in said, said)
         checks.that("the copy before it is gone", first.unmounts())
-        old.kill()
+        old.terminate()
         old.wait(30)
 
 
