@@ -24,8 +24,6 @@ constexpr char kMagic[8] = {'M', 'T', 'T', 'A', 'K', 'E', 'O', 'V'};
 
 void close_on_exec(int fd, bool yes) { fcntl(fd, F_SETFD, yes ? FD_CLOEXEC : 0); }
 
-std::string older_format() { return std::to_string(TakeOver::kFormat) + ":" + Plan::own_names(); }
-
 }  // namespace
 
 void TakeOver::number(std::uint64_t& value) {
@@ -110,11 +108,9 @@ Result<TakeOver> TakeOver::load(int fd) {
 
 // Older programs must not take over, so a release adds a word when they lack something: CLOCK_BOOTTIME, motet-admin, or its
 // formats of the workers' snapshots. Each release takes over from those with fewer words.
-std::string TakeOver::needed() { return older_format() + ":boottime:admin:snapshots-0.6"; }
+std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names() + ":boottime:admin:snapshots-0.6"; }
 
-bool TakeOver::reads(const std::string& needed) {
-    return needed.size() >= older_format().size() && (TakeOver::needed() + ":").starts_with(needed + ":");
-}
+bool TakeOver::reads(const std::string& needed) { return (TakeOver::needed() + ":").starts_with(needed + ":"); }
 
 Result<std::string> own_program() {
     char self[PATH_MAX];
