@@ -29,8 +29,8 @@ Status make_directory(const std::string& path, mode_t mode) {
     }
     struct stat st {};
     if (stat(path.c_str(), &st) != 0)
-        return error("%s: its link cannot be followed: %s. Let it lead to a directory outside /home, /root and /tmp, which the unit hides.",
-                     path.c_str(), std::strerror(errno));
+        return error("%s: its link cannot be followed: %s. Let it lead to a directory outside /home, /root, /tmp and /var/tmp, "
+                     "which the unit hides.", path.c_str(), std::strerror(errno));
     if (!S_ISDIR(st.st_mode)) return error("%s: not a directory. Choose another one.", path.c_str());
     return Done{};
 }

@@ -122,6 +122,10 @@ def modes_stay(checks: Checks, packages: Path) -> None:
     run(NODE, "systemctl daemon-reload && systemctl restart motet")
     modes = said_by("stat -c %a /var/lib/motet /var/log/cluster /var/log/corosync /var/log/motet").split()
     checks.that("a drop-in sets the modes", modes == ["711", "700", "700", "700"], modes)
+    run(NODE, "systemctl stop motet && mv /var/lib/motet /var/tmp && ln -s /var/tmp/motet /var/lib/motet")
+    checks.that("a node does not start without the state behind a link", not succeeds(NODE, "systemctl start motet"), evidence(NODE)())
+    told = "journalctl -u motet | grep '/var/lib/motet: its link cannot be followed.* /var/tmp'"
+    checks.soon("and names the places that its unit hides", lambda: succeeds(NODE, told), 20, evidence(NODE))
 
 
 def links_stay(checks: Checks, packages: Path) -> None:
@@ -130,7 +134,15 @@ def links_stay(checks: Checks, packages: Path) -> None:
     apt(NODE, "install corosync")
     run(NODE, f"systemctl stop corosync; for d in {linked}; do mkdir -p /srv$d && rmdir /srv$d && mv $d /srv$d && ln -s /srv$d $d; done")
     write_corosync_conf(PAIR + "logging {\n    to_logfile: yes\n    logfile: /var/log/corosync/corosync.log\n}\n")
-    for name, step in (("the move", lambda: install(NODE, packages)), ("the way back", lambda: back_to_corosync(NODE))):
+    run(NODE, "chmod 750 /etc/corosync/uidgid.d")
+
+    def move() -> str:
+        said = install(NODE, packages)
+        mode = said_by("stat -c %a /etc/corosync/uidgid.d")
+        checks.that("the mode of an empty uidgid.d outlasts the move", mode == "750", mode)
+        return said
+
+    for name, step in (("the move", move), ("the way back", lambda: back_to_corosync(NODE))):
         said = step()
         links = said_by(f"find {linked} -maxdepth 0 -type l").split()
         checks.that(f"links in place of Corosync's directories outlast {name}", links == linked.split(), (said, links))
