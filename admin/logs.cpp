@@ -66,7 +66,8 @@ bool LogFiles::prepare() {
         else
             MOTET_LOG(warning,
                       "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; the file "
-                      "is tried again every %lld s",
+                      "is tried again every %lld s. Under systemd, a place outside /var/log, also behind a link, needs "
+                      "ReadWritePaths= and a restart, and /home and /root are hidden",
                       path.c_str(), std::strerror(opened.error), static_cast<long long>(kRetry.ms() / 1000));
     }
     return true;

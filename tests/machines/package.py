@@ -31,6 +31,7 @@ quorum {
     provider: corosync_votequorum
 }
 """
+LOGGING = "logging {\n    to_logfile: yes\n    logfile: /var/log/corosync/corosync.log\n}\n"
 
 
 def said_by(command: str) -> str:
@@ -128,12 +129,41 @@ def modes_stay(checks: Checks, packages: Path) -> None:
     checks.soon("and names the places that its unit hides", lambda: succeeds(NODE, told), 20, evidence(NODE))
 
 
+def allow_writes(place: str) -> None:
+    folder = "/etc/systemd/system/corosync.service.d"
+    run(NODE, f"mkdir -p {folder} && cat >{folder}/logs.conf && systemctl daemon-reload", text=f"[Service]\nReadWritePaths=-{place}\n")
+
+
+def mounted_directories(checks: Checks, packages: Path) -> None:
+    """An umount that succeeds has unmounted, and the node does not depend on a disk for logs."""
+    mount = "mount -t tmpfs linked-logs /mnt && mkdir /mnt/logs"
+    run(NODE, f"{mount} && mkdir -p /etc/corosync && rm -rf /var/log/corosync && ln -s /mnt/logs /var/log/corosync")
+    run(NODE, "echo 'mounted-logs /var/log/cluster tmpfs nofail' >>/etc/fstab")
+    run(NODE, "systemctl daemon-reload && systemctl start var-log-cluster.mount")
+    write_corosync_conf(PAIR + LOGGING)
+    install(NODE, packages)
+    told = "journalctl -u motet | grep 'corosync.log cannot be opened.*ReadWritePaths='"
+    checks.soon("a log outside /var/log is warned of, with the remedy", lambda: succeeds(NODE, told), 20, evidence(NODE))
+    pid = engine_pid(NODE)
+    run(NODE, "umount /mnt && systemctl stop var-log-cluster.mount")
+    checks.that("the node goes on when the disks for logs are unmounted", engine_pid(NODE) == pid != "0", evidence(NODE)())
+    held = said_by(f"grep -e linked-logs -e mounted-logs /proc/{pid}/mountinfo")
+    checks.that("and keeps neither mounted", held == "", held)
+    run(NODE, f"{mount} && sed -i /^mounted-logs/s/nofail/nofail,unknown/ /etc/fstab")
+    allow_writes("/mnt")
+    checks.that("it starts although such a disk cannot be mounted", succeeds(NODE, "systemctl restart motet"), evidence(NODE)())
+    checks.soon("with the remedy the log is written", lambda: succeeds(NODE, "test -s /mnt/logs/corosync.log"), 20, evidence(NODE))
+    said = said_by("umount /mnt")
+    checks.that("and umount says that its disk is busy", "busy" in said, said)
+
+
 def links_stay(checks: Checks, packages: Path) -> None:
     """Without its link to the configuration, a node that moves would become a quorate cluster of its own."""
     linked = "/etc/corosync /var/lib/corosync /var/log/corosync"
     apt(NODE, "install corosync")
     run(NODE, f"systemctl stop corosync; for d in {linked}; do mkdir -p /srv$d && rmdir /srv$d && mv $d /srv$d && ln -s /srv$d $d; done")
-    write_corosync_conf(PAIR + "logging {\n    to_logfile: yes\n    logfile: /var/log/corosync/corosync.log\n}\n")
+    write_corosync_conf(PAIR + LOGGING)
+    allow_writes("/srv/var/log/corosync")
     run(NODE, "chmod 750 /etc/corosync/uidgid.d")
 
     def move() -> str:
@@ -207,7 +237,7 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
-    parts += [modes_stay, links_stay]
+    parts += [modes_stay, links_stay, mounted_directories]
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:
