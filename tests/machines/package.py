@@ -165,17 +165,12 @@ def links_stay(checks: Checks, packages: Path) -> None:
     write_corosync_conf(PAIR + LOGGING)
     allow_writes("/srv/var/log/corosync")
     run(NODE, "chmod 750 /etc/corosync/uidgid.d")
-
-    def move() -> str:
-        said = install(NODE, packages)
-        mode = said_by("stat -c %a /etc/corosync/uidgid.d")
-        checks.that("the mode of an empty uidgid.d outlasts the move", mode == "750", mode)
-        return said
-
-    for name, step in (("the move", move), ("the way back", lambda: back_to_corosync(NODE))):
+    for name, step in (("the move", lambda: install(NODE, packages)), ("the way back", lambda: back_to_corosync(NODE))):
         said = step()
         links = said_by(f"find {linked} -maxdepth 0 -type l").split()
         checks.that(f"links in place of Corosync's directories outlast {name}", links == linked.split(), (said, links))
+        mode = said_by("stat -c %a /etc/corosync/uidgid.d")
+        checks.that("so does the mode of an empty uidgid.d", mode == "750", mode)
         run(NODE, "systemctl stop corosync; rm -f /srv/var/log/corosync/*; systemctl start corosync")
         works = "corosync-cmapctl -g totem.cluster_name | grep real && test -s /srv/var/log/corosync/corosync.log"
         checks.soon("and the node reads its file and writes its log there", functools.partial(succeeds, NODE, works), 20, evidence(NODE))
