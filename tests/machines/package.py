@@ -155,6 +155,11 @@ def mounted_directories(checks: Checks, packages: Path) -> None:
     checks.soon("with the remedy the log is written", lambda: succeeds(NODE, "test -s /mnt/logs/corosync.log"), 20, evidence(NODE))
     said = said_by("umount /mnt")
     checks.that("and umount says that its disk is busy", "busy" in said, said)
+    run(NODE, "systemctl stop motet && mount -t tmpfs state /var/lib/motet && touch /var/lib/motet/events.log /etc/motet/authkey")
+    run(NODE, "mv /etc/motet /srv && ln -s /srv/motet /etc/motet")
+    said = apt(NODE, "purge motet")
+    checks.that("a purge empties a mounted directory", said_by("ls /var/lib/motet") == "", said)
+    checks.that("and names what it leaves behind a link", "/srv/motet stay" in said and succeeds(NODE, "ls /srv/motet/authkey"), said)
 
 
 def links_stay(checks: Checks, packages: Path) -> None:
