@@ -82,19 +82,20 @@ def restart(cluster, state, random):
 
 def stop(cluster, state, random):
     reaches = cluster.login != "no ssh"
-    return Command("cluster stop", state.may_stop and reaches, state.unclean and reaches, stops_all=True)
+    return Command("cluster stop", safe=state.may_stop and reaches, needed=state.unclean and reaches, stops_all=True)
 
 
 def add(cluster, state, random):
     machine, word = newcomer(cluster)
     safe, vote = not state.dead and machine != cluster.remote, vote_with(cluster, len(cluster.listed) + 1)
-    return machine and Command(f"node add {word}", safe, comes=frozenset([machine]), outside_vote=vote)
+    return machine and Command(f"node add {word}", safe=safe, comes=frozenset([machine]), outside_vote=vote)
 
 
 def remove(cluster, state, random):
     machine = state.dead if state.dead in cluster.listed and random.random() < 0.7 else random.choice(cluster.listed)
     safe = state.may_remove or (machine == state.dead and not state.unclean)
-    command = Command(f"node remove {name_of(cluster, machine)}", safe, machine == state.dead, leaves=frozenset([machine]), new_key=True)
+    words = f"node remove {name_of(cluster, machine)}"
+    command = Command(words, safe=safe, needed=machine == state.dead, leaves=frozenset([machine]), new_key=True)
     command.outside_vote = vote_with(cluster, len(cluster.listed) - 1)
     return command if len(cluster.listed) > 2 else None
 
@@ -103,7 +104,8 @@ def replace(cluster, state, random):
     old, (new, word) = state.dead if state.dead in cluster.listed else random.choice(cluster.listed), newcomer(cluster)
     safe = new != cluster.remote and (state.may_remove or (old == state.dead and not state.unclean))
     needed = new != cluster.remote and old == state.dead
-    return new and Command(f"node replace {name_of(cluster, old)} {word}", safe, needed, frozenset([old]), frozenset([new]), new_key=True)
+    words = f"node replace {name_of(cluster, old)} {word}"
+    return new and Command(words, safe=safe, needed=needed, leaves=frozenset([old]), comes=frozenset([new]), new_key=True)
 
 
 def witness(cluster, state, random):
