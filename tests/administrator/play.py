@@ -17,6 +17,9 @@ from lab import run
 STATES_PER_SEED, COMMANDS_PER_STATE, KEYS_PER_SEED = 3, 3, 6
 ADVICE_MAX = 3  # commands in a row
 RECOVERY_LIMIT = 20  # seconds in which a link or a vote may come back after a command
+# With these keys changed, a restart may cost quorum because the file says so, also with Corosync. Without the last one, the device
+# gives its vote to a preferred node that has just started and is still alone.
+COSTLY_AT_RESTART = ("provider", "votes", "keep_active_partition_tie_breaker")
 
 
 class Wrong(Exception):
@@ -176,7 +179,7 @@ class Play:
             if path.endswith("provider") and not done:
                 restarting += " --stop-members"
                 done = self.judged(Command(restarting, text=command.text, restarts=True))[1]
-            if done and path.endswith(("provider", "votes")):  # with these, a restart may cost quorum because the file says so
+            if done and path.endswith(COSTLY_AT_RESTART):
                 self.judged(Command(restarting, safe=True, text=old, restarts=True))
             self.require_well(f"after a change of {path}")
 
