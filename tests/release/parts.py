@@ -19,12 +19,14 @@ MACHINES = {
 KERNELS = [f"{kind}/{transport}" for kind in ("gfs2", "gfs2-pair", "ext4", "drbd") for transport in ("knet", "udps")]
 KERNELS += ["selinux", "witness"]
 PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
+# clang-tidy also reads tests/bench/raftload.cpp, which no part builds.
+LINTERS = "tools/prepare check-release && apt-get -qq update && tools/prepare --install libraft-dev libuv1-dev"
 
 # The short ones first: a fault that they find makes the long ones needless.
 PARTS = {
     "ci": "git clean -qxdf -e /packages && .ci/run",
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
-    "lint": "tools/prepare check-release && CI=1 tests/lint/new_files.py --all",
+    "lint": f"{LINTERS} && CI=1 tests/lint/new_files.py --all",
     "witness": "make check-witness",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
