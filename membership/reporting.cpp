@@ -148,7 +148,7 @@ void Process::publish_status() {
         transport_->stalled();
     for (const auto& [id, peer] : node_->heartbeats().peers()) {
         const bool loses = peer.loses_heartbeats_of(settings_.self().id);
-        if (loses) transport_->doubt(id, now_);
+        if (loses) transport_->doubt(id, now_, peer.session_since);
         transport_->vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
     }
     transport_->on_time(now_);

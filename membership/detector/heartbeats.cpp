@@ -139,6 +139,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     if (beat.session != peer.session) {
         if (beat.probe.number <= peer.session_from) return false;
         peer.session = beat.session;
+        peer.session_since = now;
         peer.session_from = peer.link.sent();
         peer.last_probe = beat.probes_sent;  // those may have been meant for an earlier process of this node
         peer.urgent = true;

@@ -117,7 +117,7 @@ public:
     // Some frame is sent again and again, and does not arrive.
     virtual void stalled() {}
     // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.
-    virtual void doubt(NodeId, Instant) {}
+    virtual void doubt(NodeId, Instant /*now*/, Instant /*session_since*/) {}
     // When this peer last answered a heartbeat; zero if some were lost lately. Said before each on_time().
     virtual void vouch(NodeId, Instant /*answered*/) {}
     // Whether frames for some node have gone over to another link since the last call.

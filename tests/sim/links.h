@@ -21,7 +21,7 @@ public:
 
     // Whether a frame that is sent now arrives.
     bool passes(NodeId from, NodeId to, wire::FrameRole role, Instant now);
-    void doubt(NodeId from, NodeId to, Instant now) { pair(from, to).detour.doubt(now); }
+    void doubt(NodeId from, NodeId to, Instant now) { pair(from, to).detour.doubt(now, {}); }
     // `to` 0: all.
     void set_loss(NodeId from, NodeId to, std::uint32_t link, std::uint32_t per_million, Instant now);
     void heal(Instant now);

@@ -62,7 +62,7 @@ std::string LinkWatch::describe(Cause cause, Instant now) const {
         case Cause::silent: {
             const Duration silence = now - std::max(heard_, ponged_);
             if (silence < ping_interval_)
-                return "node " + peer + " is heard, but did not answer in time: one of the two machines is short of processor time, or packets get lost";
+                return "node " + peer + " is heard, but did not answer in time: it has just restarted, one of the two machines is short of processor time, or packets get lost";
             return "nothing heard of node " + peer + " for " + ms_text(silence);
         }
         case Cause::one_way: return "we hear node " + peer + ", node " + peer + " does not hear us";

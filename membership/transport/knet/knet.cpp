@@ -90,7 +90,7 @@ public:
     std::size_t ip_packet_size() const override { return packet_max_ + overhead_; }
     std::uint64_t ping(NodeId peer, unsigned link) override;
     void stalled() override { stalled_ = true; }
-    void doubt(NodeId peer, Instant now) override;
+    void doubt(NodeId peer, Instant now, Instant session_since) override;
     void vouch(NodeId peer, Instant answered) override { answered_[peer] = answered; }
     bool take_rerouted() override { return std::exchange(rerouted_, false); }
     bool take_reopened() override { return std::exchange(reopened_, false); }
@@ -439,11 +439,11 @@ std::uint64_t Knet::ping(NodeId peer, unsigned link) {
     return failed == 0 ? status.stats.rx_pong_packets : 0;
 }
 
-void Knet::doubt(NodeId peer, Instant now) {
+void Knet::doubt(NodeId peer, Instant now, Instant session_since) {
     stale_[peer].trouble(now);
     if (config_.mode == KnetConfig::Mode::active || std::ranges::count(links_, peer, &LinkState::peer) < 2) return;
     Way& way = ways_[peer];
-    if (way.detour.doubt(now))
+    if (way.detour.doubt(now, session_since))
         MOTET_LOG(warning, "packets to or from node %u get lost again and again, so all links to that node are used for %lld s. \"motetctl links\" shows which link loses packets",
                   peer, static_cast<long long>(way.detour.lasts().ms() / 1000));
     if (!std::exchange(way.all_links, true)) handle_.set_mode(peer, KnetConfig::Mode::active);

@@ -72,7 +72,7 @@ public:
     std::size_t ip_packet_size() const override { return before_->ip_packet_size(); }
     std::uint64_t ping(NodeId peer, unsigned link) override { return before_->ping(peer, link) + next_->ping(peer, link); }
     void stalled() override { before_->stalled(); }
-    void doubt(NodeId peer, Instant now) override { before_->doubt(peer, now); }
+    void doubt(NodeId peer, Instant now, Instant session_since) override { before_->doubt(peer, now, session_since); }
     bool take_rerouted() override { return next_->take_rerouted(); }
     bool take_reopened() override { return before_->take_reopened(); }
     void on_time(Instant now) override {

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Links that lose packets: a bad first link costs no member while the second is sound, and long frames get through.
 
-lossy_links.py [udps knet passive rr only restart]: long frames over these transports, a bad first link in these modes of knet,
-its only link, and a restart behind that."""
+lossy_links.py [udps knet passive rr only restart sound]: long frames over these transports, a bad first link in these modes of knet,
+its only link, a restart behind that, and restarts behind sound links."""
 from __future__ import annotations
 
 import os
@@ -64,6 +64,19 @@ def restart(checks: Checks) -> None:
         cluster.wait_members(3, seconds=30)
 
 
+def sound_links(checks: Checks) -> None:
+    """The heartbeats that a stopped node leaves unanswered are not lost on the way."""
+    with Cluster("mm", transport="knet", links=2, token=1000) as cluster:
+        checks.watch()
+        for _ in range(2):
+            time.sleep(4)  # until node 1 is back on one link
+            cluster.node(2).stop()
+            wait_for("a link to go down", lambda: not cluster.node(1).links()[2, 0]["connected"], 20)
+            cluster.node(2).start()
+            cluster.wait_members(2, seconds=30)
+        checks.steady("restarts are not blamed on a link", "get lost again and again" not in cluster.node(1).log(), cluster.log_tails())
+
+
 def long_frames(checks: Checks, transport: str) -> None:
     """Frames grow long while nothing is lost, and cannot be cut anew once they have their numbers."""
     with Cluster("mm", transport=transport) as cluster:
@@ -93,6 +106,7 @@ def main() -> None:
     if has_knet():
         parts |= {"knet": lambda: long_frames(checks, "knet"), "passive": lambda: first_link(checks)}
         parts |= {"rr": lambda: first_link(checks, "rr", 90), "only": lambda: only_link(checks), "restart": lambda: restart(checks)}
+        parts |= {"sound": lambda: sound_links(checks)}
     else:
         print("skip - the cases over knet: built without libknet")
     for name in sys.argv[1:] or [name for name in parts if name != "rr"]:

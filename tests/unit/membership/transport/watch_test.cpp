@@ -64,7 +64,7 @@ TEST(LinkWatch, APeerThatIsHeardButAnswersTooLateIsNotCalledSilent) {
     w.run(8, true, true, true);
     w.run(1, false, true, false);
     ASSERT_EQ(w.lines.size(), 2u);
-    EXPECT_NE(w.lines[1].find("is down: node 3 is heard, but did not answer in time"), std::string::npos) << w.lines[1];
+    EXPECT_NE(w.lines[1].find("is down: node 3 is heard, but did not answer in time: it has just restarted, "), std::string::npos) << w.lines[1];
 }
 
 TEST(LinkWatch, OneWayReachabilityIsNamedAfterAWhile) {
