@@ -132,6 +132,22 @@ TEST_F(ChangeCases, AnArbiterIsNotSlowerThanTheWatchdog) {
     EXPECT_EQ(b.arbiter, "q");
 }
 
+TEST_F(ChangeCases, APairIsNotRestartedUnaskedIfItsArbiterMayPreferTheStartingNode) {
+    const std::string keeps_active = "quorum.device.net.keep_active_partition_tie_breaker";
+    start({&a, &b});
+    edit(a, [&](Settings& file) {
+        file.set("quorum.two_node", "");
+        file.keys.insert({{"quorum.device.model", "net"}, {"quorum.device.votes", "1"}, {"quorum.device.net.host", "q"}});
+        file.set(keeps_active, "off");
+    });
+    ASSERT_EQ(run(a, {"apply"}).kind, Kind::done);
+    expect_refusal(a, {"cluster", "restart"}, "--lose-quorum");
+    EXPECT_EQ(run(a, {"cluster", "restart", "--lose-quorum"}).kind, Kind::done);
+    edit(a, [&](Settings& file) { file.set(keeps_active, "on"); });
+    ASSERT_EQ(run(a, {"apply"}).kind, Kind::done);
+    EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
+}
+
 TEST_F(ChangeCases, ACommandIsNotDoneIfItsNodeHasFailedAtTheEnd) {
     start({&a, &b, &c});
     served = [&](const Host& host, const Order& order) {

@@ -58,6 +58,15 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
 
 }  // namespace
 
+// Of the algorithms only ffsplit heeds the key. Which node it prefers is left out, as that may depend on heuristics.
+std::string about_tie_at_start(const Settings& settings) {
+    const std::string key = "quorum.device.net.keep_active_partition_tie_breaker";
+    const std::string algorithm = settings.get("quorum.device.net.algorithm");
+    if (!has_arbiter(settings) || settings.get(key) != "off" || !(algorithm.empty() || algorithm == "ffsplit")) return {};
+    if (settings.nodes().size() != 2) return {};
+    return "the arbiter may take its vote from the working node, as " + key + " is off; set it to on";
+}
+
 // All stop before any starts: two nodes that ask different arbiters can both get a vote.
 void plan_device(const Survey& survey, const Indexes& machines, const Settings& before, const Settings& after, Plan& plan) {
     const auto is_marked = [](const Machine& one) { return !one.seen.unfinished.empty(); };

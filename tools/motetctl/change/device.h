@@ -13,6 +13,9 @@ void join_device_to_reload(const Survey& survey, Plan& plan);
 void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,
                           Plan& plan);
 
+// Why the arbiter of a pair could prefer a node that has just started, and is still alone; "" if it could not.
+std::string about_tie_at_start(const Settings& settings);
+
 // For a pair under such an sbd.
 std::string arbiter_advice(const Survey& survey);
 

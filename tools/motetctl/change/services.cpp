@@ -292,6 +292,8 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
                 {Risk::lose_quorum,
                  "restarting " + survey[node.machine].called() + " would cost quorum: " + ctl::count_of(rule, ring, device),
                  start});
+        if (const std::string why = about_tie_at_start(node.file); !why.empty() && !std::exchange(endangered, true))
+            plan.dangers.push_back({Risk::lose_quorum, "a restart could cost quorum: " + why});
         Seen restarted = survey[node.machine].seen;
         restarted.loaded = node.file;
         if (const std::string why = about_other_name(restarted); !why.empty())
