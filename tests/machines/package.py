@@ -182,6 +182,29 @@ def links_stay(checks: Checks, packages: Path) -> None:
         run(NODE, "systemctl stop corosync")
 
 
+def acls_stay(checks: Checks, packages: Path) -> None:
+    """An ACL's mask stands in the group's bits of the mode, so the mode alone would give the group more than it had."""
+    install(NODE, packages)
+    run(NODE, "chmod 750 /etc/corosync/uidgid.d && setfacl -m u:nobody:rwx /etc/corosync/uidgid.d")
+    run(NODE, "setfacl -d -m g:adm:r /var/log/corosync")
+    look = "getfacl -p /etc/corosync/uidgid.d /var/log/corosync"
+    before = run(NODE, look)
+    said = back_to_corosync(NODE)
+    checks.that("ACLs of empty directories outlast the way back", said_by(look) == before and "tar:" not in said, (said_by(look), said))
+
+
+def late_log_disks(checks: Checks, packages: Path) -> None:
+    """One disk for logs never appears, and another one needs the cluster."""
+    install(NODE, packages)
+    run(NODE, "cat >/usr/sbin/mount.hanging && chmod +x /usr/sbin/mount.hanging", text="#!/bin/sh\nexec sleep 600\n")
+    run(NODE, "echo 'absent /var/log/corosync hanging nofail,x-systemd.mount-timeout=600' >>/etc/fstab")
+    run(NODE, "echo 'shared /var/log/cluster tmpfs _netdev,nofail,x-systemd.requires=corosync.service' >>/etc/fstab")
+    run(NODE, "systemctl stop motet && systemctl daemon-reload && systemctl start --no-block var-log-corosync.mount")
+    checks.that("a node starts while the mount of a disk for logs hangs", succeeds(NODE, "timeout 60 systemctl start motet"))
+    said = said_by("{ systemctl stop motet && timeout 60 systemctl start var-log-cluster.mount && systemctl stop motet && echo done; }")
+    checks.that("and starts and stops with a mount that needs it", said == "done", said)
+
+
 def without_address(checks: Checks, packages: Path) -> None:
     """A node that waits for a name does not hold apt up."""
     run(NODE, "mkdir -p /etc/corosync")
@@ -237,7 +260,7 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
-    parts += [modes_stay, links_stay, mounted_directories]
+    parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks]
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:
