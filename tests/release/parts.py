@@ -57,14 +57,18 @@ RUN_ONLY_BY = {
     "tests/release/(build-earlier|earlier.py)": ("release",),
     "tests/release/two-builds": ("two-builds",),
     "tests/release/(check.py|parts.py|release_test.py|source-package)": (),
-    "tests/(fuzz|lint|model|sim|unit)/.*": ("models",),
+    "tests/(fuzz|lint|model|sim|unit)/.*": (),
 }
+# The models link only the core of quorum and some libraries. The rest is what builds them.
+MODELS = re.compile(r"(tests/model|workers/quorum|libs|m4)/.*|(tools/)?[^/]*|.*\.mk")
 
 
 def depends(part: str, file: str) -> bool:
     """Whether a change of the file voids the results of the part. Every part reads all makefiles."""
     if DOCUMENT.fullmatch(file):
         return False
+    if part == "models":
+        return bool(MODELS.fullmatch(file))
     for pattern, users in RUN_ONLY_BY.items():
         if re.fullmatch(pattern, file) and not file.endswith(".mk"):
             return part.startswith(users + RUN_EVERY_SUITE)

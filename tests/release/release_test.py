@@ -17,6 +17,7 @@ from pathlib import Path
 import check
 import parts
 from harness import Checks
+from lint.new_files import reads
 
 checks = Checks()
 
@@ -96,6 +97,11 @@ def nothing_is_left_out():
     checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
     listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
     checks.that("every cluster on kernels has a part", sorted(parts.KERNELS) == sorted(listed.split()), listed)
+    os.chdir(check.TOP)
+    linked = re.findall(r"(\S+)/lib\w+\.la", (tests / "model/module.mk").read_text())
+    read = {name for folder in ("tests/model", *linked) for source in Path(folder).rglob("*.cpp") for name in reads(str(source), set())}
+    unseen = [name for name in read if not parts.depends("models", name)]
+    checks.that("a change of any source of the models voids them", "workers/quorum/core/tally.h" in read and not unseen, unseen)
     released = dict(re.findall(r"^\| (0\.\d+) \| (\w{7}) \|", (check.TOP / "docs/reference/versions.md").read_text(), re.M))
     checks.that("every earlier release has a part", released == parts.RELEASES, released)
 
