@@ -138,10 +138,12 @@ TEST_F(ChangeCases, APairIsNotRestartedUnaskedIfItsArbiterMayPreferTheStartingNo
     edit(a, [&](Settings& file) {
         file.set("quorum.two_node", "");
         file.keys.insert({{"quorum.device.model", "net"}, {"quorum.device.votes", "1"}, {"quorum.device.net.host", "q"}});
-        file.set(keeps_active, "off");
     });
-    ASSERT_EQ(run(a, {"apply"}).kind, Kind::done);
-    expect_refusal(a, {"cluster", "restart"}, "--lose-quorum");
+    for (const char* off : {"off", "No", "0"}) {
+        edit(a, [&](Settings& file) { file.set(keeps_active, off); });
+        ASSERT_EQ(run(a, {"apply"}).kind, Kind::done);
+        expect_refusal(a, {"cluster", "restart"}, "--lose-quorum");
+    }
     EXPECT_EQ(run(a, {"cluster", "restart", "--lose-quorum"}).kind, Kind::done);
     edit(a, [&](Settings& file) { file.set(keeps_active, "on"); });
     ASSERT_EQ(run(a, {"apply"}).kind, Kind::done);

@@ -1,5 +1,7 @@
 #include "tools/motetctl/change/device.h"
 
+#include <strings.h>
+
 #include <algorithm>
 
 #include "tools/motetctl/change/witness.h"
@@ -62,8 +64,9 @@ void count_without_device(const Survey& survey, const Indexes& running, const Se
 std::string about_tie_at_start(const Settings& settings) {
     const std::string key = "quorum.device.net.keep_active_partition_tie_breaker";
     const std::string algorithm = settings.get("quorum.device.net.algorithm");
-    if (!has_arbiter(settings) || settings.get(key) != "off" || !(algorithm.empty() || algorithm == "ffsplit")) return {};
-    if (settings.nodes().size() != 2) return {};
+    if (!has_arbiter(settings) || settings.nodes().size() != 2 || !(algorithm.empty() || algorithm == "ffsplit")) return {};
+    const auto is = [&](const char* word) { return strcasecmp(settings.get(key).c_str(), word) == 0; };
+    if (!is("off") && !is("no") && !is("0")) return {};  // as corosync-qdevice reads it
     return "the arbiter may take its vote from the working node, as " + key + " is off; set it to on";
 }
 
