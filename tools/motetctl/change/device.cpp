@@ -1,8 +1,7 @@
 #include "tools/motetctl/change/device.h"
 
-#include <strings.h>
-
 #include <algorithm>
+#include <cstring>
 
 #include "tools/motetctl/change/witness.h"
 
