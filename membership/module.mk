@@ -51,7 +51,7 @@ membership_trial_libtrial_la_SOURCES = membership/trial/probe.cpp membership/tri
 
 pkglibexec_PROGRAMS += motet-membership
 motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/lookups.h membership/watched_lines.cpp membership/watched_lines.h membership/link.h \
-	membership/leases/grant_file.cpp membership/leases/grant_file.h membership/memory.cpp membership/memory.h membership/ring_file.cpp membership/ring_file.h membership/slow_start.h membership/settings.cpp membership/settings.h \
+	membership/leases/grant_file.cpp membership/leases/grant_file.h membership/ring_file.cpp membership/ring_file.h membership/slow_start.h membership/settings.cpp membership/settings.h \
 	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/step_watchdog.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_contact.cpp membership/witness_contact.h membership/witness_file.cpp membership/witness_file.h membership/worker_links.cpp \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h

@@ -10,7 +10,6 @@
 #include "libs/config/host.h"
 #include "libs/config/services.h"
 #include "libs/sandbox/sandbox.h"
-#include "membership/memory.h"
 #include "membership/process.h"
 #include "membership/slow_start.h"
 #include "membership/transport/key.h"
@@ -105,15 +104,13 @@ Process::Ended Process::start(control::Message& message) {
 
     // Without a supervisor this process ends: its closed socket brings that about, or else this alarm.
     std::signal(SIGTERM, [](int) { ::alarm(1); });
-    // The last privileged acts are behind: sockets with large buffers, the state file, memory. The network has not been
-    // read yet.
-    if (const std::string why = lock_memory(); !why.empty())
-        unenforced_.push_back("membership: memory is not locked (" + why + ")");
+    // The last privileged acts are behind: sockets with large buffers and the state file. The network has not been read yet.
     const Result<sandbox::Report> confined =
         sandbox::enter({.profile = devices ? sandbox::Profile::membership_devices : sandbox::Profile::membership,
                         .become = options_.become,
                         .death_signal = SIGTERM,
                         .protect = options_.protect,
+                        .stays_in_memory = true,
                         .start_threads = [this] {
                             ring_file_->start_writer();
                             witness_.start_writer();

@@ -19,6 +19,7 @@
 #include <thread>
 
 #include "libs/base/log.h"
+#include "libs/sandbox/memory.h"
 #include "libs/sandbox/profiles.h"
 
 #ifndef PR_SET_MDWE
@@ -192,6 +193,8 @@ void landlock_everything(std::span<const Reachable> but, Report& report) {
 
 Result<Report> enter(const Options& options) {
     Report report;
+    if (const std::string why = options.stays_in_memory ? lock_memory() : ""; !why.empty())
+        report.missing.push_back("memory is not locked (" + why + ")");
     if (!options.protect) {
         report.missing.emplace_back("anything: it was asked not to confine itself");
         if (options.start_threads) options.start_threads();

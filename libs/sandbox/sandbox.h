@@ -38,6 +38,7 @@ struct Options {
     int death_signal = SIGKILL;            // sent to us when the supervisor dies
     bool protect = true;                   // false: nothing is done at all, for measuring what it costs
     bool list = true;                      // false: all but the system-call list, to show what the other layers hold
+    bool stays_in_memory = false;          // see memory.h; any other process may lock nothing
     std::function<void()> start_threads = {};   // of admin, lookup, membership and witness: called when only the system-call list is still to come
 };
 

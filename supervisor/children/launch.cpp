@@ -55,8 +55,7 @@ void Children::launch(std::size_t index) {
                          .room = quarters_[index].descriptors(),
                          .realtime_priority = index == kMembership ? real_time_.priority_at_launch(node_) : 0,
                          .nice = index == kMembership ? scheduling.nice : scheduling.worker_nice,
-                         .oom_score = oom_score(!is_worker(index)),
-                         .lock_memory = !is_worker(index)};
+                         .oom_score = oom_score(!is_worker(index))};
     for (const std::string& argument : quarters_[index].arguments()) request.arguments.push_back(argument);
     if (node_.options.unprotected) request.arguments.insert(request.arguments.end(), {"--unprotected", "yes"});
     if (!is_worker(index)) {

@@ -55,10 +55,6 @@ constexpr int kExecFailed = 127;
     if (getppid() != parent) _exit(kExecFailed);
     // A terminal's Ctrl-C is for the supervisor, which stops its children in order.
     (void)!setpgid(0, 0);
-    if (request.lock_memory) {
-        const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
-        (void)!setrlimit(RLIMIT_MEMLOCK, &unlimited);   // the child reports if locking then fails
-    }
     if (request.realtime_priority > 0) {
         const sched_param param{.sched_priority = request.realtime_priority};
         (void)!sched_setscheduler(0, SCHED_RR, &param);   // the supervisor has tried before and said so

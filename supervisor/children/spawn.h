@@ -21,7 +21,6 @@ struct SpawnRequest {
     int realtime_priority = 0;          // SCHED_RR; 0: as the supervisor
     int nice = 0;                       // weight in ordinary scheduling; 0: as the supervisor
     std::optional<int> oom_score = {};  // none: as the supervisor
-    bool lock_memory = false;           // no limit on locked memory, where permitted
     std::string name = {};              // its argv[0]; empty: `program`
 };
 

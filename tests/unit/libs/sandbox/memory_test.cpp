@@ -1,5 +1,5 @@
 // Nothing of the program has to come from a disk once its memory is locked.
-#include "membership/memory.h"
+#include "libs/sandbox/memory.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -10,7 +10,7 @@
 #include <fstream>
 #include <string>
 
-namespace motet {
+namespace motet::sandbox {
 namespace {
 
 struct Pages {
@@ -61,4 +61,4 @@ TEST(Memory, ALimitIsNamed) {
 }
 
 }  // namespace
-}  // namespace motet
+}  // namespace motet::sandbox

@@ -1,4 +1,4 @@
-#include "membership/memory.h"
+#include "libs/sandbox/memory.h"
 
 #include <link.h>
 #include <sys/mman.h>
@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <cstring>
 
-namespace motet {
+namespace motet::sandbox {
 namespace {
 
 // Locking a range reads it. Who may not lock so much reads it all the same; the kernel may then forget it again.
@@ -30,7 +30,8 @@ int read_object(dl_phdr_info* object, std::size_t, void*) {
 }  // namespace
 
 std::string lock_memory() {
-    rlimit locked{};
+    rlimit locked{RLIM_INFINITY, RLIM_INFINITY};
+    (void)::setrlimit(RLIMIT_MEMLOCK, &locked);
     std::string why;
     // Under a limit the rest stays unlocked: every later mapping, and the growth of the stack, would count and could fail.
     if (::getrlimit(RLIMIT_MEMLOCK, &locked) == 0 && locked.rlim_cur != RLIM_INFINITY)
@@ -41,4 +42,4 @@ std::string lock_memory() {
     return why;
 }
 
-}  // namespace motet
+}  // namespace motet::sandbox
