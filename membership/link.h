@@ -14,11 +14,11 @@
 #include "libs/ring/ring.h"
 #include "libs/ring/segment.h"
 #include "libs/wire/fencers.h"
-#include "membership/node/node.h"
+#include "membership/node/workers.h"
 
 namespace motet {
 
-class Link final : public node::Service {
+class Link final : public node::Worker {
 public:
     // Deliveries that the ring cannot take wait here; a worker that far behind is replaced.
     static constexpr std::size_t kBacklogMax = 64u << 20;
@@ -48,13 +48,13 @@ public:
     // To the worker of cfg, about a trial of links.
     void verdict(std::uint64_t number, std::string_view failure);
     // Of the quorum worker: what it says now, if that is news.
-    std::optional<wire::QuorumState> take_quorum_state();
-    quorum::Threshold votes_needed() { return quorum::Threshold::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }
-    wire::Fencers fencers() { return wire::Fencers::of(submit_.page()->fencers.load(std::memory_order_relaxed)); }
+    std::optional<wire::QuorumState> take_quorum_state() override;
+    quorum::Threshold votes_needed() override { return quorum::Threshold::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }
+    wire::Fencers fencers() override { return wire::Fencers::of(submit_.page()->fencers.load(std::memory_order_relaxed)); }
     void tell_stored(std::uint64_t ring_seq) { delivery_.page()->unstored_from.store(ring_seq + 1, std::memory_order_relaxed); }
 
     // Another process has served this worker before, and take_over() is still to come.
-    bool inherited() const { return inherited_; }
+    bool inherited() const override { return inherited_; }
     // Then, before anything else: the worker is told of a transitional configuration of `self` alone with every own message
     // that other nodes may have and that it has not got yet, and of the end of a synchronisation that was under way. What is behind
     // those messages is drained as ever. How many messages that were.
@@ -89,12 +89,12 @@ public:
     // Why the worker must be replaced, null if it behaves.
     // Deliveries wait for memory: nobody tells when there is some.
     bool starved() const { return !backlog_.empty() && producer_.starved(); }
-    const char* broken() const { return broken_; }
-    void cut(const char* why) { if (broken_ == nullptr) broken_ = why; }
-    bool holding() const { return sync_held_.holding; }
+    const char* broken() const override { return broken_; }
+    bool holding() const override { return sync_held_.holding; }
     bool unpublished() const { return unpublished_; }
     // How far the worker says to have come; only to be compared, what it means for the ring is the producer's business.
-    std::uint64_t cursor() const { return submit_.page()->tail.load(std::memory_order_relaxed); }
+    std::uint64_t cursor() const override { return submit_.page()->tail.load(std::memory_order_relaxed); }
+    bool has_read_all() const override { return backlog_.empty() && cursor() == producer_.head(); }
     std::uint32_t number() const { return number_; }
     const char* name() const { return name_.c_str(); }
     ServiceSet services() const { return services_; }

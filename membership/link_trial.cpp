@@ -38,7 +38,7 @@ std::set<NodeId> Process::unreached_members() const {
 
 void Process::begin_trial(std::uint64_t ticket, ByteView request) {
     end_trial("another trial of links has begun");
-    other_family_.close();
+    addresses_->close();
     Reader in(request);
     const std::uint64_t id = in.u64();
     const std::optional<config::LinkTable> next = config::LinkTable::decode(in);
@@ -87,7 +87,7 @@ void Process::end_trial(std::string_view why) {
 
 void Process::tell_verdict(std::uint64_t ticket, std::string_view failure) {
     if (!failure.empty()) MOTET_LOG(warning, "trial of links: %s", std::string(failure).c_str());
-    if (Link* const link = serving(static_cast<std::uint32_t>(wire::Service::cfg))) link->verdict(ticket, failure);
+    if (Link* const link = links_->serving(static_cast<std::uint32_t>(wire::Service::cfg))) link->verdict(ticket, failure);
 }
 
 }  // namespace motet

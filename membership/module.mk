@@ -43,7 +43,7 @@ include membership/detector/module.mk
 noinst_LTLIBRARIES += membership/sync/libsync.la membership/node/libnode.la
 membership_sync_libsync_la_SOURCES = membership/sync/sync.cpp membership/sync/sync.h
 membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h membership/node/ring_reserve.h membership/node/node_leases.cpp \
-	membership/node/held_steps.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h
+	membership/node/held_steps.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/step_watchdog.h membership/node/workers.cpp membership/node/workers.h
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la libs/witness/libmessages.la
 
 noinst_LTLIBRARIES += membership/trial/libtrial.la
@@ -52,7 +52,7 @@ membership_trial_libtrial_la_SOURCES = membership/trial/probe.cpp membership/tri
 pkglibexec_PROGRAMS += motet-membership
 motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/lookups.h membership/watched_lines.cpp membership/watched_lines.h membership/link.h \
 	membership/leases/grant_file.cpp membership/leases/grant_file.h membership/ring_file.cpp membership/ring_file.h membership/slow_start.h membership/settings.cpp membership/settings.h \
-	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/step_watchdog.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_contact.cpp membership/witness_contact.h membership/witness_file.cpp membership/witness_file.h membership/worker_links.cpp \
+	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/reporting.h membership/addresses.cpp membership/addresses.h membership/outbox.h membership/worker_links.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_contact.cpp membership/witness_contact.h membership/witness_file.cpp membership/witness_file.h membership/worker_links.cpp \
 	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h
 motet_membership_LDADD = membership/trial/libtrial.la libs/witness/libchannel.la $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "libs/base/log.h"
-#include "libs/wire/service.h"
 
 namespace motet {
 namespace {
@@ -18,6 +17,7 @@ constexpr loop::Spin::For kAwaited = loop::Spin::For::requests;
 constexpr int kReceives = 4;                    // batches of datagrams per round
 constexpr std::size_t kLoopedMax = 4096;        // own frames waiting; Totem never has more than a few under way
 constexpr unsigned kLookEvery = 32;             // busy rounds between two looks at the other descriptors
+constexpr Duration kTickEvery = milliseconds(250);
 constexpr Duration kThrottleMax = milliseconds(100);   // longest pause of receiving for the sake of a slow worker
 
 }  // namespace
@@ -43,7 +43,7 @@ void Process::follow_disk() {
     ring_file_->store_lease(node_->leases().length_to_store(now_));
     node_->on_stored_length(ring_file_->stored_lease());
     if (node_->on_stored(ring_file_->stored())) ring_stored_ = node_->totem().ring().seq;
-    if (Link* const link = serving(sync::kQuorum)) link->tell_stored(ring_stored_);
+    if (Link* const link = links_->serving(sync::kQuorum)) link->tell_stored(ring_stored_);
 }
 
 void Process::store_grant(NodeId to, Instant until) {
@@ -53,7 +53,7 @@ void Process::store_grant(NodeId to, Instant until) {
 Process::Ended Process::run() {
     if (Ended ended = wait_for_start(); ended.status >= 0) return ended;
     now_ = loop::monotonic_now();
-    publish_status();
+    tick();
     // The workers' links are on their way behind the start message; `go` ends them.
     while (!stop_ && !go_) {
         if (!read_control()) return {0, {}};
@@ -61,12 +61,13 @@ Process::Ended Process::run() {
         for (const loop::Ready& ready : go_ ? poller_->look() : poller_->wait(loop::monotonic_now() + milliseconds(100)))
             if (ready.tag == kTagTransport && settings_.transport == config::Transport::udps) transport_->receive([](ByteView) {});
     }
-    if (!stop_) go();
+    now_ = loop::monotonic_now();
+    if (!stop_) lifecycle_->start(now_);
     // The death of the engine must look like one. Pacemaker does not fence a node that goes during its own shutdown, so only the
     // others' wait for this node gives sbd the time to reset it.
-    while (!orphaned_ && misled_ == nullptr && turn()) {}
-    if (misled_ != nullptr)
-        return {4, std::string("the membership process has died or hung under ") + misled_ + ", which could mistake a restart for a failure of the other nodes and "
+    while (!orphaned_ && turn()) {}
+    if (const char* const misled = lifecycle_->misled())
+        return {4, std::string("the membership process has died or hung under ") + misled + ", which could mistake a restart for a failure of the other nodes and "
                    "fence them. This node stops instead, and should be fenced; if no fencing follows, reboot the machine"};
     return {0, {}};
 }
@@ -78,17 +79,18 @@ bool Process::turn() {
     const Phase before = lifecycle_->phase();
     if (stop_) lifecycle_->stop(now_);
     lifecycle_->advance(now_);
+    if (lifecycle_->misled() != nullptr) return false;
     const Phase phase = lifecycle_->phase();
     if (phase != before) transport_->flush();
     if (phase == Phase::ended) {
-        if (before >= Phase::running) log_end();
+        if (before >= Phase::running) reporting_->log_end();
         return false;
     }
     if (phase == Phase::withdrawing || phase == Phase::leaving) {
         await_quorum_worker();
         return true;
     }
-    note_late_wakeup();
+    reporting_->note_late_wakeup(now_);
     if (round()) {
         // Among others the token comes through the poller; alone it comes through `looped_`.
         const bool token_by_poller = !socket_ready_ && node_->totem().members().size() > 1;
@@ -101,17 +103,12 @@ bool Process::turn() {
     return true;
 }
 
-void Process::go() {
-    if (ends_for_fencer()) return;
-    now_ = loop::monotonic_now();
-    Link* const quorum = serving(sync::kQuorum);
-    const bool inherited = quorum != nullptr && quorum->inherited();
-    if (inherited) take_over(*quorum);
-    lifecycle_->start(now_, inherited ? settings_.token + settings_.consensus : Duration{});
+void Process::before_withdrawal() {
+    if (Link* const quorum = links_->serving(sync::kQuorum)) links_->take_over(*quorum);
 }
 
 void Process::before_start() {
-    for (auto& [number, link] : links_) take_over(*link);
+    links_->take_over_all();
     MOTET_LOG(notice, "node %u (%s) starts on %s%s, ring sequence %llu; token %lld ms, consensus %lld ms", settings_.self().id,
               settings_.self().name.c_str(), transport_->describe().c_str(), settings_.encrypted ? "" : ", UNENCRYPTED",
               static_cast<unsigned long long>(ring_file_->loaded()), static_cast<long long>(settings_.token.ms()),
@@ -122,65 +119,32 @@ void Process::before_start() {
 
 void Process::await_quorum_worker() {
     listen(false);
-    publish();
-    wake_workers();
-    handle(poller_->wait(std::min(lifecycle_->deadline(), now_ + kTellAgain)));
+    links_->publish(now_);
+    links_->wake();
+    handle(poller_->wait(std::min(lifecycle_->deadline(), now_ + Outbox::kRetry)));
     now_ = loop::monotonic_now();
-    read_quorum_state();
-    if (now_ >= status_due_) publish_status();
+    lifecycle_->read_quorum_state(now_);
+    if (now_ >= tick_due_) tick();
     listen(true);
 }
 
-void Process::read_quorum_state() {
-    Link* const link = serving(sync::kQuorum);
-    node_->on_votes_needed(link != nullptr ? link->votes_needed() : quorum::Threshold{});
-    auto state = link != nullptr ? link->take_quorum_state() : std::nullopt;
-    if (!state || (state->stalled && ends_for_fencer())) return;
-    state->stalled = state->stalled && fencers().sbd;     // only its watchdog needs the node to stay alone
-    node_->on_quorum_state(*state, now_);
-}
-
-wire::Fencers Process::fencers() {
-    Link* const link = serving(static_cast<std::uint32_t>(wire::Service::cpg));
-    return link != nullptr ? link->fencers() : wire::Fencers{};
-}
-
-// After a death or a hang, before any client or node hears of another ring.
-bool Process::ends_for_fencer() {
-    if (misled_ == nullptr) misled_ = fencers().misled_by_partition(settings_.nodes.size(), node_->leases().device_makes_quorum_alone());
-    return misled_ != nullptr;
-}
-
-bool Process::all_submitted() {
-    bool waiting = false;
-    for (auto& [number, link] : links_) {
-        waiting |= link->drain(*node_, now_, kSubmitBatch);     // one batch: who always has more does not keep us
-        waiting |= link->holding() && link->broken() == nullptr;
-    }
-    return !waiting;
-}
+// One batch: who always has more does not keep us.
+bool Process::all_submitted() { return !links_->drain(now_) && !links_->holding(); }
 
 bool Process::round() {
-    bool worked = false;
     const bool throttle = throttled();
-    // Before the frames: what is submitted by now goes out with the token that may be among them. Another worker is first in each
-    // round: one that always has more to send must not take all the room.
-    auto first = links_.upper_bound(first_link_);
-    if (first == links_.end()) first = links_.begin();
-    if (first != links_.end()) first_link_ = first->first;
-    for (auto at = first; at != links_.end(); ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
-    for (auto at = links_.begin(); at != first; ++at) worked |= at->second->drain(*node_, now_, kSubmitBatch);
-    carry_out_operations();
+    // Before the frames: what is submitted by now goes out with the token that may be among them.
+    bool worked = links_->drain(now_);
     if (trial_deadline() <= now_) run_trial();
-    read_quorum_state();
-    if (misled_ != nullptr) return true;
+    lifecycle_->read_quorum_state(now_);
+    if (lifecycle_->misled() != nullptr) return true;
     if (!throttle) {
         for (std::size_t i = 0; i < kLoopedBatch && !looped_.empty(); ++i) {
             const Bytes frame = std::move(looped_.front());
             looped_.pop_front();
             node_->on_frame(frame, now_);
             worked = true;
-            if (unpublished()) break;       // not behind what an idle token still has to do
+            if (links_->unpublished()) break;       // not behind what an idle token still has to do
         }
         if (looped_.size() > kLoopedMax) looped_.clear();   // lost frames, which Totem recovers
         // What follows from a batch is sent at once: waking a worker takes longer than passing the token on. For the same
@@ -188,8 +152,8 @@ bool Process::round() {
         for (int i = 0; i < kReceives; ++i) {
             const transport::Received got = receive();
             if (got == transport::Received::nothing) break;
-            const bool wakes = unpublished();
-            publish();
+            const bool wakes = links_->unpublished();
+            links_->publish(now_);
             transport_->flush();
             worked = true;
             if (got == transport::Received::some && (i > 0 || !wakes)) break;
@@ -202,48 +166,52 @@ bool Process::round() {
         node_->on_time(now_);
         worked = true;
     }
-    const bool delivered = publish();
+    const bool delivered = links_->publish(now_);
     worked |= delivered;
     // Where no other node waits for the token, a client that waits for its own message comes first.
-    if (nobody_waited || node_->totem().token_rests_here()) wake_workers();
+    if (nobody_waited || node_->totem().token_rests_here()) links_->wake();
     if (nobody_waited && delivered && node_->totem().members().size() > 1) yield();
     transport_->flush();
-    wake_workers();
-    log_events();
-    watch_synchronisation();
-    worked |= report_broken_links();
-    if (!owed_.empty() && now_ >= owed_due_) tell_owed();
-    worked |= forward_operations();
-    if (now_ >= status_due_ || transport_->news()) publish_status();
+    links_->wake();
+    if (reporting_->log_events(now_)) tick_due_ = now_;
+    outbox_.on_time(now_);
+    worked |= links_->forward_operations();
+    if (now_ >= tick_due_ || transport_->news()) tick();
     return worked;
 }
 
-// A worker that is awake takes its deliveries while the frames are still leaving.
-bool Process::publish() {
-    bool moved = false;
-    const std::size_t admitted = node_->totem().admission(now_);
-    for (auto& [number, link] : links_) {
-        moved |= link->publish();
-        link->admit(admitted);
-    }
-    return moved;
+void Process::limit_frames() {
+    const std::size_t most = transport_->frame_max();
+    node_->limit_frames(most != 0 ? most : SIZE_MAX, transport_->packet_max());
 }
 
-void Process::wake_workers() {
-    for (auto& [number, link] : links_) link->wake();
+// What the parts have to tell each other a few times a second.
+void Process::tick() {
+    tick_due_ = now_ + kTickEvery;
+    follow_disk();
+    if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
+        transport_->stalled();
+    for (const auto& [id, peer] : node_->heartbeats().peers()) {
+        const bool loses = peer.loses_heartbeats_of(settings_.self().id);
+        if (loses) transport_->doubt(id, now_, peer.session_since);
+        transport_->vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
+    }
+    transport_->on_time(now_);
+    if (transport_->take_reopened()) ask_for_buffers();
+    if (!trial_) addresses_->follow_family(now_);
+    addresses_->follow_names(reporting_->members(), witness_.lookup(*node_, now_), now_);
+    if (!stop_) witness_.follow(*node_, now_);
+    limit_frames();
+    reporting_->publish(now_);
 }
 
 void Process::yield() {
     // Who has sent the next message already does not wait for this one.
-    if (std::any_of(links_.begin(), links_.end(), [](auto& l) { return l.second->submitted(); })) return;
+    if (links_->submitted()) return;
     const Instant before = loop::monotonic_now();
     if (!yield_policy_.worthwhile(before)) return;
     ::sched_yield();
     yield_policy_.took(before, loop::monotonic_now());
-}
-
-bool Process::unpublished() const {
-    return std::any_of(links_.begin(), links_.end(), [](const auto& l) { return l.second->unpublished(); });
 }
 
 transport::Received Process::receive() {
@@ -252,7 +220,7 @@ transport::Received Process::receive() {
         // A lease is granted from now on, however long this round has been held up.
         const bool token = frame.size() >= wire::kHeaderSize && frame[wire::kTypeAt] == static_cast<std::uint8_t>(wire::FrameType::orf_token);
         if (token || wire::is_heartbeat(frame)) now_ = loop::monotonic_now();
-        heard_.note(frame, now_);
+        reporting_->on_frame(frame, now_);
         node_->on_frame(frame, now_);
     });
     socket_ready_ = got == transport::Received::more;
@@ -261,9 +229,7 @@ transport::Received Process::receive() {
 
 // A worker that is slow to take its deliveries slows the whole ring down for a while: the token waits here.
 bool Process::throttled() {
-    bool congested = false;
-    for (auto& [id, link] : links_) congested |= link->congested(now_);     // each keeps its own time
-    if (!congested) {
+    if (!links_->congested(now_)) {
         throttling_ = false;
         return false;
     }
@@ -284,19 +250,16 @@ void Process::sleep() {
     // waits for each of its messages is the usual case, and to be woken takes longer than all the rest of a message's way.
     if (alone && !throttling_ && spin_.worthwhile(kAwaited)) {
         std::span<const loop::Ready> ready;
-        const auto found = [&] { return std::any_of(links_.begin(), links_.end(), [](auto& l) { return l.second->submitted(); }); };
+        const auto found = [&] { return links_->submitted(); };
         if (spin_.look_around(kAwaited, found, [&] { return !(ready = poller_->look()).empty(); })) return handle(ready);
     }
-    for (auto& [id, link] : links_)
-        if (!link->arm(!token_will_come) && link->broken() == nullptr && !throttling_) return;
-    Instant until = std::min({node_->deadline(), status_due_, trial_deadline()});
+    if (!links_->arm(!token_will_come) && !throttling_) return;
+    Instant until = std::min({node_->deadline(), lifecycle_->deadline(), tick_due_, trial_deadline(), outbox_.deadline()});
     if (throttling_) until = std::min(until, now_ + milliseconds(2));
-    if (!owed_.empty()) until = std::min(until, owed_due_);
-    for (auto& [number, link] : links_)
-        if (!link->operations().empty() || link->starved()) until = std::min(until, now_ + kTellAgain);
+    if (links_->needs_polling()) until = std::min(until, now_ + Outbox::kRetry);
     // Frames that are left waiting must not keep us awake: with real-time priority that could cost the slow worker its CPU.
     listen(!throttling_);
-    expected_ = std::max(now_, until);
+    reporting_->expect_turn(std::max(now_, until));
     const Instant slept_at = loop::monotonic_now();
     const auto ready = poller_->wait(until);
     spin_.slept(kAwaited, loop::monotonic_now() - slept_at);
@@ -304,6 +267,9 @@ void Process::sleep() {
 }
 
 void Process::handle(std::span<const loop::Ready> ready) {
+    // First, so that nothing is said about workers that end with the supervisor.
+    orphaned_ |= std::ranges::any_of(ready, [](const loop::Ready& r) { return r.tag == kTagControl && r.hung_up; });
+    if (orphaned_) return;
     bool control = false, probed = false;
     for (const loop::Ready& r : ready) {
         if (r.tag == kTagTransport) socket_ready_ = true;
@@ -313,14 +279,7 @@ void Process::handle(std::span<const loop::Ready> ready) {
         }
         probed |= r.tag == kTagTrial;
         control |= r.tag == kTagControl;
-        if (r.tag < kTagLink) continue;
-        const auto it = links_.find(static_cast<std::uint32_t>(r.tag - kTagLink));
-        if (it == links_.end()) continue;
-        it->second->drain_tokens();     // here, before the rings are armed again, never after
-        // Reported for ever otherwise; what comes next is the supervisor's to say.
-        if (r.hung_up) poller_->remove(it->second->socket());
-        // The worker has ended and gets no successor, so it has no clients that could still read "quorate".
-        if (r.hung_up && contains(it->second->services(), sync::kQuorum)) node_->detach(it->second.get());
+        if (r.tag >= kTagLink) links_->on_ready(r, now_);
     }
     if (probed && trial_) trial_->sockets->receive(trial_->core);
     // Last: it may bring a new link under the number of one that has hung up.
@@ -345,10 +304,10 @@ bool Process::read_control() {
             case control::Received::message: break;
         }
         switch (message.type()) {
-            case control::Type::link: take_link(message); break;
+            case control::Type::link: links_->on_message(message, now_); break;
             case control::Type::go: go_ = true; break;
             case control::Type::stop: stop_ = true; return true;
-            case control::Type::dump: dump(); break;
+            case control::Type::dump: reporting_->dump(); links_->dump(); break;
             case control::Type::key: take_key(message); break;
             case control::Type::config: take_config(message); break;
             default:

@@ -2,7 +2,6 @@
 // rings, clock and files around it.
 #pragma once
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,25 +10,17 @@
 #include "libs/control/messages.h"
 #include "libs/loop/loop.h"
 #include "libs/loop/spin.h"
-#include "libs/metrics/status_page.h"
-#include "libs/metrics/values.h"
 #include "libs/sandbox/identity.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
 #include "membership/node/lifecycle.h"
-#include "membership/heard.h"
-#include "membership/link.h"
-#include "membership/lookups.h"
-#include "membership/other_family.h"
+#include "membership/addresses.h"
+#include "membership/reporting.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
-#include "membership/status.h"
-#include "membership/status_values.h"
-#include "membership/step_watchdog.h"
 #include "membership/trial/sockets.h"
-#include "membership/wait_lines.h"
-#include "membership/watched_lines.h"
 #include "membership/witness_contact.h"
+#include "membership/worker_links.h"
 
 namespace motet {
 
@@ -56,9 +47,6 @@ public:
     Ended run();
 
 private:
-    static constexpr std::size_t kSubmitBatch = 128;       // submissions of one worker per round
-    static constexpr Duration kTellAgain = milliseconds(10);       // the supervisor's socket was full
-
     void multicast(ByteView frame) override { transport_->multicast(frame); }
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
@@ -73,56 +61,29 @@ private:
     Status open_transport();
     void take_key(control::Message& message);
     Ended wait_for_start();
-    void go();
+    void before_withdrawal() override;
     bool round();
     bool turn();
     void before_start() override;
     bool all_submitted() override;
-    bool publish();
-    void wake_workers();
     void yield();
-    bool unpublished() const;
     transport::Received receive();
     void handle(std::span<const loop::Ready> ready);
     void await_quorum_worker();
-    void read_quorum_state() override;
-    wire::Fencers fencers();
-    bool ends_for_fencer();
     void follow_disk();
-    void take_over(Link& link);
     bool throttled();
     void sleep();
-    void note_late_wakeup();
     void listen(bool on);
     bool read_control();
-    void take_link(control::Message& message);
-    void refuse_link(std::uint32_t number, std::uint64_t incarnation);
-    void lose_link(std::uint32_t number, std::uint64_t incarnation);
-    Link* serving(std::uint32_t service);
-    void watch_synchronisation();
-    bool report_broken_links();
-    bool forward_operations();
     void take_config(control::Message& message);
     void limit_frames();
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
-    void carry_out_operations();
+    bool carry_out(Link& link, const Link::Operation& operation);
     void change_key(bool use);
     void ask_for_buffers();
-    void ask_for_addresses();
-    void follow_family();
     void answer_config(std::uint64_t number, const Status& done);
-    void tell(const control::Header& header);
-    void tell_owed();
-    void tell_event(const std::string& text, const EventFields& fields);
-    void tell_departure(NodeId node, wire::Departure departure, const std::string& detail);
-    void tell_departures();
-    void tell_of_wait();
-    void log_events();
-    void publish_status();
-    void write_pages();
-    void log_end();
-    void dump();
+    void tick();
     // link_trial.cpp
     void derive_trial_key();
     std::set<NodeId> unreached_members() const;
@@ -139,25 +100,14 @@ private:
     std::uint64_t stalls_told_ = 0;
     std::unique_ptr<RingFile> ring_file_;
     std::optional<GrantFile> grant_file_;
-    std::vector<NodeId> unexplained_;   // have left the ring, and have not said why
-    Instant explain_until_;
-    LongWaits long_waits_;
     std::unique_ptr<node::Node> node_;
+    Outbox outbox_;
+    std::unique_ptr<WorkerLinks> links_;
     std::unique_ptr<node::Lifecycle> lifecycle_;
-    std::map<std::uint32_t, std::unique_ptr<Link>> links_;     // by the supervisor's number of the worker
+    std::unique_ptr<Reporting> reporting_;
+    std::unique_ptr<Addresses> addresses_;
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order
-    std::unique_ptr<metrics::StatusWriter> status_;
     std::uint64_t rdma_incarnation_ = 0;
-    std::optional<metrics::ValueWriter> values_;
-    StatusValues status_values_;
-    LateWakeups late_;
-    Instant expected_{};                  // when the loop was to turn again at the latest
-    MemberLog members_;
-    WatchedLines watched_lines_;
-    totem::State told_state_{};         // in a debug line
-    Heard heard_;
-    Lookups lookups_;
-    OtherFamily other_family_;
     WitnessContact witness_;
     std::optional<transport::sealed::Secret> trial_key_;
     struct OpenTrial {
@@ -170,21 +120,13 @@ private:
     std::optional<OpenTrial> trial_;
     std::vector<std::string> unenforced_;
     int key_ = -1;                          // the cluster's key, until the transport has it
-    // What the supervisor must hear although its socket was full. At most one of a kind and worker.
-    std::deque<control::Header> owed_;
-    std::string status_text_;
-    Instant now_, status_due_, pages_due_{}, pages_at_{}, owed_due_{}, throttled_since_{};
-    StepWatchdog step_watchdog_;
-    bool throttling_ = false, listening_ = true, socket_ready_ = true, ready_sent_ = false, go_ = false, stop_ = false,
+    Instant now_, tick_due_, throttled_since_{};
+    bool throttling_ = false, listening_ = true, socket_ready_ = true, go_ = false, stop_ = false,
          store_failed_ = false, orphaned_ = false;     // orphaned: the supervisor has ended
-    const char* misled_ = nullptr;          // the program for whose sake the node ends
     Instant disk_behind_since_ = kNever;    // too far for the ring that is being formed
     std::uint64_t ring_stored_ = 0;
-    Instant formed_at_{};                   // the present ring
     unsigned rounds_ = 0;
-    std::uint32_t first_link_ = 0;          // number of the worker that was served first in the last round
     loop::Spin spin_{Duration{}};
-    std::string not_in_force_;          // why the last configuration could not be taken
     bool key_lost_ = false;             // a new key came with it, and does not come again
     YieldPolicy yield_policy_;
 };

@@ -1,16 +1,15 @@
-// What the membership process tells of itself: log lines, events and its status pages.
+#include "membership/reporting.h"
+
 #include <unistd.h>
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
 #include <utility>
 #include "libs/base/log.h"
-#include "membership/process.h"
 
 namespace motet {
 namespace {
 
-constexpr Duration kStatusEvery = milliseconds(250);
 // While only counters change, the pages of many links are written less often: so long for each link, and at most.
 constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
 constexpr Duration kReasonMax = seconds(1);  // after a node has left, for its heartbeat that says why
@@ -27,15 +26,21 @@ std::string hexadecimal(unsigned long long value) {
     return text;
 }
 
+// For the administrator's list of events; as a log line it may be lost.
+void tell_event(const std::string& text, const EventFields& fields) {
+    metrics::record_text(text);
+    control::send_line(control::Type::event, 0, text, fields);
+}
+
 }  // namespace
 
 // The kernel gave us the processor too late, or somebody stopped us: others may have counted us out meanwhile.
-void Process::note_late_wakeup() {
-    if (expected_ != Instant{} && now_ > expected_) late_.count(now_ - expected_);
-    if (expected_ != Instant{} && now_ - expected_ > settings_.token * 4 / 5) {
+void Reporting::note_late_wakeup(Instant now) {
+    if (expected_ != Instant{} && now > expected_) late_.count(now - expected_);
+    if (expected_ != Instant{} && now - expected_ > settings_.token * 4 / 5) {
         timespec t{};
         clock_gettime(CLOCK_REALTIME, &t);
-        if (late_.note(now_, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
+        if (late_.note(now, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
             WatchedLines::on_late_wakeup(late_.last());
             MOTET_LOG(warning,
                       "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer "
@@ -43,18 +48,12 @@ void Process::note_late_wakeup() {
                       static_cast<long long>(late_.last().ms()), static_cast<long long>(settings_.token.ms()));
         }
     }
-    expected_ = now_;
-}
-
-// For the administrator's list of events; as a log line it may be lost.
-void Process::tell_event(const std::string& text, const EventFields& fields) {
-    metrics::record_text(text);
-    control::send_line(control::Type::event, 0, text, fields);
+    expected_ = now;
 }
 
 // An orderly stop has lines of its own.
-void Process::tell_departure(NodeId node, wire::Departure departure, const std::string& detail) {
-    if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now_))) return;
+void Reporting::tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now) {
+    if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now))) return;
     const std::string reason = wire::reason_of(departure) + (detail.empty() ? "" : "; " + detail);
     const std::string text =
         (node == settings_.self().id ? "this node" : "node " + std::to_string(node)) + " leaves the ring: " + reason;
@@ -63,58 +62,59 @@ void Process::tell_departure(NodeId node, wire::Departure departure, const std::
 }
 
 // The heartbeat with a node's reason can come after the ring that has formed without it.
-void Process::tell_departures() {
-    const detector::Peers& peers = node_->heartbeats().peers();
+void Reporting::tell_departures(Instant now) {
+    const detector::Peers& peers = node_.heartbeats().peers();
     std::erase_if(unexplained_, [&](NodeId id) {
         const auto peer = peers.find(id);
-        if (peer == peers.end() || now_ > explain_until_) return true;
+        if (peer == peers.end() || now > explain_until_) return true;
         const detector::Report& report = peer->second.report;
         if (report.departure == wire::Departure::none && report.departed_at <= formed_at_) return false;
-        tell_departure(id, report.last_departure, {});
+        tell_departure(id, report.last_departure, {}, now);
         return true;
     });
 }
 
-void Process::tell_of_wait() {
-    const node::Node::Wait wait = node_->wait(now_);
+void Reporting::tell_of_wait(Instant now) {
+    const node::Node::Wait wait = node_.wait(now);
     const bool lasted = long_waits_.lasts();
-    if (long_waits_.is_news(wait, now_)) {
-        const std::string text = describe(wait, settings_.self().id, now_);
+    if (long_waits_.is_news(wait, now)) {
+        const std::string text = describe(wait, settings_.self().id, now);
         MOTET_LOG(notice, "%s", text.c_str());
         tell_event(text,
-                   EventFields(EventKind::view).number("waits_for", wait.node).number("wait_ms", (wait.until - now_).ms()));
+                   EventFields(EventKind::view).number("waits_for", wait.node).number("wait_ms", (wait.until - now).ms()));
     }
-    if (lasted || long_waits_.lasts()) pages_due_ = now_;
+    if (lasted || long_waits_.lasts()) pages_due_ = now;
 }
 
-void Process::log_events() {
-    watched_lines_.look_at_token(node_->totem(), settings_, now_);
-    tell_departures();
-    if (const totem::State state = node_->totem().state(); state != std::exchange(told_state_, state)) {
-        MOTET_LOG(debug, "totem: %s", node_->totem().describe().c_str());
+bool Reporting::log_events(Instant now) {
+    watched_lines_.look_at_token(node_.totem(), settings_, now);
+    tell_departures(now);
+    if (const totem::State state = node_.totem().state(); state != std::exchange(told_state_, state)) {
+        MOTET_LOG(debug, "totem: %s", node_.totem().describe().c_str());
     }
-    if (const node::Node::Departed departed = node_->take_departure(); departed.reason != wire::Departure::none)
-        tell_departure(settings_.self().id, departed.reason, departed.detail);
-    for (const node::Event& e : node_->take_events()) {
+    if (const node::Node::Departed departed = node_.take_departure(); departed.reason != wire::Departure::none)
+        tell_departure(settings_.self().id, departed.reason, departed.detail, now);
+    const std::vector<node::Event> events = node_.take_events();
+    for (const node::Event& e : events) {
         members_.note(e);
-        watched_lines_.on_event(e, heard_.leave_recent(now_));
+        watched_lines_.on_event(e, heard_.leave_recent(now));
         const auto seq = static_cast<unsigned long long>(e.ring.seq);
         switch (e.kind) {
             case node::Event::Kind::transitional:
                 if (!e.left.empty()) {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
                     unexplained_ = e.left;
-                    explain_until_ = now_ + kReasonMax;
-                    tell_departures();
-                    tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now_),
+                    explain_until_ = now + kReasonMax;
+                    tell_departures(now);
+                    tell_event(std::to_string(e.left.size()) + " left: " + heard_.why_left(e.left, now),
                                EventFields(EventKind::view)
                                    .numbers("left", e.left)
-                                   .numbers("silent_ms", heard_.silent_ms(e.left, now_))
-                                   .flag("announced", heard_.leave_recent(now_)));
+                                   .numbers("silent_ms", heard_.silent_ms(e.left, now))
+                                   .flag("announced", heard_.leave_recent(now)));
                 }
                 break;
             case node::Event::Kind::regular: {
-                formed_at_ = now_;
+                formed_at_ = now;
                 const std::string ring = std::to_string(e.ring.rep) + "." + hexadecimal(seq);
                 MOTET_LOG(notice, "ring %u.%llx: members: %s; joined: %s", e.ring.rep, seq, list(e.members).c_str(),
                           list(e.joined).c_str());
@@ -128,73 +128,56 @@ void Process::log_events() {
             }
             case node::Event::Kind::synchronised:
                 MOTET_LOG(info, "ring %u.%llx: synchronised", e.ring.rep, seq);
-                if (!ready_sent_) tell({.type = static_cast<std::uint32_t>(control::Type::ready)});
+                if (!ready_sent_) outbox_.send(control::header_of(control::Type::ready));
                 ready_sent_ = true;
                 break;
         }
-        status_due_ = pages_due_ = now_;
+        pages_due_ = now;
     }
+    return !events.empty();
 }
 
-void Process::limit_frames() {
-    const std::size_t most = transport_->frame_max();
-    node_->limit_frames(most != 0 ? most : SIZE_MAX, transport_->packet_max());
+void Reporting::on_configuration(std::string failure) {
+    not_in_force_ = std::move(failure);
+    pages_due_ = {};
 }
 
-void Process::publish_status() {
-    status_due_ = now_ + kStatusEvery;
-    follow_disk();
-    if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
-        transport_->stalled();
-    for (const auto& [id, peer] : node_->heartbeats().peers()) {
-        const bool loses = peer.loses_heartbeats_of(settings_.self().id);
-        if (loses) transport_->doubt(id, now_, peer.session_since);
-        transport_->vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
-    }
-    transport_->on_time(now_);
-    if (transport_->take_reopened()) ask_for_buffers();
-    follow_family();
-    ask_for_addresses();
-    if (!stop_) witness_.follow(*node_, now_);
-    tell_of_wait();
-    limit_frames();
-    const std::span<const transport::LinkState> links = transport_->links();
+void Reporting::publish(Instant now) {
+    tell_of_wait(now);
+    const std::span<const transport::LinkState> links = transport_.links();
     watched_lines_.look_at_links(links);
-    const bool news = node_->totem().state() != totem::State::operational ||
+    const bool news = node_.totem().state() != totem::State::operational ||
                       std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });
-    if (news || now_ >= pages_due_) write_pages();
-    status_->publish(status_text_, now_.ns);  // also if it is the same: the supervisor sees by it that this process runs
+    if (news || now >= pages_due_) write_pages(now);
+    status_.publish(status_text_, now.ns);  // also if it is the same: the supervisor sees by it that this process runs
 }
 
-void Process::write_pages() {
-    pages_at_ = now_;
-    pages_due_ = now_ + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_->links().size()), kPagesEveryMax);
-    status_text_ = status_json(settings_, *node_, *transport_, members_, witness_, unenforced_, not_in_force_, now_);
-    values_->begin();
-    status_values_.write(*values_, settings_, *node_, *transport_, now_);
-    late_.write(*values_);
-    values_->u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) +
-                                                         static_cast<std::uint32_t>(witness_.troubles().size()) +
-                                                         (settings_.families.empty() ? 0U : 1U) +
-                                                         (node_->totem().state() == totem::State::operational ? 0U : 1U));
-    values_->u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
-    values_->commit(now_.ns);
+void Reporting::write_pages(Instant now) {
+    pages_at_ = now;
+    pages_due_ = now + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_.links().size()), kPagesEveryMax);
+    status_text_ = status_json(settings_, node_, transport_, members_, witness_, unenforced_, not_in_force_, now);
+    values_.begin();
+    status_values_.write(values_, settings_, node_, transport_, now);
+    late_.write(values_);
+    values_.u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) +
+                                                        static_cast<std::uint32_t>(witness_.troubles().size()) +
+                                                        (settings_.families.empty() ? 0U : 1U) +
+                                                        (node_.totem().state() == totem::State::operational ? 0U : 1U));
+    values_.u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
+    values_.commit(now.ns);
 }
 
-void Process::log_end() {
-    if (!node_->totem().all_sent())
+void Reporting::log_end() const {
+    if (!node_.totem().all_sent())
         MOTET_LOG(warning, "node %u leaves without having sent all its messages: the ring does not turn",
                   settings_.self().id);
-    MOTET_LOG(notice, "node %u has left ring %u.%llx", settings_.self().id, node_->totem().ring().rep,
-              static_cast<unsigned long long>(node_->totem().ring().seq));
+    MOTET_LOG(notice, "node %u has left ring %u.%llx", settings_.self().id, node_.totem().ring().rep,
+              static_cast<unsigned long long>(node_.totem().ring().seq));
 }
 
-void Process::dump() {
-    MOTET_LOG(notice, "totem: %s", node_->totem().describe().c_str());
-    MOTET_LOG(notice, "synchronisation: %s", node_->sync().describe().c_str());
-    for (const auto& [number, link] : links_)
-        MOTET_LOG(notice, "link of %s: %llu delivered, %zu bytes of backlog", link->name(),
-                  static_cast<unsigned long long>(link->delivered()), link->backlog());
+void Reporting::dump() const {
+    MOTET_LOG(notice, "totem: %s", node_.totem().describe().c_str());
+    MOTET_LOG(notice, "synchronisation: %s", node_.sync().describe().c_str());
 }
 
 }  // namespace motet

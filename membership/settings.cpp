@@ -51,6 +51,7 @@ node::Config node_config(const config::TotemSettings& s) {
     c.votes = s.votes;
     c.rule = s.rule;
     c.witness = s.witness.host.empty() ? "" : s.witness.id;
+    c.device_sync_timeout = s.device_sync_timeout;
     c.preferred = s.witness.preferred;
     c.expected_votes = s.expected_votes;
     c.config_version = s.config_version;

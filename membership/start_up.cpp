@@ -68,15 +68,14 @@ Process::Ended Process::start(control::Message& message) {
     void* page = ::mmap(nullptr, metrics::kPageSize, PROT_READ | PROT_WRITE, MAP_SHARED, message.fds[1], 0);
     ::close(message.fds[1]);
     if (page == MAP_FAILED) return {3, std::string("the status page cannot be mapped: ") + std::strerror(errno)};
-    status_ = std::make_unique<metrics::StatusWriter>(page, metrics::kStatusArea);
-    values_.emplace(metrics::values_area(page));
+    metrics::StatusWriter status(page, metrics::kStatusArea);
     metrics::record_into(metrics::recorder_area(page));
 
     Result<config::TotemSettings> settings = config::totem_settings(*snapshot, options_.node, config::this_host());
     if (!settings) return {1, settings.error().text};
     settings_ = std::move(*settings);
 
-    std::optional<SlowStart> slow(std::in_place, *status_);
+    std::optional<SlowStart> slow(std::in_place, status);
     Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
@@ -104,7 +103,8 @@ Process::Ended Process::start(control::Message& message) {
 
     // Without a supervisor this process ends: its closed socket brings that about, or else this alarm.
     std::signal(SIGTERM, [](int) { ::alarm(1); });
-    // The last privileged acts are behind: sockets with large buffers and the state file. The network has not been read yet.
+    // The last privileged acts are behind: sockets with large buffers and the state file. The network has not been read
+    // yet.
     const Result<sandbox::Report> confined =
         sandbox::enter({.profile = devices ? sandbox::Profile::membership_devices : sandbox::Profile::membership,
                         .become = options_.become,
@@ -135,7 +135,10 @@ Process::Ended Process::start(control::Message& message) {
         for (const config::ForeignService& s : *services) config.further |= service_set(s.id);
     node_ = std::make_unique<node::Node>(config, ring_file_->loaded(), *this);
     node_->on_stored_length(ring_file_->stored_lease());
-    lifecycle_ = std::make_unique<node::Lifecycle>(*node_, *this);
+    links_ = std::make_unique<WorkerLinks>(*node_, *poller_, kTagLink, outbox_, std::bind_front(&Process::carry_out, this));
+    lifecycle_ = std::make_unique<node::Lifecycle>(*node_, links_->workers(), *this);
+    reporting_ = std::make_unique<Reporting>(settings_, *node_, *transport_, witness_, outbox_, page, unenforced_);
+    addresses_ = std::make_unique<Addresses>(settings_, *node_, *transport_);
     limit_frames();
     witness_.configure(settings_, *poller_, kTagWitness, loop::monotonic_now());
     return {-1, {}};

@@ -1,127 +1,168 @@
-// The links of the membership process to its workers, as the supervisor hands them over and is told of their end.
-#include <unistd.h>
+#include "membership/worker_links.h"
+
 #include "libs/base/log.h"
-#include "membership/process.h"
+#include "libs/base/unique_fd.h"
 
 namespace motet {
 namespace {
 
 constexpr std::size_t kPopulated = 1u << 20;  // of a delivery ring: more only comes into memory when it is used
+constexpr std::size_t kSubmitBatch = 128;     // submissions of one worker per round
+
+Result<std::unique_ptr<Link>> open_link(const control::Message& message) {
+    std::vector<UniqueFd> fds(message.fds.begin(), message.fds.end());
+    if (fds.size() != 3) return error("it came without its descriptors");
+    Result<ring::Segment> delivery = ring::Segment::map(fds[1].get(), true, kPopulated);
+    if (!delivery) return delivery.error();
+    Result<ring::Segment> submit = ring::Segment::map(fds[2].get(), false);
+    if (!submit) return submit.error();
+    if (delivery->second() == nullptr || submit->second_capacity() == 0)
+        return error("the worker has no ring for synchronisation");
+    const auto given = message.as<control::Link>();
+    return std::make_unique<Link>(static_cast<std::uint32_t>(given.worker), std::string(as_text(message.body)),
+                                  ServiceSet{given.services}, given.incarnation, fds[0].release(), std::move(*delivery),
+                                  std::move(*submit));
+}
 
 }  // namespace
 
-void Process::take_over(Link& link) {
-    if (!link.inherited()) return;
-    const std::size_t again = link.take_over(settings_.self().id);
-    MOTET_LOG(notice, "%s goes on with this process: %zu messages of its own were still to be delivered", link.name(),
-              again);
-}
-
-void Process::take_link(control::Message& message) {
-    const auto given = message.as<control::Link>();
-    const auto number = static_cast<std::uint32_t>(given.worker);
-    if (message.fds.empty()) return lose_link(number, given.incarnation);
-    const std::string name(as_text(message.body));
-    if (message.fds.size() != 3) {
-        for (const int fd : message.fds) ::close(fd);
-        MOTET_LOG(error, "the link of %s came without its descriptors", name.c_str());
-        return refuse_link(number, given.incarnation);
-    }
-    Result<ring::Segment> delivery = ring::Segment::map(message.fds[1], true, kPopulated);
-    Result<ring::Segment> submit = ring::Segment::map(message.fds[2], false);
-    ::close(message.fds[1]);
-    ::close(message.fds[2]);
-    if (delivery && submit && (delivery->second() == nullptr || submit->second_capacity() == 0))
-        submit = error("the worker has no ring for synchronisation");
-    if (!delivery || !submit) {
-        ::close(message.fds[0]);
-        MOTET_LOG(error, "the link of %s cannot be mapped: %s", name.c_str(),
-                  (!delivery ? delivery.error() : submit.error()).text.c_str());
-        return refuse_link(number, given.incarnation);
-    }
-    if (const auto it = links_.find(number); it != links_.end()) {
-        node_->detach(it->second.get());
-        poller_->remove(it->second->socket());
-    }
-    auto link = std::make_unique<Link>(number, name, ServiceSet{given.services}, given.incarnation, message.fds[0],
-                                       std::move(*delivery), std::move(*submit));
-    (void)!poller_->add(link->socket(), kTagLink + number);
-    node_->attach(link->services(), link.get());
-    links_[number] = std::move(link);
-    if (lifecycle_->phase() < node::Lifecycle::Phase::running) return;
-    MOTET_LOG(notice, "%s has a new worker: the ring is formed again to synchronise it", name.c_str());
-    node_->resynchronise(now_);
-}
-
-// Its worker would wait for this process for ever: the supervisor has to start another one, with a link of its own.
-void Process::refuse_link(std::uint32_t number, std::uint64_t incarnation) {
-    tell(control::header_of(control::LinkBroken{number, incarnation}));
-}
-
-// The worker is dead. Until its successor comes, other nodes must not wait for what nobody will say.
-void Process::lose_link(std::uint32_t number, std::uint64_t incarnation) {
-    const auto it = links_.find(number);
-    if (it == links_.end() || it->second->incarnation() != incarnation) return;
-    Link& link = *it->second;
-    take_over(link);
-    while (link.drain(*node_, now_, kSubmitBatch)) {  // its clients were told that these are accepted
-        carry_out_operations();
-        forward_operations();
-    }
-    node_->detach(&link);
-    poller_->remove(link.socket());
-    links_.erase(it);
-    node_->on_time(now_);  // carries out what the loss of the service has put off
-}
-
-Link* Process::serving(std::uint32_t service) {
+Link* WorkerLinks::serving(std::uint32_t service) const {
     for (const auto& [number, link] : links_)
         if (contains(link->services(), service)) return link.get();
     return nullptr;
 }
 
-void Process::watch_synchronisation() {
-    const node::Node::Awaited awaited = node_->awaited();
-    Link* const link = serving(awaited.service);
-    const Duration device = awaited.service == sync::kVotequorum ? settings_.device_sync_timeout : Duration{};
-    // What waits for room in Totem's queue is our delay, not the worker's.
-    if (link == nullptr || link->holding())
-        step_watchdog_ = {};
-    else if (step_watchdog_.is_overdue(awaited, link->cursor(), settings_.token + settings_.consensus, device, now_))
-        link->cut("the worker does not finish its part of a synchronisation");
-}
-
-// Log lines may be lost, these must not be: nobody would replace a broken worker, or call the node ready.
-void Process::tell(const control::Header& header) {
-    std::erase_if(owed_, [&](const control::Header& h) {
-        return h.type == header.type && h.words[0] == header.words[0];
-    });  // about the same worker or reload
-    owed_.push_back(header);
-    tell_owed();
-}
-
-void Process::tell_owed() {
-    owed_due_ = now_ + kTellAgain;
-    while (!owed_.empty() && control::send(control::kChildFd, owed_.front())) owed_.pop_front();
-}
-
-bool Process::report_broken_links() {
-    bool any = false;
-    for (auto it = links_.begin(); it != links_.end();) {
-        Link& link = *it->second;
-        if (link.broken() == nullptr) {
-            ++it;
-            continue;
-        }
-        MOTET_LOG(error, "the worker of %s is cut off: %s", link.name(), link.broken());
-        tell(control::header_of(control::LinkBroken{link.number(), link.incarnation()}));
-        node_->detach(&link);
-        poller_->remove(link.socket());
-        it = links_.erase(it);
-        any = true;
+void WorkerLinks::on_message(control::Message& message, Instant now) {
+    const auto given = message.as<control::Link>();
+    const node::LinkId id{static_cast<std::uint32_t>(given.worker), given.incarnation};
+    if (message.fds.empty()) return lose(id, now);
+    Result<std::unique_ptr<Link>> opened = open_link(message);
+    if (!opened) {
+        MOTET_LOG(error, "the link of %s cannot be mapped: %s", std::string(as_text(message.body)).c_str(),
+                  opened.error().text.c_str());
+        return outbox_.send(control::header_of(control::LinkBroken{id.worker, id.incarnation}));
     }
-    if (any) node_->on_time(now_);  // carries out what the loss of the service has put off
-    return any;
+    Link& link = **opened;
+    if (node_.started()) MOTET_LOG(notice, "%s has a new worker: the ring is formed again to synchronise it", link.name());
+    workers_.add(id, link.services(), link, now);
+    (void)!poller_.add(link.socket(), first_tag_ + id.worker);
+    links_[id.worker] = std::move(*opened);
+}
+
+void WorkerLinks::on_ready(const loop::Ready& ready, Instant now) {
+    const auto found = links_.find(static_cast<std::uint32_t>(ready.tag - first_tag_));
+    if (found == links_.end()) return;
+    found->second->drain_tokens();  // here, before the rings are armed again, never after
+    // The supervisor holds the other end until it has disconnected the clients. Unlike its message, this cannot be lost.
+    if (ready.hung_up) lose({found->first, found->second->incarnation()}, now);
+}
+
+void WorkerLinks::lose(node::LinkId id, Instant now) {
+    if (const auto found = links_.find(id.worker); found != links_.end() && workers_.has(id)) {
+        Link& link = *found->second;
+        take_over(link);
+        while (link.drain(node_, now, kSubmitBatch)) {  // its clients were told that these are accepted
+            carry_out_operations(link);
+            forward_operations();
+        }
+    }
+    workers_.remove(id, now);
+}
+
+void WorkerLinks::give_up(node::LinkId link, const char* why) {
+    if (const auto found = links_.find(link.worker); found != links_.end())
+        MOTET_LOG(error, "the worker of %s is cut off: %s", found->second->name(), why);
+    outbox_.send(control::header_of(control::LinkBroken{link.worker, link.incarnation}));
+}
+
+void WorkerLinks::release(std::uint32_t worker) {
+    if (const auto gone = links_.extract(worker)) poller_.remove(gone.mapped()->socket());
+}
+
+void WorkerLinks::take_over(Link& link) {
+    if (!link.inherited()) return;
+    const std::size_t again = link.take_over(node_.config().totem.self);
+    MOTET_LOG(notice, "%s goes on with this process: %zu messages of its own were still to be delivered", link.name(),
+              again);
+}
+
+void WorkerLinks::take_over_all() {
+    for (auto& [number, link] : links_) take_over(*link);
+}
+
+// Another worker is first in each round: one that always has more to send must not take all the room.
+bool WorkerLinks::drain(Instant now) {
+    bool moved = false;
+    auto first = links_.upper_bound(served_first_);
+    if (first == links_.end()) first = links_.begin();
+    if (first != links_.end()) served_first_ = first->first;
+    for (auto at = first; at != links_.end(); ++at) moved |= at->second->drain(node_, now, kSubmitBatch);
+    for (auto at = links_.begin(); at != first; ++at) moved |= at->second->drain(node_, now, kSubmitBatch);
+    for (auto& [number, link] : links_) carry_out_operations(*link);
+    return moved;
+}
+
+// These overtake the operations that wait for the supervisor.
+void WorkerLinks::carry_out_operations(Link& link) {
+    for (std::size_t i = 0; i < link.operations().size();) {
+        if (carry_out_(link, link.operations()[i]))
+            link.operation_done(i);
+        else
+            ++i;
+    }
+}
+
+// In order, as far as the supervisor's socket takes them; the rest stays with its link.
+bool WorkerLinks::forward_operations() {
+    bool moved = false;
+    for (auto& [number, link] : links_) {
+        while (!link->operations().empty() && link->broken() == nullptr) {
+            const Link::Operation& next = link->operations().front();
+            const control::Header header = control::header_of(control::Operation{next.what, next.number, number});
+            if (!control::send(control::kChildFd, header, as_bytes(next.text))) break;
+            link->operation_done();
+            moved = true;
+        }
+    }
+    return moved;
+}
+
+// A worker that is awake takes its deliveries while the frames are still leaving.
+bool WorkerLinks::publish(Instant now) {
+    bool moved = false;
+    const std::size_t admitted = node_.totem().admission(now);
+    for (auto& [number, link] : links_) {
+        moved |= link->publish();
+        link->admit(admitted);
+    }
+    return moved;
+}
+
+void WorkerLinks::wake() {
+    for (auto& [number, link] : links_) link->wake();
+}
+
+// Every link is asked, because each keeps its own time.
+bool WorkerLinks::congested(Instant now) {
+    bool some = false;
+    for (auto& [number, link] : links_) some |= link->broken() == nullptr && link->congested(now);
+    return some;
+}
+
+bool WorkerLinks::arm(bool for_submissions) {
+    bool quiet = true;
+    for (auto& [number, link] : links_) quiet &= link->arm(for_submissions) || link->broken() != nullptr;
+    return quiet;
+}
+
+bool WorkerLinks::needs_polling() const {
+    return any([](const Link& link) { return !link.operations().empty() || link.starved(); });
+}
+
+void WorkerLinks::dump() const {
+    for (const auto& [number, link] : links_)
+        MOTET_LOG(notice, "link of %s: %llu delivered, %zu bytes of backlog", link->name(),
+                  static_cast<unsigned long long>(link->delivered()), link->backlog());
 }
 
 }  // namespace motet

@@ -18,10 +18,35 @@ void Lifecycle::enter(Phase phase, Instant deadline) {
     deadline_ = deadline;
 }
 
-void Lifecycle::start(Instant now, Duration lease) {
-    host_.read_quorum_state();
-    node_.withdraw(now);
-    enter(Phase::withdrawing, now + lease);
+// This is asked after a fault inside the node, before any client or node hears of another ring.
+bool Lifecycle::ends_for_fencer() {
+    MOTET_ASSERT(misled_ == nullptr);
+    misled_ = workers_.fencers().misled_by_partition(node_.config().totem.nodes.size(),
+                                                     node_.leases().device_makes_quorum_alone());
+    if (misled_ != nullptr) enter(Phase::ended);
+    return misled_ != nullptr;
+}
+
+void Lifecycle::start(Instant now) {
+    MOTET_ASSERT(phase_ == Phase::waiting && !node_.started());
+    // A cpg worker that already knows such programs has outlived a membership process.
+    if (ends_for_fencer()) return;
+    // The quorum worker may hold leases from a predecessor. If it does not answer, they run out meanwhile.
+    const Worker* const quorum = workers_.serving(sync::kQuorum);
+    enter(Phase::withdrawing, quorum != nullptr && quorum->inherited() ? now + node_.config().timeout() : now);
+    host_.before_withdrawal();
+    read_quorum_state(now);
+    if (phase_ != Phase::ended) node_.withdraw(now);
+}
+
+void Lifecycle::read_quorum_state(Instant now) {
+    if (phase_ == Phase::waiting || phase_ == Phase::ended) return;
+    Worker* const quorum = workers_.serving(sync::kQuorum);
+    node_.on_votes_needed(quorum != nullptr ? quorum->votes_needed() : quorum::Threshold{});
+    auto state = quorum != nullptr ? quorum->take_quorum_state() : std::nullopt;
+    if (!state || (state->stalled && ends_for_fencer())) return;
+    state->stalled = state->stalled && workers_.fencers().sbd;  // Only its watchdog needs the node to stay alone.
+    node_.on_quorum_state(*state, now);
 }
 
 void Lifecycle::stop(Instant now) {
@@ -35,6 +60,7 @@ void Lifecycle::advance(Instant now) {
         host_.before_start();
         node_.start(now);
     }
+    if (phase_ == Phase::running) workers_.advance(now);
     if (phase_ == Phase::draining && ((host_.all_submitted() && node_.totem().all_sent()) || now >= deadline_)) {
         enter(Phase::leaving, now + kLeavingMax);
         node_.withdraw(now);

@@ -179,6 +179,7 @@ void Node::reconfigure(const Config& config) {
     config_.config_version = config.config_version;
     config_.outdated_stays = config.outdated_stays;
     config_.preferred = config.preferred;
+    config_.device_sync_timeout = config.device_sync_timeout;
     if (std::exchange(config_.witness, config.witness) != config.witness) {
         leases_.drop_witness();
         leases_.choice() = leases::WitnessChoice(!config.witness.empty(), {});

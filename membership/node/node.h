@@ -83,6 +83,9 @@ struct Config {
     Duration stay_alone = seconds(30);
     sync::Round rounds_from = 0;        // rounds are numbered from here: they must not be those of an earlier process
     std::uint64_t session = 1;          // tells this process from all others of the node, also across a reboot; not 0
+    Duration device_sync_timeout;       // for which the count of votes may wait for a quorum device
+
+    Duration timeout() const { return totem.token + totem.consensus; }
 };
 
 struct Event {                           // for the log and status; kept by the shell
@@ -170,6 +173,8 @@ public:
         Instant until;
     };
     Wait wait(Instant now) const;
+    const Config& config() const { return config_; }
+    bool started() const { return started_; }
     const leases::Leases& leases() const { return leases_; }
     const totem::Totem& totem() const { return totem_; }
     const sync::Sync& sync() const { return sync_; }

@@ -267,12 +267,13 @@ void Children::on_child_ready(std::size_t index) {
 }
 
 void Children::on_link_broken(const control::LinkBroken& link) {
-    if (link.worker >= plan_.size() || !children_[link.worker].link || !state_.has_links(link.worker) ||
-        children_[link.worker].link_incarnation != link.incarnation)
+    Actions actions;
+    if (link.worker >= plan_.size() || !children_[link.worker].link ||
+        !state_.on_link_broken(link.worker, link.incarnation, node_.now, actions))
         return;
     MOTET_LOG(error, "%s broke the rules of its link to membership and is replaced", plan_[link.worker].program);
     children_[link.worker].broken = true;
-    replace(link.worker);
+    act(actions);
 }
 
 void Children::transfer(TakeOver& t) { t(plan_, state_, children_, quarters_); }
@@ -286,7 +287,10 @@ Status Children::resume() {
         return error("the state of the previous supervisor is damaged");
     state_.have_outlasting(plan_.admin());
     children_.resize(plan_.size());
-    for (std::size_t i = 0; i < had; ++i) watch(i);
+    for (std::size_t i = 0; i < had; ++i) {
+        if (children_[i].link) state_.have_link(i, children_[i].link_incarnation);
+        watch(i);
+    }
     logging::print_directly(state_.failed(plan_.admin()) && state_.phase(plan_.admin()) != Phase::ready);
     outdated_ = true;
     return prepare();

@@ -95,7 +95,7 @@ bool Children::start_worker(std::size_t index) {
             return false;
         }
         child.link = std::move(*link);
-        child.link_incarnation = child.incarnation;
+        child.link_incarnation = state_.link(index);
         child.state = std::move(*state);
     }
     child.delivered_at_start = child.link.delivered();

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "libs/base/assert.h"
+
 namespace motet::supervisor {
 
 const char* name(Phase phase) {
@@ -44,6 +46,7 @@ void State::hand_over(std::size_t child, Instant now, Actions& out) {
     Child& c = children_[child];
     c.phase = Phase::handed_over;
     c.handed_over_at = now;
+    if (child != 0 && c.link == 0) c.link = c.launches;
     c.due = kNever;
     out.push_back({Action::Kind::hand_over, child});
 }
@@ -52,6 +55,13 @@ void State::kill(std::size_t child, Actions& out) {
     children_[child].phase = Phase::killed;
     children_[child].due = kNever;
     out.push_back({Action::Kind::kill, child});
+}
+
+void State::cut_clients(std::size_t child, Actions& out) {
+    MOTET_ASSERT(child != 0 && !has_links(child), "child %zu would go on with a link that has ended", child);
+    children_[child].kept = false;
+    children_[child].link = 0;
+    out.push_back({Action::Kind::cut_clients, child});
 }
 
 void State::on_hello(std::size_t child, Instant now, Actions& out) {
@@ -99,6 +109,12 @@ void State::on_broken(std::size_t child, Instant, Actions& out) {
     if (running(child) && children_[child].phase != Phase::killed) kill(child, out);
 }
 
+bool State::on_link_broken(std::size_t child, std::uint64_t link, Instant now, Actions& out) {
+    if (link == 0 || children_[child].link != link || !has_links(child)) return false;
+    on_broken(child, now, out);
+    return true;
+}
+
 // Deaths 1-3 of a streak cost nothing, 4-6 a moment, more 1 s doubling to 10 s. A life that got some work done ends a streak.
 Duration State::count_death(std::size_t child, Instant now, bool progressed) {
     Child& c = children_[child];
@@ -121,7 +137,7 @@ void State::on_exit(std::size_t child, Instant now, Actions& out, Legacy legacy)
     Duration delay = stops(child) ? Duration() : count_death(child, now, legacy.progressed);
     if (legacy.pause) delay = std::max(delay, kSecondTryPause);
     c.kept = child != 0 && legacy.resumable && !stopping_ && c.streak < kStreakMax;
-    if (child != 0 && !c.kept) out.push_back({Action::Kind::cut_clients, child});
+    if (child != 0 && !c.kept) cut_clients(child, out);
     if (stops(child)) return next_stop_step(now, out);
 
     const bool just_failed = c.streak == kStreakMax;
@@ -144,10 +160,7 @@ void State::on_not_started(std::size_t child, Instant now, Actions& out) {
     c.due = kNever;
     if (c.start_pause == Duration()) c.not_started_since = now;
     c.start_pause = std::clamp(c.start_pause * 2, kStartPause, kStartPauseMax);
-    if (child != 0 && c.kept && (stopping_ || now - c.not_started_since >= kWithoutWorkerMax)) {
-        c.kept = false;
-        out.push_back({Action::Kind::cut_clients, child});
-    }
+    if (child != 0 && c.kept && (stopping_ || now - c.not_started_since >= kWithoutWorkerMax)) cut_clients(child, out);
     if (stops(child)) return next_stop_step(now, out);
     c.phase = Phase::waiting;
     c.due = now + c.start_pause;

@@ -71,6 +71,7 @@ public:
         : children_(children), own_(own), outlasting_(outlasting) {}
     // Behind transfer(). One that the predecessor did not have is launched with the next on_time().
     void have_outlasting(std::size_t child);
+    void have_link(std::size_t child, std::uint64_t link) { children_[child].link = link; }
     std::size_t size() const { return children_.size(); }
 
     void start(Instant now, Actions& out);
@@ -86,6 +87,8 @@ public:
     void on_hung(std::size_t child, Instant now, Actions& out);
     // It broke a rule of its rings or of its control socket, or cannot be handed over to.
     void on_broken(std::size_t child, Instant now, Actions& out);
+    // Membership has given this link of a worker up. Returns false if the link has ended before.
+    bool on_link_broken(std::size_t child, std::uint64_t link, Instant now, Actions& out);
     void on_time(Instant now, Actions& out);
     Instant deadline() const;
 
@@ -98,6 +101,8 @@ public:
     }
     // The successor takes up what the predecessor left.
     bool kept(std::size_t child) const { return children_[child].kept; }
+    // The number of the link that the worker has or will take up, which is that of the life it was made for; 0: none.
+    std::uint64_t link(std::size_t child) const { return children_[child].link; }
     bool failed(std::size_t child) const { return children_[child].streak >= kStreakMax; }
     unsigned restarts(std::size_t child) const { return children_[child].launches > 1 ? children_[child].launches - 1 : 0; }
     Instant launched_at(std::size_t child) const { return children_[child].launched_at; }
@@ -121,6 +126,7 @@ private:
         Instant crowd_since{};
         Duration start_pause{};           // after a start that was not possible; zero: the last one was. A supervisor that takes over begins anew
         Instant not_started_since{};
+        std::uint64_t link = 0;
         template <class Archive>
         void transfer(Archive& a) { a(phase, launched_at, handed_over_at, due, streak, launches, was_ready, ready_in_this_life, kept, crowd, crowd_since); }
     };
@@ -128,6 +134,7 @@ private:
     void launch(std::size_t child, Instant now, Actions& out);
     void hand_over(std::size_t child, Instant now, Actions& out);
     void kill(std::size_t child, Actions& out);
+    void cut_clients(std::size_t child, Actions& out);
     void greet_membership(Instant now, Actions& out);
     void next_stop_step(Instant now, Actions& out);
     bool any_worker_running() const;

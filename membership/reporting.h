@@ -1,0 +1,78 @@
+// What the membership process tells of itself: log lines, events and its status pages.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "libs/metrics/status_page.h"
+#include "libs/metrics/values.h"
+#include "membership/heard.h"
+#include "membership/outbox.h"
+#include "membership/status.h"
+#include "membership/status_values.h"
+#include "membership/wait_lines.h"
+#include "membership/watched_lines.h"
+
+namespace motet {
+
+class Reporting {
+public:
+    // `page`: the mapped status page. `unenforced`: what this machine has not allowed at the start.
+    Reporting(const config::TotemSettings& settings, node::Node& node, const transport::Transport& transport,
+              const WitnessContact& witness, Outbox& outbox, void* page, std::vector<std::string> unenforced)
+        : settings_(settings),
+          node_(node),
+          transport_(transport),
+          witness_(witness),
+          outbox_(outbox),
+          status_(page, metrics::kStatusArea),
+          values_(metrics::values_area(page)),
+          unenforced_(std::move(unenforced)) {}
+
+    void on_frame(ByteView frame, Instant now) { heard_.note(frame, now); }
+    // The loop goes to sleep, and is to turn again at this time at the latest.
+    void expect_turn(Instant at) { expected_ = at; }
+    void note_late_wakeup(Instant now);
+    // `failure`: why the new configuration is not in force, or empty.
+    void on_configuration(std::string failure);
+    // Returns whether the ring has changed.
+    bool log_events(Instant now);
+    // To be called several times a second.
+    void publish(Instant now);
+    void log_end() const;
+    void dump() const;
+
+    const MemberLog& members() const { return members_; }
+
+private:
+    void tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now);
+    void tell_departures(Instant now);
+    void tell_of_wait(Instant now);
+    void write_pages(Instant now);
+
+    const config::TotemSettings& settings_;
+    node::Node& node_;
+    const transport::Transport& transport_;
+    const WitnessContact& witness_;
+    Outbox& outbox_;
+
+    metrics::StatusWriter status_;
+    metrics::ValueWriter values_;
+    StatusValues status_values_;
+    std::vector<std::string> unenforced_;
+    std::string not_in_force_, status_text_;
+    Instant pages_due_, pages_at_;
+
+    LateWakeups late_;
+    Instant expected_;
+    MemberLog members_;
+    WatchedLines watched_lines_;
+    Heard heard_;
+    LongWaits long_waits_;
+    std::vector<NodeId> unexplained_;  // They have left the ring, and have not said why.
+    Instant explain_until_;
+    Instant formed_at_;          // of the present ring
+    totem::State told_state_{};  // in a debug line
+    bool ready_sent_ = false;
+};
+
+}  // namespace motet
