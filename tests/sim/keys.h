@@ -71,6 +71,12 @@ public:
         changed_in_ = 0;
         trial_.reset();
     }
+    // The worker has lost its state. The daemon and the transport keep theirs.
+    void worker_replaced(std::uint64_t life) {
+        core_ = cfg::Reload(self_, life);
+        core_.on_verdict(0, {}, *this);
+        submitted_.clear();
+    }
     // Sequence of the ring in which the key in force came into force; 0: in none.
     std::uint64_t changed_in() const { return changed_in_; }
 

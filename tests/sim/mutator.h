@@ -56,6 +56,10 @@ public:
     virtual bool switches_at_once(NodeId) { return false; }
     // A membership process that says at once that new links carry.
     virtual bool skips_trial() { return false; }
+    // One that goes on without a worker as soon as it has told the supervisor.
+    virtual bool awaits_no_confirmation() { return false; }
+    // A supervisor that leaves a broken link to the successor of a dead worker.
+    virtual bool cuts_only_running_workers() { return false; }
 };
 
 }  // namespace motet::sim

@@ -13,7 +13,7 @@ struct Word {
     const char* name;
     Act act;
 };
-constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang},
+constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang}, {"fault", Act::fault},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
@@ -65,7 +65,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
                                  {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
                                  {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
-                                 {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold}};
+                                 {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold},
+                                 {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -113,6 +114,15 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: {
         std::int64_t us = 0;
         if (!next(node) || i >= words.size() || !millis(words[i++], us)) return false;
+        s.a = static_cast<std::uint64_t>(us);
+        break;
+    }
+    case Act::fault: {
+        std::int64_t us = 0;
+        if (!next(node) || i + 3 != words.size()) return false;
+        other = static_cast<std::uint64_t>(std::ranges::find(kProcessNames, words[i++]) - kProcessNames.begin());
+        s.b = static_cast<std::uint64_t>(std::ranges::find(kFaultNames, words[i++]) - kFaultNames.begin());
+        if (other == kProcessNames.size() || s.b == kFaultNames.size() || !millis(words[i++], us)) return false;
         s.a = static_cast<std::uint64_t>(us);
         break;
     }
@@ -281,6 +291,7 @@ std::string to_text(const Step& s) {
         break;
     case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
+    case Act::fault: out << ' ' << s.node << ' ' << kProcessNames.at(s.other) << ' ' << kFaultNames.at(s.b) << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:
     case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
@@ -349,6 +360,10 @@ Result<Plan> parse_plan(std::string_view text) {
     if (plan.nodes < 1 || plan.nodes > kNodesMax || plan.clients_per_node > 16) return error("1 to %u nodes with up to 16 clients each", kNodesMax);
     if (std::any_of(plan.keep.begin(), plan.keep.end(), [&](std::uint32_t n) { return n < 1 || n > plan.nodes; })) return error("keep names a node that is not there");
     if (std::ranges::any_of(plan.steps, [&](const Step& s) { return s.act == Act::give && s.a > plan.files.size(); })) return error("give names a file that is not there");
+    const auto misplaced = [&](const Step& s) {
+        return plan.supervised == 0 ? s.act == Act::fault : s.act == Act::pause || s.act == Act::hang || s.act == Act::replace_worker || s.act == Act::replace_membership;
+    };
+    if (std::ranges::any_of(plan.steps, misplaced)) return error("with 'supervised 1', and only there, 'fault' takes the place of pause, hang and replace");
     if (plan.token_ms < 100) return error("a token timeout below 100 ms leaves no room for the other timers");
     std::stable_sort(plan.steps.begin(), plan.steps.end(), [](const Step& a, const Step& b) { return a.at_us < b.at_us; });
     if (plan.end_us == 0) plan.end_us = (plan.steps.empty() ? 0 : plan.steps.back().at_us) + 1000000;

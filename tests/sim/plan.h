@@ -1,6 +1,7 @@
 // What one run consists of, fixed before it starts: cluster, clients and a list of timed steps. A plan is drawn from a
 // seed or read from a scenario file, and has one text form, so that a shrunk failure is a scenario.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -11,6 +12,21 @@
 #include "tests/sim/file.h"
 
 namespace motet::sim {
+
+// The processes of a node. All but the last are children of the supervisor, in the order of its plan.
+using Process = std::uint32_t;
+inline constexpr Process kMembership = 0, kCpg = 1, kConfdb = 2, kQuorum = 3, kSam = 4, kForeign = 5, kAdmin = 6, kSupervisor = 7, kProcesses = 8;
+inline constexpr std::array kProcessNames{"membership", "cpg", "confdb", "quorum", "sam", "foreign", "admin", "supervisor"};
+inline constexpr std::uint32_t kForeignService = 33;
+enum class Fault : std::uint8_t {
+    stopped,      // It is late, but can be killed, and its successor runs.
+    paging,       // It waits for a disk and cannot die, and so does its successor.
+    no_start,     // No successor can be started.
+    killed,
+    state_lost,   // It dies, and its successor starts empty.
+    overflow,     // Membership has no more room for its deliveries.
+};
+inline constexpr std::array kFaultNames{"stopped", "paging", "no-start", "killed", "state-lost", "overflow"};
 
 enum class Act : std::uint8_t {
     start,           // node: start or restart it
@@ -42,6 +58,7 @@ enum class Act : std::uint8_t {
     token,           // node, a: milliseconds, b: a TokenChange
     replace_worker,  // node: the cpg worker dies with its clients and a new one takes over
     replace_membership,  // node, a: the membership process dies; so many microseconds later another serves the worker
+    fault,           // in a supervised plan: node, other: a Process, b: a Fault, a: for so many microseconds
     new_key,         // node: all nodes have a new key in their files, and this one reloads
     give,            // node, a: this file is on its disk from now on
     reload,          // node: the members of its ring put their files into force
@@ -109,6 +126,8 @@ struct Plan {
     std::uint32_t worker_delay_us = 40;
     std::uint32_t processors = 0;            // that the nodes share; 0: handling a frame takes no time
     std::uint32_t frame_cost_us = 14;        // of a processor, to send one frame to one node, and as much to receive it
+    std::uint32_t supervised = 0;            // 1: a supervisor starts the processes, and clients join group 1 whenever they can
+    std::uint32_t fencers = 0;               // that run on supervised nodes: wire::Fencers::word()
     std::uint32_t settles = 0;               // 1: Settling is promised
     std::uint32_t stay_alone_ms = 0;         // after membership has hung; 0: token + consensus, which a healed cluster has time for
     std::vector<File> files;                 // numbered from 1; file 0, which all have at first, follows from the settings above
@@ -147,6 +166,8 @@ Plan draw_reloads(std::uint64_t seed);         // for every sixteenth, and for a
 inline constexpr std::uint64_t kReloadSeeds = 500'000'000'000;
 Plan draw_leases(std::uint64_t seed);          // for another sixteenth, and for all from kLeaseSeeds up to kReloadSeeds
 inline constexpr std::uint64_t kLeaseSeeds = 400'000'000'000;
+Plan draw_processes(std::uint64_t seed);       // for another sixteenth, and for all from kProcessSeeds up to kLeaseSeeds
+inline constexpr std::uint64_t kProcessSeeds = 300'000'000'000;
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

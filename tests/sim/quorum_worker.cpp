@@ -46,6 +46,7 @@ void QuorumWorker::work(unsigned deliveries, Instant now) {
         if (!inputs_.front().leases && core_.expires() <= now) core_.on_time(now, *this);
         inputs_.front().call();
         inputs_.pop_front();
+        ++cursor_;
     }
     core_.on_time(now, *this);
     if (core_.synchronised() && !std::exchange(subscribed_, true)) subscribe();
@@ -91,14 +92,11 @@ void QuorumWorker::reply(quorum::ConnId conn, std::uint64_t request, std::span<c
 
 void QuorumWorker::submit_to(node::Node& node, Instant now) {
     for (; !outputs_.empty(); outputs_.pop_front()) outputs_.front()(node, now);
-    tell_state(node, now);
 }
 
-void QuorumWorker::tell_state(node::Node& node, Instant now) {
-    node.on_votes_needed(core_.votes_needed());
-    wire::QuorumState heard = state_;
-    heard.stalled = heard.stalled && self_ % 2 == 1;  // these nodes run sbd
-    if (std::exchange(told_, state_) != state_) node.on_quorum_state(heard, now);
+std::optional<wire::QuorumState> QuorumWorker::take_quorum_state() {
+    if (std::exchange(told_, state_) == state_) return std::nullopt;
+    return state_;
 }
 
 // --- from membership
@@ -129,7 +127,10 @@ void QuorumWorker::abort(std::uint32_t service, sync::Round round) {
 }
 
 void QuorumWorker::complete(RingId ring, bool all_motet) {
-    inputs_.emplace_back([=, this] { core_.on_complete(ring, all_motet, *this); });
+    inputs_.emplace_back([=, this] {
+        synchronised_ = ring;
+        core_.on_complete(ring, all_motet, *this);
+    });
 }
 
 void QuorumWorker::message(NodeId from, ByteView body, bool foreign_order, bool) {

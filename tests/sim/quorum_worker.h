@@ -3,15 +3,15 @@
 #include <deque>
 #include <functional>
 
-#include "membership/node/node.h"
 #include "tests/sim/arbiter.h"
 #include "tests/sim/mutator.h"
+#include "tests/sim/plain_worker.h"
 #include "tests/sim/promises.h"
 #include "workers/quorum/core/core.h"
 
 namespace motet::sim {
 
-class QuorumWorker final : public node::Service, private quorum::Output {
+class QuorumWorker final : public LinkedWorker, private quorum::Output {
 public:
     static constexpr ServiceSet kServices = service_set(sync::kQuorum) | service_set(sync::kVotequorum);
 
@@ -24,15 +24,22 @@ public:
     void work(unsigned deliveries, Instant now);
     // What the worker has to say reaches the membership process.
     void submit_to(node::Node& node, Instant now);
-    void tell_state(node::Node& node, Instant now);
     // The membership process has been replaced: what the one before had not taken belongs to rounds that are over.
-    void take_over() { outputs_.clear(); }
+    void take_over() {
+        outputs_.clear();
+        told_ = {};
+        link.inherited = true;
+    }
     void reload(const File& file, Duration token);
     std::size_t members() const { return members_; }  // of the ring that the client has heard of last
     bool quorate() const { return core_.quorate(); }
-    wire::QuorumState state() const { return state_; }
+    RingId synchronised() const { return synchronised_; }
 
 private:
+    std::uint64_t cursor() const override { return cursor_; }
+    bool has_read_all() const override { return inputs_.empty(); }
+    std::optional<wire::QuorumState> take_quorum_state() override;
+    quorum::Threshold votes_needed() override { return core_.votes_needed(); }
     void sync_started() override {}
     void lease_table(const wire::LeaseTable& table) override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,
@@ -74,6 +81,8 @@ private:
     RingId device_ring_;  // as the quorum device has heard of it
     std::vector<NodeId> device_members_;
     std::size_t members_ = 0;
+    std::uint64_t cursor_ = 0;
+    RingId synchronised_;
     bool subscribed_ = false, polls_ = false;  // the device waits for the answer to a poll
 };
 

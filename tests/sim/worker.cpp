@@ -46,6 +46,7 @@ void Worker::feed(FeedRecord record) {
     case FeedRecord::Kind::activate: case FeedRecord::Kind::abort: pending_ = 0; break;
     case FeedRecord::Kind::process: case FeedRecord::Kind::message: break;
     }
+    if (record.kind == FeedRecord::Kind::activate) activation_end_ = cursor_ + feed_.size() + 1;
     if (mutator_ == nullptr || mutator_->fed(self_, record)) feed_.push_back(std::move(record));
 }
 
@@ -83,6 +84,7 @@ bool Worker::work(unsigned records, Prng& chance, Instant now) {
 void Worker::take_feed() {
     const FeedRecord r = std::move(feed_.front());
     feed_.pop_front();
+    ++cursor_;
     transitional_ = r.transitional;
     switch (r.kind) {
     case FeedRecord::Kind::sync_started: core_.on_sync_started(*this); break;

@@ -38,6 +38,8 @@ public:
     bool has_work() const { return !feed_.empty() || (!requests_.empty() && gate_open()); }
     bool drained() const { return submitted_.empty(); }
     std::size_t feed_size() const { return feed_.size(); }
+    std::uint64_t cursor() const { return cursor_; }
+    bool activated() const { return cursor_ >= activation_end_; }
     // Moves what the core submitted into the node while there is room.
     void submit_to(node::Node& node, const node::Service* by, Instant now);
     // Of the own messages: other nodes may have them up to `position`; they are delivered here up to it.
@@ -97,7 +99,7 @@ private:
     std::deque<FeedRecord> feed_;
     std::deque<Request> requests_;
     std::deque<Submission> submitted_, kept_;     // kept: the node has them, and they are not delivered here
-    std::uint64_t positions_ = 0, numbered_ = 0, delivered_ = 0;
+    std::uint64_t positions_ = 0, numbered_ = 0, delivered_ = 0, cursor_ = 0, activation_end_ = 0;
     bool told_syncing_ = false;
     cpg::Round pending_ = 0;                      // of a synchronisation that has neither ended nor been given up
     std::size_t request_bytes_ = 0, submitted_bytes_ = 0;

@@ -102,13 +102,19 @@ void World::dispatch(Event event) {
         return processors_.empty() ? handle_time(n) : make_runnable(n);
     }
     case Event::Kind::processor: return run_processor(event.node);
+    case Event::Kind::processes:
+        if (SimNode& n = at(event.node); n.alive() && event.generation == n.processes_generation_) run_processes(n);
+        return;
     case Event::Kind::worker: {
         SimNode& n = at(event.node);
         if (!n.alive() || event.generation != n.worker_generation_) return;
         n.worker_scheduled_ = false;
-        if (n.paused_) return;
+        if (!n.works(kCpg)) return;
         const bool more = n.worker_->work(1 + static_cast<unsigned>(chance_.below(24)), chance_, queue_.now());
-        if (n.worker_->synchronised()) n.ready_ = true;
+        if (n.worker_->synchronised() && !std::exchange(n.ready_, true) && n.processes_) {
+            client(n.id_, 1).add({.kind = Op::Kind::join, .group = "g1"});
+            pump(index(client(n.id_, 1)));
+        }
         settle(n);
         if (more) schedule_worker(n);
         return;
@@ -117,20 +123,19 @@ void World::dispatch(Event event) {
         SimNode& n = at(event.node);
         if (!n.quorum_ || event.generation != n.quorum_generation_) return;
         n.quorum_at_ = kNever;
-        if (n.paused_ && !n.hangs_) return;
+        if (!n.works(kQuorum)) return;
         const bool was_quorate = n.quorum_->quorate();
         n.quorum_->work(1 + static_cast<unsigned>(chance_.below(24)), queue_.now());
         promises_.stands_still(n.id_, false);
         if (n.quorum_->quorate() != was_quorate) trace("node %u: %s", n.id_, was_quorate ? "not quorate" : "quorate");
-        if (n.paused_) schedule_quorum(n);
-        else settle(n);
+        settle(n);
         return;
     }
     case Event::Kind::keys: {
         SimNode& n = at(event.node);
         if (!n.alive() || event.generation != n.lives_) return;
         n.keys_scheduled_ = false;
-        if (n.paused_) return;
+        if (n.paused_ || (n.processes_ && n.processes_->is_late(kSupervisor, queue_.now()))) return;
         n.keys_->work();
         settle(n);
         return;
@@ -138,7 +143,7 @@ void World::dispatch(Event event) {
     case Event::Kind::boot: {
         SimNode& n = at(event.node);
         if (!n.alive() || !n.booting() || event.generation != n.generation_) return;
-        n.lifecycle_->start(queue_.now(), n.timeout());
+        n.lifecycle_->start(queue_.now());
         settle(n);
         return;
     }
@@ -215,6 +220,7 @@ std::uint32_t World::life_of(std::uint32_t conn) {
 }
 
 void World::traced(const Seen& e) {
+    judge_notice(e);
     if (!trace_) return;
     std::string what;
     if (e.kind == Entry::Kind::deliver) {

@@ -18,6 +18,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/observer.h"
 #include "tests/sim/plan.h"
+#include "tests/sim/processes.h"
 #include "tests/sim/promises.h"
 #include "tests/sim/quorum_worker.h"
 #include "tests/sim/witness.h"
@@ -28,13 +29,12 @@ namespace motet::sim {
 class World;
 
 // One machine. Its disk (the ring sequence and the file) survives a crash, nothing else does.
-class SimNode final : public node::Transport, public node::Service, public node::Lifecycle::Host {
+class SimNode final : public node::Transport, public LinkedWorker, public node::Lifecycle::Host, public node::Workers::Host, public Processes::Owner {
 public:
     SimNode(World& world, NodeId id, std::uint64_t seed) : world_(world), id_(id), keys_delay_(seed, 100 + id) {}
 
     bool alive() const { return node_ != nullptr; }
     node::Node* core() { return node_.get(); }
-    Worker* worker() { return worker_.get(); }
     bool holds(RingId ring, std::uint32_t seq) const;
 
 private:
@@ -46,9 +46,9 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override;
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void to_witness(ByteView request) override;
-    void read_quorum_state() override;
+    void before_withdrawal() override {}
     void before_start() override {}
-    bool all_submitted() override { return worker_->drained(); }
+    bool all_submitted() override { return worker_->drained() || !attached(kCpg); }
     Duration timeout() const { return token_ + milliseconds(token_.ms() * 12 / 10); }
     bool booting() const { return alive() && lifecycle_->phase() < node::Lifecycle::Phase::running; }
     void sync_started() override;
@@ -63,14 +63,38 @@ private:
     void own_next(std::uint64_t position) override { own_next_ = position; }
     void feed(FeedRecord record);
     void note_held(ByteView frame);
+    std::uint64_t cursor() const override { return worker_->cursor(); }
+    bool has_read_all() const override { return worker_->feed_size() == 0; }
+    bool activated() const override { return !processes_ || worker_->activated(); }
+
+    // world_processes.cpp
+    LinkedWorker* linked(Process worker);
+    bool attached(Process worker);      // membership reads its link
+    bool works(Process worker);         // and a worker process does
+    wire::Fencers fencers() override;
+    void give_up(node::LinkId id, const char* why) override;
+    void release(std::uint32_t) override {}
+    bool has_deliveries(Process worker) override;
+    void disconnect_clients(Process worker) override;
+    void membership_ended() override;
 
     World& world_;
     NodeId id_;
     std::unique_ptr<node::Node> node_;
+    std::unique_ptr<node::Workers> workers_;
     std::unique_ptr<node::Lifecycle> lifecycle_;
-    std::unique_ptr<Worker> worker_;
+    std::unique_ptr<sim::Worker> worker_;
     std::unique_ptr<QuorumWorker> quorum_;
     std::unique_ptr<Keys> keys_;
+    // In a supervised plan.
+    std::unique_ptr<Processes> processes_;
+    std::array<std::unique_ptr<PlainWorker>, kAdmin> plain_;
+    std::array<Duration, kProcesses> struck_for_{};
+    std::optional<node::LinkId> presumed_ended_;
+    Instant processes_at_ = kNever;
+    std::uint64_t processes_generation_ = 0;
+    bool ready_sent_ = false;
+
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
     Instant timer_at_ = kNever, quorum_at_ = kNever, doubts_due_{};
@@ -120,6 +144,10 @@ private:
     void attach(SimNode& n);
     void start(SimNode& n);
     void stop(SimNode& n);           // at once, whatever the reason
+    void end_node(SimNode& n);       // its last process has ended by itself
+    void drop_clients(SimNode& n);
+    void renew_cpg(SimNode& n);
+    void renew_membership(SimNode& n);
     void resume(SimNode& n);
     void replace_worker(SimNode& n);
     void replace_membership(SimNode& n, Duration gap);
@@ -143,6 +171,18 @@ private:
     bool is_owed_quorum(const std::vector<NodeId>& nodes);
     void judge_availability();
     void judge_settling(const SimNode& n, const std::vector<NodeId>& island);
+
+    // world_processes.cpp
+    void take_link(SimNode& n, node::LinkId id);
+    void read_control(SimNode& n);
+    void exit_membership(SimNode& n);
+    void schedule_processes(SimNode& n);
+    void run_processes(SimNode& n);
+    void strike(SimNode& n, Process process, Fault fault, Duration length);
+    void judge_loss_of_node(const SimNode& n);
+    void judge_notice(const Seen& event);
+    void judge_notice(SimNode& n);
+    void judge_recovery(SimNode& n);
 
     // world_processors.cpp
     struct Processor {

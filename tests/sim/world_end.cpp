@@ -26,7 +26,7 @@ void World::finish() {
         n->worker_delay_us_ = 40;
         n->starved_us_ = 0;
         n->disk_fails_ = false;
-        if (n->alive() && n->paused_) resume(*n);
+        if (n->alive() && n->paused_ && !n->processes_) resume(*n);
     }
     if (!plan_.files.empty()) {
         File for_all = plan_.file(0);

@@ -60,8 +60,6 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
 
 void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, *node_, request); }
 
-void SimNode::read_quorum_state() { node_->on_quorum_state(quorum_->state(), world_.queue_.now()); }
-
 void SimNode::loop_back(ByteView bytes) { world_.network_.send_self(id_, generation_, make_frame(bytes)); }
 
 bool SimNode::store_ring_sequence(std::uint64_t seq) {
@@ -105,7 +103,7 @@ void SimNode::init(std::uint32_t, sync::Round round, RingId ring, std::span<cons
     FeedRecord r{.kind = FeedRecord::Kind::init, .round = round, .ring = ring};
     r.members.assign(members.begin(), members.end());
     r.continuing.assign(continuing.begin(), continuing.end());
-    keys_->synchronise(members, continuing);
+    if (!processes_) keys_->synchronise(members, continuing);
     feed(std::move(r));
 }
 void SimNode::process(std::uint32_t, sync::Round round) { feed({.kind = FeedRecord::Kind::process, .round = round}); }
@@ -139,6 +137,10 @@ void World::collect_events(SimNode& n) {
         observer_.node_event(n.id_, e);
         if (e.kind == node::Event::Kind::regular) promises_.ring_entered(n.id_, e.members, queue_.now());
         if (e.kind == node::Event::Kind::synchronised) promises_.synchronised(n.id_, queue_.now());
+        if (e.kind == node::Event::Kind::synchronised && n.processes_) {
+            judge_notice(n);
+            if (!std::exchange(n.ready_sent_, true)) n.processes_->send(control::header_of(control::Type::ready), queue_.now());
+        }
         if (e.kind != node::Event::Kind::synchronised) n.transitional_ = e.kind == node::Event::Kind::transitional;
         if (!trace_) continue;
         std::string members;
@@ -169,9 +171,17 @@ std::string World::describe_frame(ByteView bytes) {
 
 void World::settle(SimNode& n) {
     if (!n.alive()) return;
-    if (!n.booting()) {
-        if (n.worker_) n.worker_->submit_to(*n.node_, &n, queue_.now());
-        n.keys_->submit_all(queue_.now());
+    if (n.paused_) {
+        schedule_worker(n);
+        schedule_quorum(n);
+        return schedule_processes(n);
+    }
+    if (n.processes_) read_control(n);
+    if (n.node_->started()) {
+        if (n.attached(kCpg)) n.worker_->submit_to(*n.node_, &n, queue_.now());
+        if (!n.processes_ || (n.attached(kConfdb) && n.works(kConfdb))) n.keys_->submit_all(queue_.now());
+        for (Process worker = kCpg; worker < kAdmin; ++worker)
+            if (n.plain_[worker] && n.attached(worker)) n.plain_[worker]->submit_to(*n.node_, queue_.now());
     }
     if (n.slow_disk_) n.slow_disk_->at(queue_.now());
     if (n.stored_lease_ != n.timeout() && !n.disk_fails_) {
@@ -179,17 +189,13 @@ void World::settle(SimNode& n) {
         n.node_->on_stored_length(n.stored_lease_);
     }
     using Phase = node::Lifecycle::Phase;
-    if (n.quorum_ && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
+    if (n.attached(kQuorum) && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
+    n.lifecycle_->read_quorum_state(queue_.now());
     n.lifecycle_->advance(queue_.now());
-    if (n.lifecycle_->phase() == Phase::ended) {
-        const bool again = n.restarts_;
-        stop(n);
-        disturb();
-        if (again) start(n);
-        return;
-    }
+    if (n.lifecycle_->phase() == Phase::ended) return n.processes_ ? exit_membership(n) : end_node(n);
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled) ++history_.figures.stepped_aside;
+        if (reason == wire::Departure::stalled) judge_loss_of_node(n);
         if (reason == wire::Departure::bad_links) promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
@@ -217,6 +223,7 @@ void World::settle(SimNode& n) {
     }
     schedule_worker(n);
     schedule_quorum(n);
+    schedule_processes(n);
     for (std::size_t i = 0; i < waiting_steps_.size();) {
         const Step& step = plan_.steps[waiting_steps_[i]];
         if (step.when_node != n.id_ || !holds(step)) {
@@ -230,7 +237,7 @@ void World::settle(SimNode& n) {
 }
 
 void World::schedule_worker(SimNode& n) {
-    if (n.worker_scheduled_ || !n.worker_ || !n.worker_->has_work() || n.paused_) return;
+    if (n.worker_scheduled_ || !n.worker_ || !n.worker_->has_work() || !n.works(kCpg)) return;
     n.worker_scheduled_ = true;
     queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(1 + chance_.below(n.worker_delay_us_ + 1))),
               {Event::Kind::worker, n.id_, n.worker_generation_, nullptr});
@@ -241,7 +248,7 @@ void World::schedule_quorum(SimNode& n) {
     if (!n.quorum_) return;
     const Instant due = n.quorum_->due(queue_.now());
     const Duration late = microseconds(plan_.worker_delay_us + 1);
-    if (due == kNever || due + late >= n.quorum_at_ || (n.paused_ && !n.hangs_)) return;
+    if (due == kNever || due + late >= n.quorum_at_ || !n.works(kQuorum)) return;
     n.quorum_at_ = due + Duration{1 + static_cast<std::int64_t>(chance_.below(static_cast<std::uint64_t>(late.ns)))};
     queue_.at(n.quorum_at_, {Event::Kind::quorum, n.id_, ++n.quorum_generation_, nullptr});
 }
@@ -297,9 +304,11 @@ node::Config World::node_config(const SimNode& n) const {
     config.stay_alone = plan_.stay_alone();
     config.votes = file.votes_of({n.id_});
     config.witness = file.witness ? "0" : "";
+    config.further = plan_.supervised != 0 ? service_set(kForeignService) : 0;
     config.preferred = plan_.prefer;
     config.config_version = file.version;
     config.rule = config::derive(file.snapshot()).rule;
+    if (file.device != 0) config.device_sync_timeout = config.rule.device_sync_timeout;
     return config;
 }
 
@@ -325,13 +334,14 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
     made->on_stored_length(n.stored_lease_);
     made->limit_frames(plan_.netmtu, Network::kPacket);
-    n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, n);
+    n.workers_ = std::make_unique<node::Workers>(*made, n);
+    n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, *n.workers_, n);
     return made;
 }
 
 void World::attach(SimNode& n) {
-    n.node_->attach(service_set(sync::kCpg), &n);
-    n.node_->attach(QuorumWorker::kServices, n.quorum_.get());
+    take_link(n, {kCpg, n.link.incarnation});
+    take_link(n, {kQuorum});
     n.node_->attach(service_set(static_cast<std::uint32_t>(wire::Service::cfg)), n.keys_.get());
 }
 
@@ -349,19 +359,40 @@ void World::start(SimNode& n) {
     n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, n.token_, plan_, promises_, arbiter_, mutator_);
     n.quorum_at_ = kNever;
     n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_, Keys::Around{addresses_, network_, n.edit_, n.readable_edit_});
-    attach(n);
-    n.lifecycle_->start(queue_.now(), {});
+    n.link = {};
+    if (plan_.supervised != 0) {
+        n.processes_ = std::make_unique<Processes>(n, n.timeout(), mutator_, chance_, queue_.now());
+    } else {
+        attach(n);
+        n.lifecycle_->start(queue_.now());
+    }
     settle(n);
 }
 
-void World::stop(SimNode& n) {
-    if (!n.alive()) return;
+void World::drop_clients(SimNode& n) {
+    n.ready_ = false;
     for (Client& c : clients_) {
         if (c.node() != n.id_) continue;
         c.dropped(observer_);
         c.forget_ops();
     }
+}
+
+void World::end_node(SimNode& n) {
+    const bool again = n.restarts_;
+    stop(n);
+    disturb();
+    if (again) start(n);
+}
+
+void World::stop(SimNode& n) {
+    if (!n.alive()) return;
+    drop_clients(n);
     collect_events(n);
+    n.processes_.reset();
+    n.processes_at_ = kNever;
+    n.plain_ = {};
+    n.struck_for_ = {};
     n.node_.reset();
     n.worker_.reset();
     n.keys_.reset();
@@ -372,14 +403,15 @@ void World::stop(SimNode& n) {
     ++n.generation_;
     ++n.timer_generation_;
     ++n.worker_generation_;
-    n.paused_ = n.hangs_ = n.stopping_ = n.restarts_ = false;
+    n.paused_ = n.hangs_ = n.stopping_ = n.restarts_ = n.ready_sent_ = false;
 }
 
 void World::resume(SimNode& n) {
     if (!n.alive() || !n.paused_) return;
     trace("node %u runs on with %zu frames waiting", n.id_, n.inbox_.size());
-    if (n.hangs_ && n.quorum_) n.quorum_->tell_state(*n.node_, queue_.now());    // each round of the process begins with that
+    n.lifecycle_->read_quorum_state(queue_.now());    // each round of the process begins with that
     n.paused_ = n.hangs_ = false;
+    if (n.lifecycle_->misled() != nullptr) return exit_membership(n);
     // Whether the timers or the sockets are looked at first after a pause is anybody's guess.
     const bool timers_first = chance_.percent(50);
     if (timers_first && n.node_->deadline() <= queue_.now()) n.node_->on_time(queue_.now());
@@ -392,9 +424,7 @@ void World::resume(SimNode& n) {
     settle(n);
 }
 
-// The worker and its clients go on; the other nodes see a member that ends and comes back.
-void World::replace_membership(SimNode& n, Duration gap) {
-    if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) return;
+void World::renew_membership(SimNode& n) {
     collect_events(n);
     n.node_ = make_node(n);
     observer_.membership_reset(n.id_);
@@ -406,6 +436,12 @@ void World::replace_membership(SimNode& n, Duration gap) {
     history_.figures.given_again += again;
     n.keys_->transport_replaced();
     n.keys_scheduled_ = false;
+}
+
+// The worker and its clients go on; the other nodes see a member that ends and comes back.
+void World::replace_membership(SimNode& n, Duration gap) {
+    if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) return;
+    renew_membership(n);
     attach(n);
     queue_.at(queue_.now() + gap, {Event::Kind::boot, n.id_, n.generation_, nullptr});
     settle(n);
@@ -427,22 +463,19 @@ bool World::understands(const SimNode& to, const SimNode& from, std::size_t byte
     return false;
 }
 
+void World::renew_cpg(SimNode& n) {
+    collect_events(n);
+    ++n.worker_generation_;
+    n.worker_scheduled_ = false;
+    observer_.worker_reset(n.id_);
+    n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
+}
+
 void World::replace_worker(SimNode& n) {
     if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) return;
     trace("node %u: the cpg worker is replaced", n.id_);
-    for (Client& c : clients_) {
-        if (c.node() != n.id_) continue;
-        c.dropped(observer_);
-        c.forget_ops();
-    }
-    collect_events(n);
-    ++n.worker_generation_;
-    n.worker_scheduled_ = n.ready_ = false;
-    n.node_->detach(&n);
-    observer_.worker_reset(n.id_);
-    n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
-    n.node_->attach(service_set(sync::kCpg), &n);
-    n.node_->resynchronise(queue_.now());
+    drop_clients(n);
+    take_link(n, {kCpg, n.link.incarnation + 1});
     settle(n);
 }
 
@@ -471,12 +504,16 @@ void World::take_step(const Step& step) {
         break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
+        if (n.processes_) {
+            n.stopping_ = true;
+            n.processes_->stop(queue_.now());
+            schedule_processes(n);
+        }
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
         n.stopping_ = true;
-        n.node_->detach(n.quorum_.get());
-        n.quorum_.reset();
         promises_.notified(n.id_, {}, queue_.now());
-        n.node_->on_time(queue_.now());
+        n.workers_->remove({kQuorum}, queue_.now());
+        n.quorum_.reset();
         settle(n);
         for (Client& c : clients_)
             if (c.node() == n.id_ && c.conn() != 0) {
@@ -520,6 +557,7 @@ void World::take_step(const Step& step) {
     case Act::device_loss: arbiter_.lose(step.node); break;
     case Act::token: change_token(at(step.node), milliseconds(static_cast<std::int64_t>(step.a)), static_cast<TokenChange>(step.b)); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
+    case Act::fault: strike(at(step.node), step.other, static_cast<Fault>(step.b), microseconds(static_cast<std::int64_t>(step.a))); break;
     case Act::replace_worker: replace_worker(at(step.node)); break;
     case Act::replace_membership: replace_membership(at(step.node), microseconds(static_cast<std::int64_t>(step.a))); break;
     case Act::new_key: {
