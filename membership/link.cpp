@@ -66,7 +66,8 @@ void Link::verdict(std::uint64_t number, std::string_view failure) {
 
 std::optional<wire::QuorumState> Link::take_quorum_state() {
     const std::uint64_t word = submit_.page()->quorum.load(std::memory_order_acquire);
-    if (std::exchange(quorum_word_, word) == word) return std::nullopt;
+    // A worker that gets no more leases would report that this process hangs.
+    if (broken_ != nullptr || std::exchange(quorum_word_, word) == word) return std::nullopt;
     return wire::QuorumState::of(word);
 }
 

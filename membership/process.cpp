@@ -67,7 +67,8 @@ Process::Ended Process::run() {
     // others' wait for this node gives sbd the time to reset it.
     while (!orphaned_ && turn()) {}
     if (const char* const misled = lifecycle_->misled())
-        return {4, std::string("the membership process has died or hung under ") + misled + ", which could mistake a restart for a failure of the other nodes and "
+        return {4, std::string(links_->workers().blocking() != 0 ? "a worker and the supervisor have hung" : "the membership process has died or hung") +
+                   " under " + misled + ", which could mistake a restart for a failure of the other nodes and "
                    "fence them. This node stops instead, and should be fenced; if no fencing follows, reboot the machine"};
     return {0, {}};
 }
@@ -202,7 +203,7 @@ void Process::tick() {
     addresses_->follow_names(reporting_->members(), witness_.lookup(*node_, now_), now_);
     if (!stop_) witness_.follow(*node_, now_);
     limit_frames();
-    reporting_->publish(now_);
+    reporting_->publish(links_->late(), now_);
 }
 
 void Process::yield() {
@@ -299,7 +300,8 @@ bool Process::read_control() {
             case control::Received::nothing: return true;
             case control::Received::closed: return false;
             case control::Received::malformed:
-                MOTET_LOG(error, "a message of the supervisor came without all of its descriptors: a worker may stay without its link; this process may have too few (LimitNOFILE)");
+                MOTET_LOG(error, "a message of the supervisor came without all of its descriptors: this process may have too few (LimitNOFILE)");
+                if (message.type() == control::Type::link) links_->on_unusable(message.as<control::Link>(), now_);
                 continue;
             case control::Received::message: break;
         }

@@ -142,7 +142,8 @@ void Reporting::on_configuration(std::string failure) {
     pages_due_ = {};
 }
 
-void Reporting::publish(Instant now) {
+void Reporting::publish(std::vector<std::string> late_workers, Instant now) {
+    late_workers_ = std::move(late_workers);
     tell_of_wait(now);
     const std::span<const transport::LinkState> links = transport_.links();
     watched_lines_.look_at_links(links);
@@ -155,14 +156,15 @@ void Reporting::publish(Instant now) {
 void Reporting::write_pages(Instant now) {
     pages_at_ = now;
     pages_due_ = now + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_.links().size()), kPagesEveryMax);
-    status_text_ = status_json(settings_, node_, transport_, members_, witness_, unenforced_, not_in_force_, now);
+    status_text_ =
+        status_json(settings_, node_, transport_, members_, witness_, unenforced_, late_workers_, not_in_force_, now);
     values_.begin();
     status_values_.write(values_, settings_, node_, transport_, now);
     late_.write(values_);
-    values_.u32("stats.worker.membership.troubles", (not_in_force_.empty() ? 0U : 1U) +
-                                                        static_cast<std::uint32_t>(witness_.troubles().size()) +
-                                                        (settings_.families.empty() ? 0U : 1U) +
-                                                        (node_.totem().state() == totem::State::operational ? 0U : 1U));
+    values_.u32(
+        "stats.worker.membership.troubles",
+        (not_in_force_.empty() ? 0U : 1U) + static_cast<std::uint32_t>(witness_.troubles().size() + late_workers_.size()) +
+            (settings_.families.empty() ? 0U : 1U) + (node_.totem().state() == totem::State::operational ? 0U : 1U));
     values_.u32("stats.worker.membership.pid", static_cast<std::uint32_t>(getpid()));
     values_.commit(now.ns);
 }

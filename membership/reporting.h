@@ -37,7 +37,7 @@ public:
     // Returns whether the ring has changed.
     bool log_events(Instant now);
     // To be called several times a second.
-    void publish(Instant now);
+    void publish(std::vector<std::string> late_workers, Instant now);
     void log_end() const;
     void dump() const;
 
@@ -58,7 +58,7 @@ private:
     metrics::StatusWriter status_;
     metrics::ValueWriter values_;
     StatusValues status_values_;
-    std::vector<std::string> unenforced_;
+    std::vector<std::string> unenforced_, late_workers_;
     std::string not_in_force_, status_text_;
     Instant pages_due_, pages_at_;
 

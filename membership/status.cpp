@@ -90,7 +90,8 @@ const char* MemberLog::state(NodeId node) const {
 }
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
-                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now) {
+                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced,
+                        const std::vector<std::string>& late_workers, std::string_view not_in_force, Instant now) {
     const totem::Totem& totem = node.totem();
     const totem::Counters& c = totem.counters();
     const transport::Counters& t = transport.counters();
@@ -116,6 +117,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
         out.open("wait", '{').field("for", name_of(wait.reason)).field("at", wait.at).field("node", wait.node);
         out.field("ms", (wait.until - now).ms()).key("text").value(describe(wait, settings.self().id, now), kNodeTextMax * 2).close();
     }
+    out.list("late_workers", late_workers);
     out.field("stays_alone", node.heartbeats().closed()).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);
     out.field("mcast_received", c.mcast_received);

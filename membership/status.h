@@ -23,6 +23,7 @@ private:
 };
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
-                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced, std::string_view not_in_force, Instant now);
+                        const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced,
+                        const std::vector<std::string>& late_workers, std::string_view not_in_force, Instant now);
 
 }  // namespace motet

@@ -40,13 +40,17 @@ void WorkerLinks::on_message(control::Message& message, Instant now) {
     if (!opened) {
         MOTET_LOG(error, "the link of %s cannot be mapped: %s", std::string(as_text(message.body)).c_str(),
                   opened.error().text.c_str());
-        return outbox_.send(control::header_of(control::LinkBroken{id.worker, id.incarnation}));
+        return on_unusable(given, now);
     }
     Link& link = **opened;
     if (node_.started()) MOTET_LOG(notice, "%s has a new worker: the ring is formed again to synchronise it", link.name());
     workers_.add(id, link.services(), link, now);
     (void)!poller_.add(link.socket(), first_tag_ + id.worker);
     links_[id.worker] = std::move(*opened);
+}
+
+void WorkerLinks::on_unusable(const control::Link& given, Instant now) {
+    workers_.add_unusable({static_cast<std::uint32_t>(given.worker), given.incarnation}, given.services, now);
 }
 
 void WorkerLinks::on_ready(const loop::Ready& ready, Instant now) {
@@ -157,6 +161,13 @@ bool WorkerLinks::arm(bool for_submissions) {
 
 bool WorkerLinks::needs_polling() const {
     return any([](const Link& link) { return !link.operations().empty() || link.starved(); });
+}
+
+std::vector<std::string> WorkerLinks::late() const {
+    std::vector<std::string> names;
+    for (const auto& [number, link] : links_)
+        if (workers_.is_late(number)) names.emplace_back(link->name());
+    return names;
 }
 
 void WorkerLinks::dump() const {

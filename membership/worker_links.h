@@ -25,6 +25,7 @@ public:
 
     // The supervisor hands a link over, or ends one.
     void on_message(control::Message& message, Instant now);
+    void on_unusable(const control::Link& given, Instant now);
     void on_ready(const loop::Ready& ready, Instant now);
     // Goes on where an earlier membership process has left one link, or all.
     void take_over(Link& link);
@@ -44,6 +45,8 @@ public:
     bool arm(bool for_submissions);
     // Whether something waits for room, of which nobody will tell.
     bool needs_polling() const;
+    // The names of the workers that hold up a synchronisation or have been given up.
+    std::vector<std::string> late() const;
     void dump() const;
 
 private:

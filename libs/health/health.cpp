@@ -54,7 +54,7 @@ void add_of_ring(const Json& membership, Troubles& out) {
         out.push_back({"ring-waits", wait + "; it goes on by itself"});
     if (flag_of(membership, "stays_alone", false)) {
         out.push_back(
-            {"stays-alone", "this node stays alone for 30 s, as its membership process has hung; it then joins by itself"});
+            {"stays-alone", "this node stays alone for 30 s, as some of its processes have hung; it then joins by itself"});
         return;
     }
     std::vector<std::int64_t> away;
@@ -140,6 +140,11 @@ Diagnosis diagnose(const Answer& answer) {
     for (const Json& child : list_of(supervisor, "children"))
         if (const std::string state = text_of(child, "state", "?"); state != "ready")
             all.push_back({"process-not-ready", text_of(child, "name", "?") + " is not ready: " + state});
+    for (const Json& late : list_of(membership, "late_workers")) {
+        const std::string name = printable(late.is_string() ? late.get<std::string>() : "?") + " ";
+        if (std::ranges::none_of(all, [&](const Trouble& one) { return one.text.starts_with(name); }))
+            all.push_back({"process-hangs", name + "does not do its part in a change of the ring"});
+    }
     const bool quorate = flag_of(quorum, "quorate", true), critical = !all.empty() || !quorate;
     if (const std::string held = text_of(supervisor, "held_mounts"); !held.empty())
         all.insert(all.begin(), {"held-mounts", held});

@@ -5,7 +5,7 @@
 
 namespace motet::wire {
 
-enum class Departure : std::uint8_t { none, unknown, stop, bad_links, missing_frames, stalled, disk };
+enum class Departure : std::uint8_t { none, unknown, stop, bad_links, missing_frames, stalled, disk, late_worker };
 
 // To follow "because", said of that node.
 inline const char* reason_of(Departure departure) {
@@ -16,6 +16,7 @@ inline const char* reason_of(Departure departure) {
             return "it gets the token, and has missed a message for token + consensus; look at the MTU and at multicast";
         case Departure::stalled: return "its membership process stood still for token + consensus";
         case Departure::disk: return "it cannot write its state directory";
+        case Departure::late_worker: return "one of its workers and its supervisor stood still while the ring changed";
         case Departure::none:
         case Departure::unknown: break;
     }

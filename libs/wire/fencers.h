@@ -4,9 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "libs/base/time.h"
+
 namespace motet::wire {
 
 struct Fencers {
+    // For so long the cpg worker holds its cursor back, until dlm_controld has read that a lockspace has lost a node.
+    static constexpr Duration kDlmReadsWithin = seconds(2);
+
     bool dlm = false, pacemaker = false;  // here, and on another node of the ring
     bool sbd = false;                     // here
 

@@ -20,7 +20,7 @@ constexpr Duration kDeliveringMax = milliseconds(20);      // and however long t
 constexpr Duration kStatusEvery = milliseconds(200);
 constexpr Duration kHeartbeat =
     milliseconds(800);  // after that at the latest: the supervisor takes a long silence for a hang
-constexpr Duration kReadersMax = seconds(2);   // of the wait for Engine::awaited_readers()
+constexpr Duration kReadersMax = wire::Fencers::kDlmReadsWithin;   // of the wait for Engine::awaited_readers()
 constexpr Duration kRetry = milliseconds(10);  // the control socket was full, or a ring lacked memory
 // One batch beside a client that is far behind, between two pauses of ipc::Limits::hold_max: slower than any client that is at
 // work, fast enough that a full ring (with a synchronisation behind it) is through in two seconds.

@@ -92,6 +92,8 @@ void Node::release_step() {
     begin_step(step.service, step.round);
 }
 
+bool Node::waits_for_others() const { return totem_.state() != totem::State::operational || held_for().until > now_; }
+
 Node::Awaited Node::awaited() const {
     const std::uint32_t service = held_by();
     return service != kNobody ? Awaited{service, held_.round} : awaited_;

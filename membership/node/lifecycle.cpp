@@ -49,6 +49,22 @@ void Lifecycle::read_quorum_state(Instant now) {
     node_.on_quorum_state(*state, now);
 }
 
+// A node that can neither serve its clients nor disconnect them goes, as after a hang of this process.
+void Lifecycle::follow_workers(Instant now) {
+    workers_.advance(now);
+    const ServiceSet blocking = workers_.blocking();
+    if ((blocking != 0) == node_.isolated()) return;
+    if (blocking == 0) return node_.end_isolation(now);
+    if (ends_for_fencer()) return;
+    const std::string name = contains(blocking, sync::kCpg)      ? "cpg"
+                             : contains(blocking, sync::kQuorum) ? "quorum"
+                                                                 : "confdb";
+    const bool sbd = workers_.fencers().sbd;
+    node_.isolate("it stays alone until the clients of " + name + " are disconnected" +
+                      (sbd ? ", and until sbd has had its time" : ""),
+                  sbd, now);
+}
+
 void Lifecycle::stop(Instant now) {
     if (phase_ < Phase::running) enter(Phase::ended);
     if (phase_ == Phase::running) enter(Phase::draining, now + kDrainingMax);
@@ -60,7 +76,7 @@ void Lifecycle::advance(Instant now) {
         host_.before_start();
         node_.start(now);
     }
-    if (phase_ == Phase::running) workers_.advance(now);
+    if (phase_ == Phase::running) follow_workers(now);
     if (phase_ == Phase::draining && ((host_.all_submitted() && node_.totem().all_sent()) || now >= deadline_)) {
         enter(Phase::leaving, now + kLeavingMax);
         node_.withdraw(now);

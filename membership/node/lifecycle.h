@@ -44,6 +44,7 @@ public:
 private:
     void enter(Phase phase, Instant deadline = kNever);
     bool ends_for_fencer();
+    void follow_workers(Instant now);
 
     Node& node_;
     Workers& workers_;

@@ -310,7 +310,7 @@ void Node::transitional(RingId ring, std::span<const NodeId> members, std::span<
 void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) {
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
-    ringless_ = false;
+    ringless_ = isolated();
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
     processing_ = kNobody;

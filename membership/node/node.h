@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -117,6 +118,13 @@ public:
         friend bool operator==(const Awaited&, const Awaited&) = default;
     };
     Awaited awaited() const;
+    // Whether the synchronisation could not go on even if that service were done.
+    bool waits_for_others() const;
+    // The node leaves its ring, has no quorum, and merges with nobody until end_isolation(). For sbd it then stays alone for
+    // what is left of Config::stay_alone.
+    void isolate(std::string detail, bool for_sbd, Instant now);
+    void end_isolation(Instant now);
+    bool isolated() const { return isolation_.has_value(); }
     // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
     void withdraw(Instant now);
     bool withdrawn() const { return leases_.confirmed(); }
@@ -217,6 +225,7 @@ private:
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
     bool depart(wire::Departure reason, std::string detail = {});
+    void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;
     void detect_failures();
     void follow_totem();
@@ -285,7 +294,8 @@ private:
     enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
     bool first_ = true;                     // no ring with others yet
     bool started_ = false;
-    bool ringless_ = false;                 // from withdraw() until the next ring
+    bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
+    std::optional<Instant> isolation_;      // while isolated: until when the node stays alone in any case
 };
 
 }  // namespace motet::node

@@ -1,6 +1,7 @@
 // Where Totem, the heartbeats, the leases and the synchronisation meet; docs/internals/totem.md has the rules.
 #include <algorithm>
 
+#include "libs/base/assert.h"
 #include "libs/wire/header.h"
 #include "membership/node/node.h"
 
@@ -95,6 +96,28 @@ bool Node::depart(wire::Departure reason, std::string detail) {
     return true;
 }
 
+void Node::stay_alone(Instant until, wire::Departure reason, std::string detail) {
+    heartbeats_.stay_alone(until);
+    depart(reason, std::move(detail));
+    withdraw(now_);
+    if (started_) totem_.step_aside(now_, *this);
+}
+
+void Node::isolate(std::string detail, bool for_sbd, Instant now) {
+    MOTET_ASSERT(started_ && !isolated());
+    now_ = now;
+    isolation_ = for_sbd ? now + config_.stay_alone : now;
+    stay_alone(kNever, wire::Departure::late_worker, std::move(detail));
+    after_step(now);
+}
+
+void Node::end_isolation(Instant now) {
+    MOTET_ASSERT(isolated() && leases_.ringless() && heartbeats_.closed());
+    heartbeats_.stay_alone(std::exchange(isolation_, std::nullopt).value_or(now));
+    heartbeats_.tell_non_members();
+    start(now);
+}
+
 bool Node::steps_aside(std::span<const NodeId> suspects) {
     const detector::FailureDetector detector = heartbeats_.detector(now_);
     std::string unreached;
@@ -168,13 +191,10 @@ void Node::take_quorum_state(const wire::QuorumState& state) {
 
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
     now_ = now;
-    if (state.stalled && !heartbeats_.closed() && !ringless_) {
-        heartbeats_.stay_alone(now + config_.stay_alone);
-        depart(wire::Departure::stalled, "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
-                                             " ms, so that the resources on this node stop");
-        withdraw(now);
-        if (started_) totem_.step_aside(now, *this);
-    }
+    if (state.stalled && !heartbeats_.closed() && !ringless_)
+        stay_alone(now + config_.stay_alone, wire::Departure::stalled,
+                   "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
+                       " ms, so that the resources on this node stop");
     take_quorum_state(state);
     witness_.ask_soon(now);
     after_step(now);

@@ -1,12 +1,17 @@
 // The workers of a node as its membership process sees them, and the decision to give one up. Pure: the process and the
 // simulator both run it.
+//
+// A synchronisation without a service tells the other nodes that its clients are gone, and only the supervisor can
+// disconnect those. So a worker that is given up stays attached, and holds its step, until the supervisor has ended its
+// link.
 #pragma once
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "libs/wire/fencers.h"
 #include "membership/node/node.h"
-#include "membership/node/step_watchdog.h"
+#include "membership/node/sync_limit.h"
 
 namespace motet::node {
 
@@ -46,10 +51,15 @@ public:
         virtual void release(std::uint32_t worker) = 0;
     };
 
+    // How long a synchronisation that is at its limit waits for the supervisor.
+    static constexpr Duration kConfirmationMax = seconds(1);
+
     Workers(Node& node, Host& host) : node_(node), host_(host) {}
 
     // The supervisor has handed a link over, which takes the place of any earlier one of that worker.
     void add(LinkId link, ServiceSet services, Worker& worker, Instant now);
+    // The same for a link that this process cannot use. It may have clients from the time of a predecessor.
+    void add_unusable(LinkId link, ServiceSet services, Instant now);
     bool has(LinkId link) const;
     // The supervisor has ended the link, and has disconnected its clients before that.
     void remove(LinkId link, Instant now);
@@ -59,21 +69,39 @@ public:
 
     Worker* serving(std::uint32_t service) const;
     wire::Fencers fencers() const;
+    // The services for which the node must keep away from the others: they have held up a ring to the limit, and their
+    // clients may still be connected.
+    ServiceSet blocking() const;
+    // Whether this worker has been given up, or has held up the present synchronisation for more than a moment.
+    bool is_late(std::uint32_t worker) const;
 
 private:
     struct Entry {
         LinkId link;
         ServiceSet services = 0;
         Worker* worker = nullptr;
+        std::unique_ptr<Worker> stand_in = nullptr;  // for an unusable link
+        enum class State : std::uint8_t { serving, given_up, blocking } state = State::serving;
+        Duration given_up_for{};
+        // What the last look in this synchronisation has seen.
+        std::uint64_t cursor = 0;
+        bool moved = false, unread = false;
+        Duration unread_for{}, awaited_for{};
+
+        void look(bool awaited, Duration passed);
     };
 
     void detach(std::uint32_t worker);
+    void give_up(Entry& entry, const char* why);
+    bool is_overdue(const Entry* awaited, Duration passed);
+    void at_limit(Entry& entry, Instant now);
 
     Node& node_;
     Host& host_;
     std::map<std::uint32_t, Entry> entries_;
-    StepWatchdog watchdog_;
-    Instant look_due_ = kNever;
+    SyncLimit limit_;
+    bool beside_dlm_ = false;  // at any time in this synchronisation
+    Instant looked_at_, look_due_ = kNever;
 };
 
 }  // namespace motet::node

@@ -271,8 +271,9 @@ void Children::on_link_broken(const control::LinkBroken& link) {
     if (link.worker >= plan_.size() || !children_[link.worker].link ||
         !state_.on_link_broken(link.worker, link.incarnation, node_.now, actions))
         return;
-    MOTET_LOG(error, "%s broke the rules of its link to membership and is replaced", plan_[link.worker].program);
-    children_[link.worker].broken = true;
+    MOTET_LOG(error, "%s was given up by membership, and starts anew without its clients", plan_[link.worker].program);
+    // Its entries for the audit log name connections, which are about to be forgotten.
+    if (state_.phase(link.worker) == Phase::killed) hear_out(link.worker);
     act(actions);
 }
 

@@ -51,6 +51,8 @@ void Children::on_exit(std::size_t index, bool abandon) {
     }
     const State::Legacy legacy = is_worker(index) ? judge_death(index, ended) : State::Legacy();
     owner_.on_exit(index);
+    // A socket that has filled up while this process was late has lost membership's word that the node must end.
+    if (index == kMembership && !ended.signalled && ended.code == kExitGivenUp) owner_.stop_with(ended.code, nullptr);
     // A job of disk.h may hold the same files, and would keep them in the poller.
     for (const UniqueFd* fd : {&child.control, &child.process.pidfd, &child.process.errors})
         node_.poller->remove(fd->get());
@@ -68,13 +70,14 @@ void Children::on_exit(std::size_t index, bool abandon) {
 // Only its own start does not.
 void Children::hear_out(std::size_t index) {
     const Child& child = children_[index];
+    control::Message message;
     for (int i = 0; i < kLastMessages && child.control; ++i) {
-        const control::Received received = control::receive(child.control.get(), false, message_);
+        const control::Received received = control::receive(child.control.get(), false, message);
         if (received == control::Received::nothing || received == control::Received::closed) return;
-        if (received == control::Received::malformed || message_.type() == control::Type::hello ||
-            message_.type() == control::Type::ready)
+        if (received == control::Received::malformed || message.type() == control::Type::hello ||
+            message.type() == control::Type::ready)
             continue;
-        on_message(index, message_);
+        on_message(index, message);
     }
 }
 

@@ -130,13 +130,13 @@ bool Children::send_pages(int socket) const {
     return control::send(socket, control::header_of(control::Type::pages), as_bytes(names), fds);
 }
 
-// Other nodes must not wait for a worker while its successor is on its way. If this is lost, the successor's link says the
-// same.
+// This confirms to membership that the clients are disconnected. A full socket loses the message, but not the hang-up.
 void Children::cut_link(std::size_t index) {
     Child& child = children_[index];
     if (child.link && children_[kMembership].started)
         control::send(children_[kMembership].control.get(),
                       control::header_of(control::Link{index, child.link_incarnation}));
+    if (child.link) shutdown(child.link.worker_socket.get(), SHUT_RDWR);
     child.link = {};
     child.state = {};
     child.quarantine.clear();

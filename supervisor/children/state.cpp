@@ -109,9 +109,11 @@ void State::on_broken(std::size_t child, Instant, Actions& out) {
     if (running(child) && children_[child].phase != Phase::killed) kill(child, out);
 }
 
+// All nodes may be waiting for this, so it does not wait for an exit, which a hung disk can put off.
 bool State::on_link_broken(std::size_t child, std::uint64_t link, Instant now, Actions& out) {
-    if (link == 0 || children_[child].link != link || !has_links(child)) return false;
-    on_broken(child, now, out);
+    if (link == 0 || children_[child].link != link) return false;
+    if (phase(child) != Phase::launched) on_broken(child, now, out);   // one that is only starting gets a new link
+    cut_clients(child, out);
     return true;
 }
 

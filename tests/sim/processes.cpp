@@ -140,8 +140,7 @@ void Processes::on_message(Process child, const control::Header& message, Instan
         default: {
             const auto broken = control::fields_of<control::LinkBroken>(message);
             if (mutator_ != nullptr && mutator_->cuts_only_running_workers() && !state_.has_links(broken.worker)) return;
-            if (state_.on_link_broken(broken.worker, broken.incarnation, now, actions_))
-                lives_[broken.worker].state_lost = true;
+            state_.on_link_broken(broken.worker, broken.incarnation, now, actions_);
         }
     }
     act(now);

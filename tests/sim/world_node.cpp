@@ -194,8 +194,8 @@ void World::settle(SimNode& n) {
     n.lifecycle_->advance(queue_.now());
     if (n.lifecycle_->phase() == Phase::ended) return n.processes_ ? exit_membership(n) : end_node(n);
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
-        if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled) ++history_.figures.stepped_aside;
-        if (reason == wire::Departure::stalled) judge_loss_of_node(n);
+        if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled || reason == wire::Departure::late_worker) ++history_.figures.stepped_aside;
+        if (reason == wire::Departure::stalled || reason == wire::Departure::late_worker) judge_loss_of_node(n);
         if (reason == wire::Departure::bad_links) promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }

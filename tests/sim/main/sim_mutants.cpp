@@ -341,6 +341,15 @@ struct HideRingOutside : Mutator {
     void leases(wire::LeaseTable& table) override { table.outside.reset(); }
 };
 
+struct HastyMembership : Mutator {
+    explicit HastyMembership(std::uint64_t) {}
+    bool awaits_no_confirmation() override { return true; }
+};
+struct DeafSuccessor : Mutator {
+    explicit DeafSuccessor(std::uint64_t) {}
+    bool cuts_only_running_workers() override { return true; }
+};
+
 struct Mutant {
     const char* name;
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
@@ -349,7 +358,7 @@ struct Mutant {
     std::uint64_t first = 1;         // seed
 };
 constexpr bool kRare = true;
-constexpr std::uint64_t kFurtherSeedsInCi = 200;   // of leases and of witnesses, as in more_seeds.sh
+constexpr std::uint64_t kFurtherSeedsInCi = 200;   // of processes, of leases and of witnesses, as in more_seeds.sh
 
 template <class T>
 Mutant mutant(const char* name, std::set<std::string> fitting, bool rare = false) {
@@ -360,6 +369,13 @@ template <class T>
 Mutant lease_mutant(const char* name, const char* property) {
     Mutant made = mutant<T>(name, {property});
     made.first = kLeaseSeeds;
+    return made;
+}
+
+template <class T>
+Mutant process_mutant(const char* name, const char* property) {
+    Mutant made = mutant<T>(name, {property});
+    made.first = kProcessSeeds;
     return made;
 }
 
@@ -416,6 +432,8 @@ int main(int argc, char** argv) {
         lease_mutant<Without<release>>("no lease is given back", "Cost"),
         lease_mutant<Without<farewells>>("a farewell is not passed on", "Cost"),
         lease_mutant<Without<vouching>>("nobody tells a node that boots who cannot be quorate", "Cost"),
+        process_mutant<HastyMembership>("a service is given up before its clients are disconnected", "Notice"),
+        process_mutant<DeafSuccessor>("a successor gets a link that membership has given up", "Recovery"),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
         mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),
