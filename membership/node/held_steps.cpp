@@ -41,10 +41,14 @@ leases::Wait Node::granted() const {
 }
 
 // A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
-bool Node::waits_for_non_members() {
+// But Corosync gives no lease back, and only a common ring shows that it holds none.
+bool Node::may_interrupt_sync(NodeId node) {
     if (held_.service != sync::kCmap) return false;
     if (heartbeats_.needs_outsiders(now_)) return true;
-    if (leases_.is_majority()) return false;
+    if (leases_.is_majority()) {
+        const auto peer = heartbeats_.peers().find(node);
+        return peer != heartbeats_.peers().end() && !peer->second.heartbeats && leases_.granted_until(node) > now_;
+    }
     return std::max(granted().until, witness_.awaited_until(ring_for_witness())) > now_;
 }
 

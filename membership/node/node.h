@@ -205,7 +205,7 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max(least, witness_.least_ring_seq())); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
-    bool waits_for_non_members() override;
+    bool may_interrupt_sync(NodeId node) override;
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool steps_aside(std::span<const NodeId> suspects) override;
     bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }

@@ -141,7 +141,7 @@ private:
     void enter_gather();
     void on_join(ByteView frame);
     void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
-    bool may_merge() const;
+    bool may_merge(NodeId node) const;
     void give_up_all();
     std::vector<NodeId> suspects(NodeId accuser) const;
     void send_join();

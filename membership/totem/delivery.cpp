@@ -60,7 +60,7 @@ void Core::on_foreign(NodeId from, RingId ring) {
     if (state_ == State::operational && process_was_paused()) return;
     // A member of this ring, formed or forming, that is in a later one already: nothing will come of this one any more.
     if (state_ != State::gather && ring.seq > ring_.seq && contains(state_ == State::operational ? memb_ : new_memb_, from)) return enter_gather();
-    const bool open = state_ == State::gather || (state_ == State::operational && may_merge());
+    const bool open = state_ == State::gather || (state_ == State::operational && may_merge(from));
     if (open && !proc_.contains(from) && out_->may_merge(from) && proc_.add(from)) enter_gather();
 }
 

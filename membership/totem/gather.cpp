@@ -147,9 +147,9 @@ std::vector<NodeId> Core::considered() const {
 // those it gave up before, and two rings that keep tearing each other apart like that never become one. And not before the services have
 // synchronised, for whom a ring admits depends on its quorum; but they may hang, or wait for those very nodes. After nodes were given up,
 // these need a moment to finish their own rings, or their joins would bring the old failed lists into the next one.
-bool Core::may_merge() const {
+bool Core::may_merge(NodeId node) const {
     const Duration age = now_ - formed_at_;
-    return settled_ && (!wta_receive_ || age > config_.token || out_->waits_for_non_members()) && (!gave_up_ || age >= config_.join);
+    return settled_ && (!wta_receive_ || age > config_.token || out_->may_interrupt_sync(node)) && (!gave_up_ || age >= config_.join);
 }
 
 void Core::seen_in_ring(NodeId node, std::uint64_t seq) {
@@ -194,7 +194,7 @@ void Core::on_join(ByteView frame) {
         case State::operational:
             // Joins that predate this ring, or speak of a partition that is over, would break it up for ever.
             heed = from != config_.self && !failed.contains(config_.self) &&
-                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : may_merge() && out_->may_merge(from));
+                   (contains(memb_, from) ? join->ring_seq >= ring_.seq : may_merge(from) && out_->may_merge(from));
             break;
         case State::gather:
             // A stranger that has given this node up brings only its lists, and the ring would wait for the dead nodes in them.

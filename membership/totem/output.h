@@ -64,8 +64,8 @@ public:
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.
     virtual bool may_merge(NodeId) { return true; }
-    // This is a minority whose synchronisation cannot begin until leases of nodes outside the ring have ended.
-    virtual bool waits_for_non_members() { return false; }
+    // The synchronisation cannot begin until leases of nodes outside the ring have ended, and a merge with this node may help.
+    virtual bool may_interrupt_sync(NodeId /*non_member*/) { return false; }
     // Whether to take over that one member has given up another.
     virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
     // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.

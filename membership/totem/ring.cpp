@@ -315,7 +315,7 @@ void Core::send_merge_detect() {
 
 void Core::invite(NodeId node, Instant now, Output& out) {
     begin(now, out);
-    if (!started_ || state_ != State::operational || !may_merge()) return;
+    if (!started_ || state_ != State::operational || !may_merge(node)) return;
     encode_merge_detect();
     wire::patch_target(scratch_, node);
     out_->unicast(node, scratch_);
