@@ -180,6 +180,7 @@ void State::on_time(Instant now, Actions& out) {
         Child& c = children_[i];
         if (c.due > now) continue;
         if (stops(i)) {
+            c.due = kNever;
             if (running(i)) kill(i, out);
             continue;
         }
@@ -211,6 +212,7 @@ void State::stop(int code, Instant now, Actions& out) {
         if (!running(i)) {
             c.phase = Phase::down;
             c.due = kNever;
+            if (c.kept) cut_clients(i, out);
         } else if (has_links(i)) {
             c.phase = Phase::stopping;
             c.due = now + kStopLimit;

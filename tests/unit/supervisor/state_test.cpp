@@ -39,6 +39,55 @@ struct Lives : testing::Test {
     }
 };
 
+// A worker goes through all phases in which its first link exists. In each, a copy hears that membership has given that link up.
+TEST_F(Lives, ABrokenLinkEndsAtOnceInEveryPhase) {
+    everything_ready();
+    const std::uint64_t link = state.link(kCpg);
+    const auto check = [&](Phase phase, bool kills) {
+        SCOPED_TRACE(name(phase));
+        ASSERT_EQ(state.phase(kCpg), phase);
+        State copy = state;
+        Actions actions;
+        EXPECT_FALSE(copy.on_link_broken(kCpg, link + 1, now, actions));
+        EXPECT_TRUE(copy.on_link_broken(kCpg, link, now, actions));
+        EXPECT_FALSE(copy.on_link_broken(kCpg, link, now, actions));
+        EXPECT_EQ(actions, (kills ? Actions{{Kind::kill, kCpg}, {Kind::cut_clients, kCpg}} : Actions{{Kind::cut_clients, kCpg}}));
+        EXPECT_FALSE(copy.serving(kCpg));
+    };
+    check(Phase::ready, true);
+    state.on_hung(kCpg, now, out);
+    check(Phase::aborting, true);
+    after(State::kAbortGrace);
+    check(Phase::killed, false);
+    state.on_exit(kCpg, now, out, {.resumable = true});
+    check(Phase::launched, false);
+    state.on_not_started(kCpg, now, out);
+    check(Phase::waiting, false);
+    after(State::kStartPause);
+    hello(kCpg);
+    check(Phase::handed_over, true);
+    state.stop(0, now, out);
+    check(Phase::stopping, true);
+}
+
+TEST_F(Lives, AStopEndsTheTriesToStartMembership) {
+    everything_ready();
+    exit(kMembership);
+    state.on_not_started(kMembership, now, out);
+    state.stop(0, now, out);
+    after(State::kStartPause);
+    EXPECT_GT(state.deadline(), now);
+}
+
+TEST_F(Lives, AStopDisconnectsTheClientsOfAnAbsentWorkerBeforeTheNodeLeaves) {
+    everything_ready();
+    state.on_exit(kCpg, now, out, {.resumable = true});
+    state.on_not_started(kCpg, now, out);
+    out.clear();
+    state.stop(0, now, out);
+    EXPECT_EQ(take(), (Actions{{Kind::cut_clients, kCpg}, {Kind::ask_to_stop, kMembership}}));
+}
+
 TEST_F(Lives, EverybodyIsLaunchedAtOnceAndMembershipWaitsForTheWorkersHello) {
     state.start(now, out);
     EXPECT_EQ(take(), (Actions{{Kind::launch, kMembership}, {Kind::launch, kCpg}}));
