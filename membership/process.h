@@ -13,6 +13,7 @@
 #include "libs/sandbox/identity.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
+#include "membership/node/key_change.h"
 #include "membership/node/lifecycle.h"
 #include "membership/addresses.h"
 #include "membership/reporting.h"
@@ -127,6 +128,7 @@ private:
     std::uint64_t ring_stored_ = 0;
     unsigned rounds_ = 0;
     loop::Spin spin_{Duration{}};
+    node::KeyChange key_change_;
     bool key_lost_ = false;             // a new key came with it, and does not come again
     YieldPolicy yield_policy_;
 };

@@ -38,6 +38,18 @@ std::string Keys::send(const trial::Route& route, const trial::Probe& probe) {
     return {};
 }
 
+void Keys::change_key(bool use) {
+    sends_ = in_force_;
+    if (use) return change_.on_used(now_, node_->config().timeout());
+    old_ = 0;
+    change_.on_forgotten();
+}
+
+void Keys::finish_key_change(Instant now) {
+    now_ = now;
+    if (now >= change_.deadline()) change_key(change_.next() == node::KeyChange::Next::use_new_key);
+}
+
 void Keys::submit_all(Instant now) {
     try_links(now);
     core_.on_time(now, *this);
@@ -66,8 +78,8 @@ void Keys::operate(cfg::Operation what, std::uint64_t number, std::string_view t
             trial_ticket_ = number;
             return;
         case cfg::Operation::discard: prepared_ = 0; return;
-        case cfg::Operation::switch_key: sends_ = in_force_; return;
-        case cfg::Operation::forget_key: old_ = 0; return;
+        case cfg::Operation::switch_key: return change_key(true);
+        case cfg::Operation::forget_key: return change_key(false);
         default: return;
     }
 }
@@ -94,6 +106,7 @@ void Keys::work() {
     }
     if (prepared_ != 0 && prepared_ != in_force_) {
         old_ = sends_;
+        change_.on_installed(now_, node_->config().timeout());
         in_force_ = prepared_;
         changed_in_ = node_->totem().ring().seq;
         if (mutator_ != nullptr && mutator_->switches_at_once(self_)) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "membership/node/key_change.h"
 #include "membership/node/node.h"
 #include "membership/trial/trial.h"
 #include "tests/sim/addresses.h"
@@ -69,6 +70,7 @@ public:
         sends_ = in_force_;
         old_ = 0;
         changed_in_ = 0;
+        change_ = {};
         trial_.reset();
     }
     // The worker has lost its state. The daemon and the transport keep theirs.
@@ -85,6 +87,8 @@ public:
         members_ = {members.begin(), members.end()};
         core_.on_ring(members, continuing, *this);
     }
+    // This is membership's part, which needs no worker.
+    void finish_key_change(Instant now);
     void submit_all(Instant now);
     // The daemon has something to do; does the next of it.
     bool has_work() const { return !asked_.empty(); }
@@ -112,6 +116,7 @@ private:
     std::string send(const trial::Route& route, const trial::Probe& probe) override;
     std::uint32_t datagram_size(const trial::Route&) override { return sim::Network::kPacket; }
     std::uint64_t ping(const trial::Route&) override { return 0; }
+    void change_key(bool use);
     void try_links(Instant now);
 
     struct Submission {
@@ -143,6 +148,8 @@ private:
     std::uint32_t file_, in_force_, sends_;
     std::uint32_t old_ = 0, prepared_ = 0;  // 0: none
     std::uint64_t changed_in_ = 0;
+    node::KeyChange change_;
+    Instant now_;
     std::string said_;
 };
 

@@ -177,6 +177,7 @@ void World::settle(SimNode& n) {
         return schedule_processes(n);
     }
     if (n.processes_) read_control(n);
+    n.keys_->finish_key_change(queue_.now());
     if (n.node_->started()) {
         if (n.attached(kCpg)) n.worker_->submit_to(*n.node_, &n, queue_.now());
         if (!n.processes_ || (n.attached(kConfdb) && n.works(kConfdb))) n.keys_->submit_all(queue_.now());
