@@ -22,6 +22,7 @@ cluster_scripts = \
 	tests/integration/administration/hardened.py \
 	tests/integration/administration/witness_commands.py \
 	tests/integration/compatibility/corosync_program.py \
+	tests/integration/compatibility/corosync_starts_last.py \
 	tests/integration/compatibility/migration.py \
 	tests/integration/compatibility/mixed_knet.py \
 	tests/integration/compatibility/mixed_member.sh \
