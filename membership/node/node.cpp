@@ -97,6 +97,8 @@ void Node::detach(Service* who) {
 }
 
 void Node::give(std::uint32_t service, Service* to) {
+    // Peers that are new in this ring would not know the votes of this node.
+    if (awaited_.service == service) announce_resident(service);
     // A step that waits for the one who goes is over: nobody is left to say more.
     if (told_[service] != 0 && processing_ == service)
         deferred_.push_back({Deferred::Kind::done, service, told_[service], {}});

@@ -141,7 +141,8 @@ void Workers::give_up(Entry& entry, const char* why) {
 void Workers::at_limit(Entry& entry, Instant now) {
     MOTET_ASSERT(entry.services != 0 && !node_.sync().complete());
     give_up(entry, "the worker does not finish its part of a synchronisation");
-    if (entry.given_up_for < kConfirmationMax) return;
+    // The wait for the supervisor is shared too.
+    if (std::ranges::all_of(entries_, [](const auto& each) { return each.second.given_up_for < kConfirmationMax; })) return;
     if ((entry.services & kOwnServices) == 0) return remove(entry.link, now);
     // A node that is alone holds nobody up, and goes on waiting.
     if (node_.totem().members().size() > 1) entry.state = Entry::State::blocking;

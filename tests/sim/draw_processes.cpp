@@ -14,10 +14,11 @@ public:
     }
 
     Plan draw() {
-        switch (chance_.below(6)) {
+        switch (chance_.below(8)) {
             case 0:
             case 1: one_ring_change(); break;
             case 2: short_faults(); break;
+            case 3: in_the_middle(); break;
             default: anything();
         }
         // A node that has ended is started again, as after its fencing.
@@ -30,6 +31,7 @@ public:
 
 private:
     std::int64_t up_to_us(std::int64_t most) { return chance_.between(0, most); }
+    std::int64_t limit_us() const { return std::max<std::int64_t>(timeout_us_, 6'000'000); }
     void fault(NodeId node, Process process, Fault kind, std::int64_t us) {
         Step& step = add(Act::fault, node);
         step.other = process;
@@ -57,7 +59,7 @@ private:
                 hold_up(sick, process, 5 * timeout_us_ - up_to_us(chance_.percent(50) ? 5 * timeout_us_ : 0));
         }
         pass(number(1000, 500'000));
-        std::int64_t most_us = std::max<std::int64_t>(timeout_us_, 6'000'000) + 600'000;
+        std::int64_t most_us = limit_us() + 600'000;
         if (late[kSupervisor]) most_us += 1'200'000;
         // The leases of a node that goes are waited out, unless its quorum worker gives them back.
         if (late[kSupervisor] && (late[kQuorum] || plan_.fencers % 2 == 1)) most_us += timeout_us_ + 300'000;
@@ -73,6 +75,25 @@ private:
             if (chance_.percent(50)) hold_up(nodes[0], process, up_to_us(std::int64_t{plan_.token_ms} * 300));
         if (chance_.percent(70)) change_ring(nodes[1]);
         send(nodes[0], 5, 200'000);
+    }
+
+    // A worker fails in the middle of a synchronisation, and the one other node needs the vote of its node.
+    void in_the_middle() {
+        plan_.nodes = 3;
+        const Ids nodes = shuffled(up_to(3));
+        add(Act::leave_ring, nodes[2]);
+        pass(1'000'000);
+        if (chance_.percent(50)) {
+            keep({nodes[1]}, now_us_);
+            change_ring(nodes[1]);
+        } else {
+            add(Act::leave_ring, nodes[1]);
+            pass(1'000'000);
+            add(Act::start, nodes[1]);
+            plan_.costs.push_back({now_us_, limit_us() + 1'000'000, {nodes[1]}});
+        }
+        pass(up_to_us(100'000));
+        hold_up(nodes[0], number(kCpg, kForeign), 5 * timeout_us_);
     }
 
     void anything() {
@@ -92,8 +113,11 @@ private:
         }
         for (unsigned events = number(1, 4); events > 0; --events) {
             now_us_ = from_us + up_to_us(3 * timeout_us_);
+            const std::int64_t began_us = now_us_;
             any_event(number(1, plan_.nodes));
             over_us_ = std::max(over_us_, now_us_);
+            now_us_ = began_us + up_to_us(chance_.percent(50) ? 40'000 : 300'000);
+            if (chance_.percent(30)) any_fault(sick, number(0, kSupervisor), common_us);
         }
     }
 

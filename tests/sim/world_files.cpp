@@ -98,7 +98,7 @@ void World::judge_settling(const SimNode& n, const std::vector<NodeId>& island) 
 void World::judge_availability() {
     const Instant due = std::exchange(availability_due_, kNever);
     for (const auto& n : nodes_)
-        if (n->processes_ && !n->stopping_ && key_ == 1) judge_recovery(*n);
+        if (n->processes_ && !n->stopping_) judge_recovery(*n);
     // A node that missed a new key needs an administrator.
     if (key_ != 1) return;
     // And so does one that has missed new addresses.
