@@ -106,9 +106,9 @@ Result<TakeOver> TakeOver::load(int fd) {
     return TakeOver(std::move(all));
 }
 
-// Older programs must not take over, so a release adds a word when they lack something: CLOCK_BOOTTIME, motet-admin, or its
-// formats of the workers' snapshots. Each release takes over from those with fewer words.
-std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names() + ":boottime:admin:snapshots-0.6"; }
+// Older programs must not take over, since they may not understand the children and their state. So each release adds a
+// word, and takes over from those with fewer words.
+std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names() + ":boottime:admin:snapshots-0.6:0.7"; }
 
 bool TakeOver::reads(const std::string& needed) { return (TakeOver::needed() + ":").starts_with(needed + ":"); }
 

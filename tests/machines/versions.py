@@ -28,6 +28,7 @@ EARLIER = {
     "0.3": dict.fromkeys((*FIRST_PACKAGES, "libmotet-rsm0"), "0.1.0+20261226065632.413.g596c320~deb13") | {"corosync": "3.1.9+motet"},
     "0.4": packages("0.4.0+20261228065001.585.g3b21c64~deb13"),
     "0.5": packages("0.5.0+20261230233648.780.gd4d12ea~deb13", "motet-witness"),
+    "0.6": packages("0.6.0+20270101222304.975.g9a2e559~deb13", "motet-witness"),
 }
 EARLIER_RELATIONS = {
     "motet": "Provides: corosync (= 3.1.9+motet)\nConflicts: corosync (<< 3.1.9+motet), corosync (>> 3.1.9+motet)\n",
