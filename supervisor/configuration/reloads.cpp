@@ -109,11 +109,6 @@ void Reloads::begin(const Task& task) {
     }
     if (task.step == Step::prepare) {
         prepared_.reset();
-        if (const auto ignored = ignored_file()) {
-            MOTET_LOG(warning, "%s", ignored->text.c_str());
-            if (ignored->newer)
-                return refuse(task.number, "the file that was changed last is not the one in use: " + ignored->text);
-        }
         MOTET_LOG(notice, "reading %s again", node_.config_file.c_str());
     }
     const Bytes running = node_.snapshot().encode();
@@ -168,6 +163,11 @@ void Reloads::refuse(std::uint64_t number, const std::string& why) {
 }
 
 void Reloads::finish_prepare(std::uint64_t number, Reading reading) {
+    // This process looks at files only when motet-config has just shown that their disk answers.
+    if (const auto ignored = reading.early ? std::nullopt : ignored_file()) {
+        MOTET_LOG(warning, "%s", ignored->text.c_str());
+        if (ignored->newer) return refuse(number, "the file that was changed last is not the one in use: " + ignored->text);
+    }
     reading.log_problems();
     if (!reading.configuration) return refuse(number, joined(reading.errors));
     Result<UniqueFd> key = key_of(*reading.configuration);

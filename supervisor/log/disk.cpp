@@ -214,11 +214,12 @@ void Disk::save_flight_data_at_crash() {
     for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) std::signal(signal, on_crash);
 }
 
-std::uint32_t Disk::remembered_votes() const {
-    if (votes_ != 0) return votes_;
+std::uint32_t Disk::remembered_votes() {
+    if (std::exchange(votes_read_, true) || votes_ != 0) return votes_;
     const UniqueFd file(open((node_.options.state_dir + "/ev_tracking").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     std::uint32_t votes = 0;
-    return file && read(file.get(), &votes, sizeof votes) == sizeof votes ? votes : 0;
+    if (file && read(file.get(), &votes, sizeof votes) == sizeof votes) votes_ = votes;
+    return votes_;
 }
 
 void Disk::remember_votes(std::uint32_t votes) {

@@ -22,7 +22,8 @@ public:
     void save_flight_data_at_crash();
 
     // In the file ev_tracking, four bytes in native order as Corosync writes them. Deleting it forgets. 0: none are kept.
-    std::uint32_t remembered_votes() const;
+    // The file is read only once, so that the successor of a worker does not make this process wait for the disk.
+    std::uint32_t remembered_votes();
     void remember_votes(std::uint32_t votes);
 
     // An empty file, for which even a full disk has room. Health warns until somebody deletes it.
@@ -54,6 +55,7 @@ private:
     std::array<Job, kJobs> jobs_;
     UniqueFd found_;           // by the look
     std::uint32_t votes_ = 0;  // the file may be behind
+    bool votes_read_ = false;
 };
 
 }  // namespace motet::supervisor
