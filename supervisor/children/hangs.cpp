@@ -71,9 +71,10 @@ void Children::look_for_hang(std::size_t index, Duration limit) {
     if (!time) return;  // it is gone; its exit follows
     const std::optional<metrics::StatusText>& status = child.page.read();
     const WorkerState::Look look = child.state.look();
-    const Stall::Look working{look.heartbeat, look.busy || child.link.waiting(), time->used, time->runnable};
-    const Stall::Look speaking{status ? static_cast<std::uint64_t>(status->written_ns) : 0, true, time->used,
-                               time->runnable};
+    // Membership has no such excuse: at its limit the other nodes have given this one up, whatever it waits for.
+    const bool held_up = time->runnable || (time->waits_for_disk && index != kMembership);
+    const Stall::Look working{look.heartbeat, look.busy || child.link.waiting(), time->used, held_up};
+    const Stall::Look speaking{status ? static_cast<std::uint64_t>(status->written_ns) : 0, true, time->used, held_up};
     std::string what;
     if (child.state && state_.phase(index) == Phase::ready && child.stuck.look(now, working, std::min(limit, kStuckMax)))
         what = "has not moved for " + std::to_string(child.stuck.lasting(now).ms()) + " ms although it has work";

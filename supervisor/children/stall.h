@@ -1,5 +1,5 @@
 // Whether a child hangs: it shows no progress although it has used its processor time for it, or although it sleeps. One
-// that only waits for its turn on a busy machine does not hang. Decided from a look a second; what follows is the caller's.
+// that only waits for a processor or for a page does not hang. Decided from a look a second; what follows is the caller's.
 #pragma once
 #include <cstdint>
 
@@ -13,7 +13,7 @@ public:
         std::uint64_t progress = 0;  // anything that changes as it goes on
         bool has_work = true;        // without any it may rest
         Duration used{};             // processor time since its start
-        bool runnable = false;       // at this moment
+        bool held_up = false;        // the machine makes it wait at this moment, or it runs
     };
     // Less than this between two looks is sleep.
     static constexpr Duration kAwake = milliseconds(10);
@@ -27,7 +27,7 @@ public:
             last_ = l;
             return false;
         }
-        if (l.runnable || l.used - last_.used >= kAwake) asleep_since_ = now;
+        if (l.held_up || l.used - last_.used >= kAwake) asleep_since_ = now;
         last_ = l;
         return l.used - used_before_ >= limit || now - asleep_since_ >= limit;
     }

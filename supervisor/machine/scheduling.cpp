@@ -105,7 +105,8 @@ std::optional<ProcessTime> time_of(pid_t process) {
     unsigned long long user = 0, system = 0;
     if (name_end == text.npos || std::sscanf(text.c_str() + name_end + 1, " %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %llu", &state, &user, &system) != 3) return std::nullopt;
     const long ticks = sysconf(_SC_CLK_TCK);
-    return ProcessTime{.used = Duration{static_cast<std::int64_t>((user + system) * (1'000'000'000 / static_cast<unsigned long long>(ticks > 0 ? ticks : 100)))}, .runnable = state == 'R'};
+    return ProcessTime{.used = Duration{static_cast<std::int64_t>((user + system) * (1'000'000'000 / static_cast<unsigned long long>(ticks > 0 ? ticks : 100)))}, .runnable = state == 'R',
+                       .waits_for_disk = state == 'D' && proc_file(process, "cgroup") == proc_file(getpid(), "cgroup")};
 }
 
 void set_realtime(pid_t process, int priority) {

@@ -32,6 +32,9 @@ std::optional<Urgency::Waits> waits_of(pid_t process);
 struct ProcessTime {
     Duration used{};
     bool runnable = false;
+    // It sleeps uninterruptibly, as for a page, and a successor would too. One that is frozen or throttled in a control group
+    // of its own looks the same but does not count, since a successor starts in ours.
+    bool waits_for_disk = false;
 };
 std::optional<ProcessTime> time_of(pid_t process);
 

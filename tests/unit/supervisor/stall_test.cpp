@@ -8,10 +8,10 @@ namespace {
 constexpr Duration kLimit = seconds(3);
 
 // A look a second, until it hangs; the seconds that took, 0: not within a minute.
-int hangs_after(Stall& stall, Duration used_a_second, bool runnable, bool works = true) {
+int hangs_after(Stall& stall, Duration used_a_second, bool held_up, bool works = true) {
     for (int second = 0; second < 60; ++second)
         if (stall.look(Instant{seconds(second).ns},
-                       {.progress = 7, .has_work = works, .used = used_a_second * second, .runnable = runnable}, kLimit))
+                       {.progress = 7, .has_work = works, .used = used_a_second * second, .held_up = held_up}, kLimit))
             return second;
     return 0;
 }
@@ -42,7 +42,7 @@ TEST(Stall, ProgressBeginsTheCountAnew) {
     for (int second = 0; second < 20; ++second)
         EXPECT_FALSE(stall.look(
             Instant{seconds(second).ns},
-            {.progress = static_cast<std::uint64_t>(second / 3), .used = seconds(second), .runnable = true}, kLimit));
+            {.progress = static_cast<std::uint64_t>(second / 3), .used = seconds(second), .held_up = true}, kLimit));
 }
 
 }  // namespace
