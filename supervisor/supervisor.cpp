@@ -7,10 +7,12 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <ctime>
 #include <utility>
 
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
+#include "libs/sandbox/memory.h"
 #include "supervisor/log/logging.h"
 
 namespace motet::supervisor {
@@ -23,6 +25,14 @@ constexpr Duration kLastLinesMax = seconds(2), kLastLinesLook = milliseconds(2);
 
 spool::Record own_event(const char* kind, std::string text) {
     return {.is = {.kind = spool::Kind::event, .pid = getpid()}, .process = "motet", .text = std::move(text), .label = kind};
+}
+
+// The children inherit the limit on locked memory, so this process speaks for all of them.
+void stay_in_memory(Node& node) {
+    tzset();   // The first local time would read the zone from the disk.
+    const std::string why = sandbox::lock_memory(), entry = "locked memory (";
+    std::erase_if(node.unenforced, [&](const std::string& one) { return one.starts_with(entry); });   // as a predecessor found it
+    if (!why.empty()) node.unenforced.insert(node.unenforced.begin(), entry + why + ")");
 }
 
 }  // namespace
@@ -58,6 +68,7 @@ Status Supervisor::open() {
     if (Status loop = open_loop(); !loop) return loop;
     if (Status sockets = clients_.listen(runtime_); !sockets) return sockets;
     if (Status prepared = children_.prepare(); !prepared) return prepared;
+    stay_in_memory(node_);
     if (!node_.unenforced.empty())
         MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", list_of(node_.unenforced).c_str());
     const std::string starts = std::string("motet ") + version() + " starts as node " + std::to_string(node_.id);
@@ -231,6 +242,7 @@ Status Supervisor::resume(TakeOver& before) {
     logging::configure(node_.snapshot(), node_.options.log_level);
     if (Status spool = logging::open_spool(); !spool) return spool;
     if (Status children = children_.resume(); !children) return children;
+    stay_in_memory(node_);
     if (Status clients = clients_.resume(runtime_); !clients) return clients;
     reloads_.resume();
     resumed_ = true;

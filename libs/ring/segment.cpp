@@ -130,7 +130,12 @@ Memory::~Memory() {
 void Memory::discard(std::uint64_t offset, std::uint64_t length) {
     const auto page = static_cast<std::uint64_t>(getpagesize());
     const std::uint64_t first = (offset + page - 1) / page * page, end = std::min(offset + length, size_) / page * page;
-    if (first < end) madvise(data_ + first, end - first, shared_ ? MADV_REMOVE : MADV_DONTNEED);
+    const auto give_back = [&] { return madvise(data_ + first, end - first, shared_ ? MADV_REMOVE : MADV_DONTNEED) == 0; };
+    if (first >= end || give_back() || errno != EINVAL) return;
+    // The kernel takes no pages out of a locked range. These are system calls because sanitizers make munlock() do nothing.
+    syscall(SYS_munlock, data_ + first, end - first);
+    give_back();
+    syscall(SYS_mlock2, data_ + first, end - first, MLOCK_ONFAULT);
 }
 
 Result<SegmentFds> create_segment(Role role, std::uint64_t link_id, std::uint64_t capacity,

@@ -5,12 +5,16 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
 
 namespace motet::sandbox {
 namespace {
+
+// During a reload the supervisor locks up to three keys, and a page can have 64 KiB.
+constexpr rlim_t kLeftForKeys = rlim_t{3} * 65536;
 
 // Locking a range reads it. Who may not lock so much reads it all the same; the kernel may then forget it again.
 int read_object(dl_phdr_info* object, std::size_t, void*) {
@@ -30,16 +34,19 @@ int read_object(dl_phdr_info* object, std::size_t, void*) {
 }  // namespace
 
 std::string lock_memory() {
-    rlimit locked{RLIM_INFINITY, RLIM_INFINITY};
-    (void)::setrlimit(RLIMIT_MEMLOCK, &locked);
-    std::string why;
-    // Under a limit the rest stays unlocked: every later mapping, and the growth of the stack, would count and could fail.
-    if (::getrlimit(RLIMIT_MEMLOCK, &locked) == 0 && locked.rlim_cur != RLIM_INFINITY)
-        why = "it is limited to " + std::to_string(locked.rlim_cur / 1024) + " KiB";
-    else if (::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0)
-        why = std::strerror(errno);
+    rlimit limit{RLIM_INFINITY, RLIM_INFINITY};
+    if (::setrlimit(RLIMIT_MEMLOCK, &limit) != 0 && ::getrlimit(RLIMIT_MEMLOCK, &limit) != 0) return std::strerror(errno);
+    if (limit.rlim_cur == RLIM_INFINITY) {
+        std::string why = ::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0 ? "" : std::strerror(errno);
+        ::dl_iterate_phdr(read_object, nullptr);
+        return why;
+    }
+    // The rest stays unlocked: every later mapping, and the growth of the stack, would count and could fail.
+    const rlimit for_code{limit.rlim_cur - std::min(limit.rlim_cur, kLeftForKeys), limit.rlim_max};
+    (void)::setrlimit(RLIMIT_MEMLOCK, &for_code);
     ::dl_iterate_phdr(read_object, nullptr);
-    return why;
+    (void)::setrlimit(RLIMIT_MEMLOCK, &limit);
+    return "it is limited to " + std::to_string(limit.rlim_cur / 1024) + " KiB";
 }
 
 }  // namespace motet::sandbox

@@ -132,6 +132,8 @@ std::vector<Rule> worker() {
         {SCMP_SYS(recv), {}},                                      // the same two on PowerPC, where they are calls of their own
         {SCMP_SYS(send), {}},
         {SCMP_SYS(shutdown), {equal(1, SHUT_RDWR)}},               // cutting a client off
+        {SCMP_SYS(munlock), {}},                                   // locked pages cannot be given back,
+        {SCMP_SYS(mlock2), {equal(2, MLOCK_ONFAULT)}},             // and their range is locked again afterwards
     });
     return rules;
 }

@@ -131,10 +131,8 @@ Status set_limits(const Options& options) {
         if (!options.start_threads) limits.push_back({RLIMIT_NPROC, "processes", 0});
         limits.push_back({RLIMIT_FSIZE, "file size", worker || options.profile == Profile::lookup ? 0 : kFileMax});
     }
-    if (!membership) {   // which pins its memory and has its class already
-        limits.push_back({RLIMIT_MEMLOCK, "locked memory", 0});
-        limits.push_back({RLIMIT_RTPRIO, "real-time priority", 0});
-    }
+    if (!options.stays_in_memory) limits.push_back({RLIMIT_MEMLOCK, "locked memory", 0});
+    if (!membership) limits.push_back({RLIMIT_RTPRIO, "real-time priority", 0});   // which has its class already
     const std::uint64_t files = worker ? kWorkerOpenFiles : membership ? kMembershipOpenFiles : 64;
     limits.push_back({RLIMIT_NOFILE, "open files", options.open_files_max != 0 ? options.open_files_max : files});
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)   // their shadow is terabytes of address space
@@ -193,8 +191,7 @@ void landlock_everything(std::span<const Reachable> but, Report& report) {
 
 Result<Report> enter(const Options& options) {
     Report report;
-    if (const std::string why = options.stays_in_memory ? lock_memory() : ""; !why.empty())
-        report.missing.push_back("memory is not locked (" + why + ")");
+    if (options.stays_in_memory) (void)lock_memory();   // The supervisor has the same limit, and names it once for all.
     if (!options.protect) {
         report.missing.emplace_back("anything: it was asked not to confine itself");
         if (options.start_threads) options.start_threads();

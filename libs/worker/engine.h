@@ -195,6 +195,7 @@ struct Program {
     const char* name = "";  // "cpg": for log lines
     const char* user = "";  // whom to become when started as root without --become
     std::function<std::unique_ptr<Engine>(const Settings&, Host&)> make_engine;
+    bool stays_in_memory = true;
 };
 
 // The life of a worker process; what main() returns. Options: --log-level LEVEL.

@@ -58,7 +58,7 @@ void wait_for_memory() {
 }  // namespace
 
 int run(int argc, char** argv, const Program& program) {
-    sandbox::Options sandbox{.profile = sandbox::Profile::worker, .user = program.user};
+    sandbox::Options sandbox{.profile = sandbox::Profile::worker, .user = program.user, .stays_in_memory = program.stays_in_memory};
     if (!sandbox::take_options(argc, argv, sandbox)) {
         log::write(log::Level::error, "%s: %s", program.name, kUsage);
         return 2;

@@ -20,7 +20,7 @@ constexpr unsigned kUsed[] = {
     CAP_KILL,              // to end them
     CAP_SYS_NICE,          // their scheduling
     CAP_SYS_RESOURCE,      // limits, and the score for lack of memory
-    CAP_IPC_LOCK,          // membership's memory and the key
+    CAP_IPC_LOCK,          // code and the key, under a limit on locked memory
     CAP_NET_ADMIN,         // membership's socket buffers
     CAP_SYSLOG,            // which system call a child was killed for
     CAP_SYS_BOOT,          // recovery: reboot, which a reload can ask for

@@ -91,6 +91,7 @@ cluster_scripts = \
 	tests/integration/supervisor/children.py \
 	tests/integration/supervisor/crash.py \
 	tests/integration/supervisor/late_processes.py \
+	tests/integration/supervisor/memory.py \
 	tests/integration/supervisor/mounts.py \
 	tests/integration/supervisor/poison.py \
 	tests/integration/supervisor/replace_supervisor.py \

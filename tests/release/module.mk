@@ -7,7 +7,7 @@ check-release:
 	@$(PYTHON3) $(srcdir)/tests/release/check.py $(PARTS)
 
 # The state, clients and rings of the release with the commit RELEASE, which is built in TREE unless it is there.
-# suspend.py needs leases, which 0.1 and 0.2 lack.
+# 0.1 and 0.2 have no leases, so an upgrade restarts their nodes, and the tests of a take-over leave them out.
 check-earlier: tests-built
 	@test -n '$(RELEASE)' -a -n '$(TREE)' || { echo "usage: make check-earlier RELEASE=COMMIT TREE=DIRECTORY"; exit 2; }
 	@$(prepare_goal)
@@ -17,7 +17,8 @@ check-earlier: tests-built
 	$(PYTHON3) $(srcdir)/tests/integration/compatibility/upgrade.py "$$MOTET_OTHER_BUILD" || status=1; \
 	case $$($(PYTHON3) $(srcdir)/tests/releases.py "$$(git -C "$$MOTET_OTHER_BUILD" rev-parse HEAD)") in \
 	    0.1 | 0.2) ;; \
-	    *) $(PYTHON3) $(srcdir)/tests/integration/quorum/suspend.py || status=1 ;; \
+	    *) $(PYTHON3) $(srcdir)/tests/integration/quorum/suspend.py || status=1; \
+	       $(PYTHON3) $(srcdir)/tests/integration/supervisor/memory.py || status=1 ;; \
 	esac; \
 	exit $$status
 

@@ -153,7 +153,9 @@ int run(int argc, char** argv, const Program& program) {
                         .user = "",
                         .make_engine = [&program](const worker::Settings& settings, worker::Host& host) -> std::unique_ptr<worker::Engine> {
                             return std::make_unique<Adapter>(settings, host, program);
-                        }});
+                        },
+                        // Its size is unknown, and its allocator may give pages back in a way that a lock forbids.
+                        .stays_in_memory = false});
 }
 
 }  // namespace motet::service

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 
 def children(pid: int) -> list[int]:
@@ -44,6 +46,10 @@ def is_stopped(pid: int) -> bool:
     return _stat(pid)[:1] == ["T"]
 
 
+def waits_for_disk(pid: int) -> bool:
+    return _stat(pid)[:1] == ["D"]
+
+
 def parent_of(pid: int) -> int:
     """0 if the process is gone."""
     return int(fields[1]) if (fields := _stat(pid)) else 0
@@ -63,6 +69,27 @@ def rss_kib(pid: int) -> int:
             if line.startswith("VmRSS:"):
                 return int(line.split()[1])
     return 0
+
+
+class Mapping(NamedTuple):
+    """Sizes are in bytes."""
+
+    begin: int
+    size: int
+    rights: str
+    name: str
+    resident: int
+    locked: bool
+
+
+def mappings(pid: int) -> list[Mapping]:
+    """Those of a confined process need root."""
+    with open(f"/proc/{pid}/smaps") as file:
+        found = re.findall(r"^(\w+)-(\w+) (\S+) \S+ \S+ \d+ *(.*?)$.*?^Rss: +(\d+).*?^VmFlags:(.*?)$", file.read(), re.M | re.S)
+    return [
+        Mapping(int(begin, 16), int(end, 16) - int(begin, 16), rights, name, int(kib) * 1024, "lo" in flags.split())
+        for begin, end, rights, name, kib, flags in found
+    ]
 
 
 def fd_count(pid: int) -> int:

@@ -9,6 +9,7 @@ import sys
 sys.path[0] += "/.."
 from harness import Checks, Cluster, binary, wait_for
 from harness.confinement import KINDS, OWN, check_process, children, status_of
+from harness.processes import mappings
 
 NOBODY = 65534
 
@@ -28,7 +29,8 @@ def as_root(checks):
         own = status_of(node.daemon())
         unused = sum(1 << number for number in (0, 13, 16, 17, 25, 27, 31))   # chown, net_raw, modules, raw I/O, time, mknod, setfcap
         checks.that("the supervisor has dropped the capabilities that it does not use", not any(int(own[s], 16) & unused for s in ("CapPrm", "CapBnd")), own)
-        checks.that("and has locked its key in memory", int(own["VmLck"].split()[0]) > 0, own["VmLck"])
+        keys = [one for one in mappings(node.daemon()) if "motet-key" in one.name]
+        checks.that("and has locked its key in memory", any(one.locked for one in keys), keys)
         for name in ("motet", "motet-membership", "motetctl"):
             elf = subprocess.run(["readelf", "-dlW", "--dyn-syms", binary(name)], capture_output=True, text=True).stdout
             lacks = [mark for mark in ("BIND_NOW", "GNU_RELRO", " PIE", "__stack_chk_fail") if mark not in elf]

@@ -1,14 +1,20 @@
 // Nothing of the program has to come from a disk once its memory is locked.
 #include "libs/sandbox/memory.h"
 
+#include <cap-ng.h>
 #include <gtest/gtest.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <string>
+
+#include "libs/ring/segment.h"
+#include "libs/sandbox/sandbox.h"
 
 namespace motet::sandbox {
 namespace {
@@ -50,12 +56,42 @@ TEST(Memory, AllCodeIsThereBeforeItIsNeeded) {
               kGood);
 }
 
+// Root could lift the limit, or ignore it.
+bool limit_to(rlim_t bytes) {
+    const rlimit limited{bytes, bytes};
+    capng_clear(CAPNG_SELECT_CAPS);
+    return setrlimit(RLIMIT_MEMLOCK, &limited) == 0 && capng_apply(CAPNG_SELECT_CAPS) == 0;
+}
+
 TEST(Memory, ALimitIsNamed) {
+    EXPECT_EQ(
+        in_a_child([] { return limit_to(65536) && lock_memory().find("64 KiB") != std::string::npos ? kGood : kBad; }),
+        kGood);
+}
+
+TEST(Memory, ALimitFailsNeitherAnAllocationNorTheLockOfAKey) {
     EXPECT_EQ(in_a_child([] {
-                  const rlimit limited{65536, 65536};
-                  return setrlimit(RLIMIT_MEMLOCK, &limited) == 0 && lock_memory().find("64 KiB") != std::string::npos
-                             ? kGood
-                             : kBad;
+                  if (!limit_to(65536)) return kBad;
+                  lock_memory();
+                  const auto memory = ring::Memory::anonymous(std::uint64_t{64} << 20);
+                  return memory && mlock(memory->data(), 65536) == 0 ? kGood : kBad;
+              }),
+              kGood);
+}
+
+TEST(Memory, AWorkerGivesLockedPagesBackAndKeepsTheLock) {
+    EXPECT_EQ(in_a_child([] {
+                  const auto size = static_cast<std::uint64_t>(getpagesize());
+                  const auto file = ring::create_memory(size);
+                  if (!file || !limit_to(65536)) return kBad;
+                  auto memory = ring::Memory::map(file->writable, size, true);
+                  if (!memory || mlock2(memory->data(), size, MLOCK_ONFAULT) != 0) return kBad;
+                  if (!enter({.profile = Profile::worker, .stays_in_memory = true})) return kBad;
+                  memory->data()[0] = 1;
+                  memory->discard(0, size);
+                  const bool given_back = memory->data()[0] == 0;
+                  const bool locked = madvise(memory->data(), size, MADV_REMOVE) != 0 && errno == EINVAL;
+                  return given_back && locked ? kGood : kBad;
               }),
               kGood);
 }
