@@ -4,7 +4,7 @@ supervisor_libsupervisor_la_SOURCES = supervisor/as_corosync.cpp supervisor/as_c
 	supervisor/children/children.h supervisor/children/deaths.cpp supervisor/children/hangs.cpp supervisor/children/kernel_log.cpp \
 	supervisor/children/kernel_log.h supervisor/children/launch.cpp supervisor/children/namesake.cpp supervisor/children/namesake.h \
 	supervisor/children/permissions.cpp supervisor/children/permissions.h supervisor/children/plan.cpp supervisor/children/plan.h \
-	supervisor/children/quarters.cpp supervisor/children/quarters.h supervisor/children/spawn.cpp supervisor/children/spawn.h supervisor/children/stall.h \
+	supervisor/children/quarters.cpp supervisor/children/quarters.h supervisor/children/spawn.cpp supervisor/children/spawn.h supervisor/children/stall.h supervisor/children/hang_watch.h \
 	supervisor/children/state.cpp supervisor/children/state.h supervisor/clients/access.cpp supervisor/clients/access.h supervisor/clients/clients.cpp \
 	supervisor/clients/clients.h supervisor/clients/fdstore.cpp supervisor/clients/fdstore.h supervisor/clients/metrics_socket.cpp \
 	supervisor/clients/metrics_socket.h supervisor/clients/refusals.h supervisor/configuration/configuration.cpp supervisor/configuration/configuration.h \

@@ -5,6 +5,7 @@
 #include "libs/base/log.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "supervisor/children/hang_watch.h"
 
 namespace motet::supervisor {
 
@@ -26,7 +27,7 @@ struct Options {
     bool ordinary = false;                 // nothing is real-time, whatever the configuration says
     bool foreground = false, check = false, version = false, help = false;
     log::Level log_level = log::Level::info;
-    Duration hang = seconds(10);           // a child silent for this long is replaced; see configure_patience() for membership
+    Duration hang = HangWatch::kSilenceDefault;   // a child silent for this long is replaced; see configure_patience() for membership
 };
 
 // For a process that leaves its directory. `option` is named in an error.

@@ -13,7 +13,7 @@
 #include "libs/spool/lines.h"
 #include "supervisor/children/plan.h"
 #include "supervisor/children/spawn.h"
-#include "supervisor/children/stall.h"
+#include "supervisor/children/hang_watch.h"
 
 namespace motet::supervisor {
 
@@ -111,7 +111,7 @@ struct Child {
     bool go_owed = false;                  // until all connections are handed over
     bool aborted = false;                  // by us, because it hung
     bool renewed = false;                  // ended by us, because its program is from before an upgrade
-    Stall silent, stuck;                   // its status page; its work
+    HangWatch watch;
     std::uint64_t delivered_at_start = 0;  // its cursor of the delivery ring
     std::uint64_t snapshot_at_start = 0, journal_at_start = 0;   // when it was ready
     Fault last_fault;

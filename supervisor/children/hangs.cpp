@@ -8,21 +8,20 @@
 namespace motet::supervisor {
 namespace {
 
-constexpr Duration kStuckMax = seconds(3);  // a worker that has work and does none
 // While motetctl waits for motet-admin: its successor must answer within motetctl's 2.5 s.
 constexpr Duration kAskedMax = seconds(1);
 constexpr Duration kAdminEndMax = milliseconds(300);  // after SIGKILL
 
+HangWatch::Child kind_of(const Plan& plan, std::size_t index) {
+    if (index == kMembership) return HangWatch::Child::membership;
+    return index == plan.admin() ? HangWatch::Child::admin : HangWatch::Child::worker;
+}
+
 }  // namespace
 
 void Children::look_after() {
-    for (std::size_t i = 0; i < plan_.size(); ++i) {
-        // The other nodes wait for this one too, and we do not give up sooner.
-        const Duration limit = i == kMembership     ? std::max(node_.options.hang, node_.configuration.patience())
-                               : i == plan_.admin() ? std::min(node_.options.hang, kStuckMax)
-                                                    : node_.options.hang;
-        look_for_hang(i, limit);
-    }
+    for (std::size_t i = 0; i < plan_.size(); ++i)
+        look_for_hang(i, HangWatch::limit(kind_of(plan_, i), node_.options.hang, node_.configuration.patience()));
     std::erase_if(abandoned_, [](const Process& process) { return reap(process).ended; });
     renew_workers();
     if (node_.now - not_hung_before_ < kTick * 2) real_time_.begin_anew();
@@ -51,8 +50,7 @@ void Children::renew_workers() {
         MOTET_LOG(notice, "motet-membership still runs the program from before the upgrade, until motet is restarted");
 }
 
-// A child publishes its page at least every second, and a worker counts what it takes in. We may have slept ourselves
-// (SIGSTOP, a paused machine): then nobody is to blame.
+// We may have slept ourselves (SIGSTOP, a paused machine): then nobody is to blame.
 void Children::look_for_hang(std::size_t index, Duration limit) {
     Child& child = children_[index];
     const Instant now = node_.now;
@@ -63,25 +61,22 @@ void Children::look_for_hang(std::size_t index, Duration limit) {
         return;
     }
     if (!state_.has_links(index) && !(is_admin && state_.phase(index) == Phase::launched)) return;
-    if (now - not_hung_before_ < kTick * 2) {
-        child.silent.begin_anew();
-        child.stuck.begin_anew();
-    }
+    if (now - not_hung_before_ < kTick * 2) child.watch.begin_anew();
     const std::optional<ProcessTime> time = time_of(child.process.pid);
     if (!time) return;  // it is gone; its exit follows
     const std::optional<metrics::StatusText>& status = child.page.read();
     const WorkerState::Look look = child.state.look();
-    // Membership has no such excuse: at its limit the other nodes have given this one up, whatever it waits for.
-    const bool held_up = time->runnable || (time->waits_for_disk && index != kMembership);
-    const Stall::Look working{look.heartbeat, look.busy || child.link.waiting(), time->used, held_up};
-    const Stall::Look speaking{status ? static_cast<std::uint64_t>(status->written_ns) : 0, true, time->used, held_up};
-    std::string what;
-    if (child.state && state_.phase(index) == Phase::ready && child.stuck.look(now, working, std::min(limit, kStuckMax)))
-        what = "has not moved for " + std::to_string(child.stuck.lasting(now).ms()) + " ms although it has work";
-    else if (child.silent.look(now, speaking, limit))
-        what = "has been silent for " + std::to_string(child.silent.lasting(now).ms()) + " ms";
-    else
-        return;
+    const HangWatch::Look seen{.page_written = status ? static_cast<std::uint64_t>(status->written_ns) : 0,
+                               .inputs = look.heartbeat,
+                               .has_work = state_.phase(index) == Phase::ready && (look.busy || child.link.waiting()),
+                               .used = time->used,
+                               .runnable = time->runnable,
+                               .waits_for_disk = time->waits_for_disk};
+    const std::optional<HangWatch::Hang> hang = child.watch.look(kind_of(plan_, index), seen, limit, now);
+    if (!hang) return;
+    const std::string lasting = std::to_string(hang->lasting.ms()) + " ms";
+    const std::string what =
+        hang->has_work ? "has not moved for " + lasting + " although it has work" : "has been silent for " + lasting;
     const std::string hand = look.kind != 0 ? ", with " + in_hand(look) + " in hand" : "";
     spool::Record event = child.event(plan_[index], "hung", log::Level::error, what + hand + "; it is replaced");
     event.recorder = child.page.recorder();

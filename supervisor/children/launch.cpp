@@ -29,8 +29,7 @@ void Children::launch(std::size_t index) {
         act(actions);
     };
     child.started = child.broken = child.broken_rules = child.go_owed = child.aborted = false;
-    child.silent.begin_anew();
-    child.stuck.begin_anew();
+    child.watch.begin_anew();
     child.unenforced.clear();
     child.error_text.clear();
     ++child.incarnation;
