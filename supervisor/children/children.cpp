@@ -80,9 +80,13 @@ void Children::end_admin() {
 }
 
 void Children::on_time() {
-    for (std::size_t i = 0; i < plan_.size(); ++i)
-        if (state_.phase(i) == Phase::launched && node_.now - state_.launched_at(i) >= State::kHelloLimit)
+    for (std::size_t i = 0; i < plan_.size(); ++i) {
+        if (!state_.owes_hello(i, node_.now)) continue;
+        if (const auto time = time_of(children_[i].process.pid); time && time->waits_for_disk)
+            state_.extend_start(i, node_.now);
+        else
             MOTET_LOG(error, "%s has said nothing for 10 s after its start and is replaced", plan_[i].program);
+    }
     Actions due;
     state_.on_time(node_.now, due);
     act(due);

@@ -84,6 +84,9 @@ public:
     void on_not_started(std::size_t child, Instant now, Actions& out);
     // One that waits for its next try gets it now.
     void hurry(std::size_t child, Instant now, Actions& out);
+    // The next on_time() kills such a child, unless it gets more time because it waits for a disk, as a successor would.
+    bool owes_hello(std::size_t child, Instant now) const { return phase(child) == Phase::launched && now >= children_[child].due; }
+    void extend_start(std::size_t child, Instant now) { children_[child].due = now + kHelloLimit; }
     void on_hung(std::size_t child, Instant now, Actions& out);
     // It broke a rule of its rings or of its control socket, or cannot be handed over to.
     void on_broken(std::size_t child, Instant now, Actions& out);

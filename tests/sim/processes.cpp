@@ -115,6 +115,7 @@ void Processes::run_supervisor(Instant now) {
         const Process child = (first + turn) % kSupervisor;
         Life& life = lives_[child];
         for (const control::Header& message : std::exchange(life.outbox, {})) on_message(child, message, now);
+        if (state_.owes_hello(child, now) && now < shortages_[child].pages_until) state_.extend_start(child, now);
         if (life.stage != Life::Stage::zombie) continue;
         const supervisor::State::Legacy legacy{.resumable = links_[child] != 0 && !life.state_lost,
                                                .progressed = state_.phase(child) == supervisor::Phase::ready};
