@@ -1,4 +1,5 @@
 // Any set of a node's processes is late, dead or unable to start, for up to 5 T, beside ring changes and reloads.
+#include "tests/sim/arbiter.h"
 #include "tests/sim/story.h"
 
 namespace motet::sim {
@@ -49,6 +50,7 @@ private:
 
     // However many workers are late, the others wait for one limit.
     void one_ring_change() {
+        if (chance_.percent(20)) plan_.nodes = 4, plan_.device = 1;
         const NodeId sick = number(1, plan_.nodes);
         const Ids others = without(up_to(plan_.nodes), {sick});
         keep(others, now_us_);
@@ -63,6 +65,7 @@ private:
         if (late[kSupervisor]) most_us += 1'200'000;
         // The leases of a node that goes are waited out, unless its quorum worker gives them back.
         if (late[kSupervisor] && (late[kQuorum] || plan_.fencers % 2 == 1)) most_us += timeout_us_ + 300'000;
+        if (late[kSupervisor] && plan_.device != 0) most_us += Arbiter::kPatience.us();
         plan_.costs.push_back({now_us_, most_us, others});
         change_ring(others.front());
     }

@@ -71,8 +71,11 @@ void QuorumWorker::subscribe() {
 
 void QuorumWorker::poll_device() {
     poll_due_ = now_ + milliseconds(100);
-    if (polls_ || !core_.votes().device_registered() || device_ring_ != core_.votes().ring()) return;
-    const std::optional<bool> vote = arbiter_.ask(self_, device_ring_, device_members_, now_);
+    if (polls_ || !core_.votes().device_registered()) return;
+    // A device that has not heard of the new ring goes on polling for the old one. That matters where a worker is late.
+    const bool outdated = device_ring_ != core_.votes().ring();
+    if (outdated && plan_.supervised == 0) return;
+    const std::optional<bool> vote = outdated ? true : arbiter_.ask(self_, device_ring_, device_members_, now_);
     if (!vote) return;
     client::PollRequest poll;
     poll.name = kDeviceName;

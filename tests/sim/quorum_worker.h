@@ -30,6 +30,10 @@ public:
         told_ = {};
         link.inherited = true;
     }
+    // A worker that does not run answers no poll.
+    void keep_device_waiting(bool waits, Instant now) {
+        if (std::exchange(late_, waits) != waits && !polls_) arbiter_.blocked(self_, waits, now);
+    }
     void reload(const File& file, Duration token);
     std::size_t members() const { return members_; }  // of the ring that the client has heard of last
     bool quorate() const { return core_.quorate(); }
@@ -83,6 +87,7 @@ private:
     std::size_t members_ = 0;
     std::uint64_t cursor_ = 0;
     RingId synchronised_;
+    bool late_ = false;
     bool subscribed_ = false, polls_ = false;  // the device waits for the answer to a poll
 };
 

@@ -132,6 +132,7 @@ void World::run_processes(SimNode& n) {
     for (Process worker = kCpg; worker < kAdmin; ++worker)
         if (n.plain_[worker] && n.works(worker)) n.plain_[worker]->work();
     if (!n.works(kQuorum)) promises_.stands_still(n.id_, true);
+    n.quorum_->keep_device_waiting(!n.works(kQuorum), queue_.now());
     if (n.processes_->is_late(kMembership, queue_.now()))
         n.paused_ = n.hangs_ = true;
     else

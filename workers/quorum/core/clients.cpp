@@ -294,8 +294,9 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
             if (!read(payload, poll)) return refuse();
             if (leases_.device != wire::LeaseTable::Device::counts) poll.vote = 0;
             release_poll();     // a client that has waited in vain asks again
-            // A vote that is taken back must not count any longer, so that is never held.
-            if (!holds_polls() || (poll.vote == 0 && present({}).device)) return answer_poll({conn, request, poll});
+            // A vote that is taken back must not count any longer, so that is never held. A poll for an old ring takes none back.
+            const bool takes_back = poll.vote == 0 && present({}).device && RingId{poll.ring_rep, poll.ring_seq} == votes_.ring();
+            if (!holds_polls() || takes_back) return answer_poll({conn, request, poll});
             held_poll_ = {conn, request, poll};
             return;
         }
