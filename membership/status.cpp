@@ -117,7 +117,12 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
         out.open("wait", '{').field("for", name_of(wait.reason)).field("at", wait.at).field("node", wait.node);
         out.field("ms", (wait.until - now).ms()).key("text").value(describe(wait, settings.self().id, now), kNodeTextMax * 2).close();
     }
-    out.list("late_workers", late_workers);
+    out.open("peers_alone", '[');
+    for (const auto& [id, peer] : node.heartbeats().peers()) {
+        const bool hung = peer.report.departure == wire::Departure::stalled || peer.report.departure == wire::Departure::late_worker;
+        if (hung && !peer.report.admits && peer.link.usable()) out.value(id);
+    }
+    out.close().list("late_workers", late_workers);
     out.field("stays_alone", node.heartbeats().closed()).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);
     out.field("mcast_received", c.mcast_received);

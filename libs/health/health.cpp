@@ -18,6 +18,9 @@ Trouble about_absent(const Json& membership, const Json& member) {
     const auto differs = [&node](TroubleName name, const char* how) {
         return Trouble{name, node + how + "; run motetctl apply on a node with the right files, usually a quorate one"};
     };
+    for (const Json& id : list_of(membership, "peers_alone"))
+        if (id == number_of(member, "id"))
+            return {"node-absent", node + " stays alone, as some of its processes have hung; motetctl why"};
     bool silent = false, alone = true;
     for (const Json& link : list_of(membership, "links")) {
         const bool up = flag_of(link, "connected", false);

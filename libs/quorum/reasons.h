@@ -40,7 +40,7 @@ inline constexpr std::array kReasons{
                "look at motetctl links, at the firewalls, and whether both node lists name both nodes"},
     ReasonText{"leases-ended", "the leases from NODES have ended, so other nodes may have gone on without this one",
                "wait for the next ring; if this happens again, look at the network and at the load of the machines"},
-    ReasonText{"no-ring", "the membership process of NODES is starting, has failed or does not answer",
+    ReasonText{"no-ring", "the membership process of NODES is starting, has failed, does not answer or has left its ring",
                "wait for the next ring; if none comes, look at motetctl status and at the log"},
 };
 
