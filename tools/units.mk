@@ -2,9 +2,9 @@
 # once, in units that units.py makes. make UNITS=no compiles file by file, which is quicker while one file is edited again and again.
 #
 # This is GNU make, not automake: configure includes it ahead of automake's rules, whose lists of objects it replaces.
+unit_targets := $(subst /,_,$(subst .,_,$(subst -,_,$(LTLIBRARIES) $(check_LTLIBRARIES) $(PROGRAMS) $(check_PROGRAMS))))
 ifneq ($(UNITS),no)
 units = build-aux/units
-unit_targets := $(subst /,_,$(subst .,_,$(subst -,_,$(LTLIBRARIES) $(check_LTLIBRARIES) $(PROGRAMS) $(check_PROGRAMS))))
 unit_sources := $(sort $(filter %.cpp,$(foreach target,$(unit_targets),$($(target)_SOURCES))))
 unit_list := $(strip $(foreach target,$(unit_targets),$(target) $($(target)_SOURCES) $(am_$(target)_OBJECTS) $(nodist_$(target)_OBJECTS);))
 
@@ -28,3 +28,5 @@ $(units)/%.o: $(units)/%.cpp
 $(units)/%.lo: $(units)/%.cpp
 	$(AM_V_CXX)$(LIBTOOL) $(AM_V_lt) --tag=CXX --mode=compile $(unit_compile)
 endif
+
+include $(srcdir)/tools/quick.mk

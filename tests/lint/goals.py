@@ -72,7 +72,7 @@ def source_fault(source: str) -> str:
 def packages(checks: Checks) -> None:
     """debhelper stops at a pattern that finds no file, and at an installed file that no pattern finds."""
     with tempfile.TemporaryDirectory(prefix="motet-test-") as root:
-        done = run("make", "install", f"DESTDIR={root}")
+        done = run("make", "install", "QUICK=yes", f"DESTDIR={root}")
         if not checks.that("make install works", done.returncode == 0, done.stderr[-1500:]):
             return
         files = [str(path)[len(root) :] for path in Path(root).rglob("*") if not path.is_dir()]
