@@ -69,11 +69,12 @@ all: $(TARGETS)
 .PHONY: all $(TARGETS)
 
 OBJ_FLAGS := $(FLAGS) -fsanitize=fuzzer-no-link,$(SANITIZE)
-# Reading the standard library's headers is a third of the work, so it is done once.
+# Reading the standard library's headers is a third of the work, so it is done once. The sum stands for the result in ccache.
 STANDARD := algorithm array deque functional map memory optional set span string variant vector
 $(OUT)/standard.pch:
 	@mkdir -p $(OUT) && printf '#include <%s>\n' $(STANDARD) >$(OUT)/standard.h
-	$(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
+	CCACHE_DISABLE=1 $(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
+	$(CXX) -std=c++20 -E -P -x c++ $(OUT)/standard.h | sha256sum >$@.sum
 $(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
 	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
@@ -99,7 +100,7 @@ $(eval $(call archive,fast,libs/config))
 
 define program
 $1: $(OUT)/bin/$1
-$(OUT)/bin/$1: $(SRC)/tests/fuzz/$1.cpp $(foreach room,$(ROOMS_$1),$(call library,$1,$(room)))
+$(OUT)/bin/$1: $(OUT)/obj/tests/fuzz/$1.o $(foreach room,$(ROOMS_$1),$(call library,$1,$(room)))
 	@mkdir -p $$(dir $$@)
 	$(CXX) $(FLAGS) -fsanitize=fuzzer,$(SANITIZE) -o $$@ $$< -Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $(LIBS_$1)
 endef

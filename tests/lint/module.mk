@@ -13,3 +13,6 @@ TESTS += tests/lint/documents.py tests/lint/pools.py
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py
 cluster_tests += tests/runner_test.py
+EXTRA_DIST += tests/lint/results.py
+dist_check_SCRIPTS += tests/lint/results_test.py
+cluster_tests += tests/lint/results_test.py

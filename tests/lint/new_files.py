@@ -4,7 +4,8 @@
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
 clang-tidy reads each file that has changed since the last release: a header through one of the sources that include it. With --all,
-which a release needs, or when .clang-tidy has changed, it reads every source.
+which a release needs, or when .clang-tidy has changed, it reads every source. A source that was clean with the same inputs is not read
+again (results.py).
 
 clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
 CLANG_TIDY names another clang-tidy than that in PATH.
@@ -13,6 +14,7 @@ CLANG_TIDY names another clang-tidy than that in PATH.
 from __future__ import annotations
 
 import concurrent.futures
+import functools
 import os
 import re
 import shutil
@@ -20,9 +22,11 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from lint import results
 from releases import RELEASES
 
 COMMITS = list(RELEASES.values())
+CACHED = "from the cache"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
 FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
@@ -85,12 +89,28 @@ def run(command: list[str]) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
-def tidy(name: str, headers: str) -> tuple[int, str]:
+@functools.cache
+def tidy_version() -> str:
+    """Without the line that names this machine's processor."""
+    return re.sub(r".*Host CPU.*", "", run([TIDY, "--version"])[1])
+
+
+def tidy(name: str, new_headers: set[str]) -> tuple[int, str]:
     flags = ["-std=gnu2x", *FLAGS[1:]] if name.endswith(".c") else FLAGS
+    of_tree = reads(name, set())
+    headers = "^(./)?(" + "|".join(map(re.escape, sorted(new_headers & of_tree))) + ")$" if new_headers & of_tree else "^$"
     options = ["--quiet", "--warnings-as-errors=*", f"--header-filter={headers}"]
     if name.startswith("tests/"):
         options.append("--checks=-clang-analyzer-*")  # it follows every way through GoogleTest's macros, for minutes a file
+    # The compiler names the system's headers too. Their text counts as it stands, since a comment can silence a check.
+    failed, rule = run(["cc", "-M", *flags, name])
+    inputs = of_tree | {word for word in rule.split() if os.path.isfile(word)}
+    key = results.key_of([tidy_version(), run([TIDY, "--dump-config", name, "--"])[1], name, *options, *flags], inputs)
+    if not failed and results.is_clean(key):
+        return 0, CACHED
     status, text = run([TIDY, *options, name, "--", *flags])
+    if status == 0:
+        results.note_clean(key)
     return status, "" if status == 0 else text
 
 
@@ -117,21 +137,24 @@ def main(arguments: list[str]) -> int:
     typed = [n for n in scripts if not n.startswith("tests/") or n.startswith("tests/integration/harness/")]
     jobs += [("mypy", [*mypy, "--cache-dir=/dev/null", name]) for name in typed]
     missing = sorted({tool for tool, _ in jobs + ([(TIDY, [])] if sources else []) if shutil.which(tool) is None})
-    bad = 0
+    bad = cached = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = [(tool, pool.submit(run, command)) for tool, command in jobs if tool not in missing]
+        runs = [(tool, pool.submit(run, command)) for tool, command in jobs if tool not in missing]
         if TIDY not in missing:
-            headers = "^(./)?(" + "|".join(re.escape(n) for n in formatted if n.endswith(".h")) + ")$"
-            results += [(TIDY, pool.submit(tidy, name, headers)) for name in sources]
-        for _, result in results:
+            headers = {n for n in formatted if n.endswith(".h")}
+            runs += [(TIDY, pool.submit(tidy, name, headers)) for name in sources]
+        for _, result in runs:
             status, text = result.result()
             bad += status != 0
+            cached += text == CACHED
             if status != 0:
                 print(text.rstrip())
     for tool in missing:
         print(f"lint: {tool} is not installed, so nothing was checked with it")
     bad += len(missing) if os.environ.get("CI") else 0
-    print(f"lint: {len(names)} new files, {len(sources)} sources analysed, {'no' if bad == 0 else bad} complaint{'' if bad == 1 else 's'}")
+    results.forget_unused()
+    analysed = f"{len(sources)} sources analysed ({cached} {CACHED})"
+    print(f"lint: {len(names)} new files, {analysed}, {'no' if bad == 0 else bad} complaint{'' if bad == 1 else 's'}")
     return 1 if bad else 0
 
 
