@@ -2,9 +2,9 @@
 # Runs first: it compiles for minutes.
 """Builds the fuzz targets and runs them: first every input in tests/fuzz/known, which once showed a fault, then each target for a while.
 
-Without --seconds it is a test: a fixed number of inputs from a fixed random number, the same each time, for the targets that are built
-within a minute. With it, it runs all, goes on from what the last run has found interesting, and does not stop at a fault; inputs that
-show one lie in BUILD/found.
+Without --seconds it is a test: a fixed number of inputs from a fixed random number, the same each time, for three of the
+targets. With it, it runs all, goes on from what the last run has found interesting, and does not stop at a fault; inputs
+that show one lie in BUILD/found.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ RUNS = 1500  # inputs of each target in a test
 TEST_SECONDS = 20  # and then it is enough, on a slow machine
 LENGTHS = {"reader_fuzz": 4000, "snapshot_fuzz": 1500, "restore_fuzz": 600, "pages_fuzz": 2000, "texts_fuzz": 600}
 LENGTHS |= {"wire_fuzz": 4000, "services_fuzz": 4000, "file_edit_fuzz": 2000, "heartbeat_fuzz": 300, "trial_fuzz": 300}
+KNOWN = {file: file.name.split("-")[0] + "_fuzz" for file in sorted((SRC / "tests/fuzz/known").iterdir())}
 IN_TESTS = ["cpg_fuzz", "ring_fuzz", "server_fuzz"]
 LIMITS = ("-rss_limit_mb=2048", "-timeout=20")
 
@@ -80,8 +81,7 @@ def run(command: list[str], what: str) -> bool:
 
 def run_known(out: Path, targets: list[str]) -> bool:
     good = True
-    for file in sorted((SRC / "tests/fuzz/known").iterdir()):
-        target = file.name.split("-")[0] + "_fuzz"
+    for file, target in KNOWN.items():
         if target not in targets:
             continue
         data = file.read_bytes()
@@ -104,12 +104,14 @@ def run_target(out: Path, target: str, seconds: int) -> bool:
     if seconds == 0:
         # The corpus is left out: the same inputs each time.
         return run([*command, "-seed=1", f"-runs={RUNS}", f"-max_total_time={TEST_SECONDS}", str(folders["seeds"])], target)
+    # The search below goes on after any fault, and drops a first input that shows one without a word.
+    starts = run([*command, "-runs=0", str(folders["seeds"])], f"the first inputs of {target}")
     before = set(found.glob(f"{target}-*"))
     command += ["-fork=1", "-ignore_crashes=1", "-ignore_timeouts=1", "-ignore_ooms=1", f"-max_total_time={seconds}"]
     subprocess.run([*command, *map(str, folders.values())], env=environment(), stderr=subprocess.DEVNULL, check=False)
     faults = sorted(set(found.glob(f"{target}-*")) - before)
     print(f"{target}: {len(list(folders['corpus'].iterdir()))} inputs kept, {len(faults)} with faults", *faults, sep="\n  ", flush=True)
-    return not faults
+    return starts and not faults
 
 
 def main() -> int:
@@ -124,11 +126,15 @@ def main() -> int:
     out: Path = options.build.resolve()
     targets: list[str] = options.targets or (IN_TESTS if options.seconds == 0 else [])
     build(out, [], dry=True)  # a source that a target names may have moved
-    build(out, targets)
+    replayed = [] if options.targets or options.seconds else sorted(set(KNOWN.values()))
+    build(out, targets + replayed)
     targets = targets or sorted(file.stem for file in (out / "bin").glob("*_fuzz"))
+    for source in [] if options.targets or not options.seconds else sorted((SRC / "tests/fuzz").glob("*_fuzz.cpp")):
+        if source.stem not in targets:
+            print(f"skip - {source.stem}: a library that it needs is missing")
     seeds.make(SRC, out)
     good = all_would_link()
-    good &= run_known(out, targets)
+    good &= run_known(out, targets + replayed)
     for target in targets:
         good &= run_target(out, target, options.seconds)
     return 0 if good else 1
