@@ -21,21 +21,22 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from parts import DOCUMENT, PARTS, depends
+from parts import DOCUMENT, LEFT_OUT, PARTS, depends
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
 from harness.processes import alive, children, signal_all, tree
 
 RESULTS = Path("release-results.txt")
-HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds.\n"
+HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds; notes after tabs.\n"
 LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
 # As a test says it, the runner of tests and CI's summary. The parts of the earlier releases run what suspend.py leaves out in CI.
 SKIPPED = re.compile(r"^skip - |, [1-9]\d* skipped in \d+ s;|^SKIP (?!tests/integration/quorum/suspend\.py: the upgrade)", re.M)
 REPEATED = re.compile(r"^LATE .* will be repeated", re.M)
-RUN = re.compile(r"^(\w+) (\w+) (\S+) (passed|passed-late|failed|skipped|interrupted) (\d+)\s*$", re.M)
+RUN = re.compile(r"^(\w+) (\w+) (\S+) (passed|passed-late|failed|skipped|interrupted) (\d+)[ \t]*([^\r\n]*)", re.M)
+NOTE = re.compile(r"^(?:note - |(?=skip - |SKIP ))(.*)", re.M)
 # Make hands its own variables down, and these would select among the tests of a part.
 NOT_INHERITED = re.compile(r"MAKEFLAGS|MFLAGS|MAKELEVEL|TEST|SEEDS?|FIRST|STEPS|ENGINE|RELEASE|RDMA|GTEST_.*|MOTET_.*")
 
@@ -46,6 +47,7 @@ class Run(NamedTuple):
     part: str
     result: str
     seconds: str
+    notes: str = ""  # what was skipped or drawn, with tabs between the lines
 
 
 def git(*words: object, place: Path) -> str:
@@ -93,7 +95,7 @@ class Release:
 
     def save(self) -> None:
         new = RESULTS.with_suffix(".new")
-        new.write_text(HEADING + "".join(" ".join(run) + "\n" for run in self.runs))
+        new.write_text(HEADING + "".join(f"{' '.join(run[:-1])}\t{run.notes}".rstrip() + "\n" for run in self.runs))
         new.replace(RESULTS)
 
     def clone(self) -> Path:
@@ -114,6 +116,7 @@ class Release:
         environment = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
         # The clone is built as CI builds it, whichever part comes first.
         environment |= {"EARLIER": str(self.home / "earlier"), "CONFIGURE_FLAGS": "CFLAGS=-O1 CXXFLAGS=-O1"}
+        environment["FRESH_SEED"] = str(1000 + int(self.sources[part], 16) % 1_000_000)
         began, others = time.monotonic(), children(os.getpid())
         try:
             with open(log, "wb") as file:
@@ -126,7 +129,8 @@ class Release:
         finally:
             # Not by `process`: an interruption may come before Popen has returned.
             stop([pid for child in children(os.getpid()) if child not in others for pid in tree(child)])
-        self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}")
+        notes = "\t".join(dict.fromkeys(" ".join(note.split()) for note in NOTE.findall(log.read_text(errors="replace"))))
+        self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}", notes=notes)
         self.save()
 
     def table(self) -> bool:
@@ -136,6 +140,10 @@ class Release:
             *before, last = self.of(part) or [Run("", "", part, "not run", "")]
             minutes = f"{int(last.seconds) / 60:.1f}" if last.seconds else ""
             print(f"{part:{width}}  {last.result:11}  {minutes:>7}  {last.commit:7}  {', '.join(run.result for run in before)}".rstrip())
+            for note in filter(None, last.notes.split("\t")):
+                print(f"    {note}")
+        for goal, what in LEFT_OUT.items():
+            print(f"left out of make {goal}: {what}")
         passed, total = sum(map(self.has_passed, self.parts)), len(self.parts)
         print(f"{self.commit} {'can' if passed == total else 'cannot'} be released: {passed} of {total} parts have passed")
         return passed == total

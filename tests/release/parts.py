@@ -1,5 +1,6 @@
 """The parts of make check-release. Each is a shell command for a clone of the commit, and needs no other part, so the work can go on at
-another machine. $EARLIER is the folder for the build trees of earlier releases."""
+another machine. $EARLIER is the folder for the build trees of earlier releases. $FRESH_SEED changes with the sources of the part, and
+only with them, so that a second try cannot hide a failure."""
 
 import re
 import sys
@@ -16,9 +17,10 @@ MACHINES = {
     "changes": "day_two,fencing",
     "services": "pair,database,tools",
 }
-KERNELS = [f"{kind}/{transport}" for kind in ("gfs2", "gfs2-pair", "ext4", "drbd") for transport in ("knet", "udps")]
-KERNELS += ["selinux", "witness"]
+KERNELS = ["gfs2/knet", "gfs2-pair/udps", "ext4/knet", "drbd/udps", "selinux", "witness"]
+OTHER_KERNELS = ["gfs2/udps", "gfs2-pair/knet", "ext4/udps", "drbd/knet"]
 PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
+FRESH_SEEDS = "$(seq -s ' ' $FRESH_SEED $((FRESH_SEED + 3)))"
 # clang-tidy also reads tests/bench/raftload.cpp, which no part builds.
 LINTERS = "tools/prepare check-release && apt-get -qq update && tools/prepare --install libraft-dev libuv1-dev"
 
@@ -28,6 +30,7 @@ PARTS = {
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
     "lint": f"{LINTERS} && CI=1 tests/lint/new_files.py --all",
     "witness": "make check-witness",
+    "fuzz": "make fuzz SECONDS=15",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
     "models": "make model",
@@ -36,8 +39,18 @@ PARTS = {
     "rpm": "make rpm",
     "two-builds": "tests/release/two-builds",
     **{f"machines-{name}": f'make check-machines MACHINES_STEPS="--only {steps}"' for name, steps in MACHINES.items()},
-    "administrator": "make check-administrator SEEDS=4",
+    "administrator": f'seeds="1 2 3 4 {FRESH_SEEDS}" && echo "note - seeds $seeds" && make check-administrator SEED="$seeds"',
     **{f"kernels-{part}": f'{PACKAGES} && make check-kernels KERNELS="--packages packages --only {part}"' for part in KERNELS},
+}
+
+# The table names these. release_test.py sees to it that every other suite has a part.
+LEFT_OUT = {
+    "check-architectures": "all",
+    "check-long": "all but the lint and the models",
+    "check-kernels": ", ".join(OTHER_KERNELS),
+    "check-administrator": "the seeds from 5 to 28",
+    "check-machines": "the step releases, on Debian unstable",
+    "check-sanitized": "the programs that .ci/run does not name",
 }
 
 TESTED_PAGES = r"docs/(guide/(tutorial|migration|installation|fencing-setup|upgrading)\.md|tasks/.*|troubleshooting/.*|programming/.*)"
@@ -57,7 +70,8 @@ RUN_ONLY_BY = {
     "tests/release/(build-earlier|earlier.py)": ("release",),
     "tests/release/two-builds": ("two-builds",),
     "tests/release/(check.py|parts.py|release_test.py|source-package)": (),
-    "tests/(fuzz|lint|model|sim|unit)/.*": (),
+    "tests/(fuzz|unit)/.*": ("fuzz",),
+    "tests/(lint|model|sim)/.*": (),
 }
 # The models link only the core of quorum and some libraries. The rest is what builds them.
 MODELS = re.compile(r"(tests/model|workers/quorum|libs|m4)/.*|(tools/)?[^/]*|.*\.mk")

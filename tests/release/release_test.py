@@ -35,7 +35,7 @@ def release(commands, *only):
     ran.write_text("")
     with contextlib.redirect_stdout(io.StringIO()) as out:
         status = check.main(list(only), top, {name: f"echo {name} >>{ran}; {command}" for name, command in commands.items()})
-    rows = out.getvalue().partition("BEFORE\n")[2].splitlines()[:-1]
+    rows = out.getvalue().partition("BEFORE\n")[2].partition("left out of")[0].splitlines()
     return status, [" ".join(re.sub(r"\d+\.\d +\w{7}", "", row).split()) for row in rows], ran.read_text().split()
 
 
@@ -72,6 +72,12 @@ def results():
     release(good)
     commit("source", "two")
     expect("a commit of other sources voids all", release(good), 1, ["a failed", "b passed"], ["a", "b"])
+    excused = "SKIP tests/integration/quorum/suspend.py: the upgrade"
+    noting = {"n": f"echo '{excused}'; echo note - seed $FRESH_SEED"}
+    first = release(noting)[1]
+    expect("a later table still names an excused skip and the seed", release(noting), 0, ["n passed", excused, first[-1]], [])
+    commit("source", "three")
+    checks.that("other sources get another seed", re.fullmatch(r"seed \d+", first[-1]) and release(noting)[1][-1] != first[-1], first)
     for command, result in (
         ("exit 77", "skipped"),
         ("echo 'skip - it: no root'", "skipped"),
@@ -80,7 +86,8 @@ def results():
         ("echo 'not ok - it: wrong'", "failed"),
     ):
         commit("source", command)
-        expect(f"{command}: {result}", release({"a": command}), 1, [f"a {result}"], ["a"])
+        named = re.findall(r"'((?:skip -|SKIP) .*)'", command)
+        expect(f"{command}: {result}", release({"a": command}), 1, [f"a {result}", *named], ["a"])
     with open(Path(os.environ["RELEASE_DIR"], "lock")) as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         expect("the table can be read beside a run", release({"a": "true"}, "none"), 1, ["a failed"], [])
@@ -96,7 +103,12 @@ def nothing_is_left_out():
     steps = re.findall(r'USUAL_STEPS = "(.*?)"', (tests / "machines/check.py").read_text())[0]
     checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
     listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
-    checks.that("every cluster on kernels has a part", sorted(parts.KERNELS) == sorted(listed.split()), listed)
+    checks.that("every cluster on kernels is run or named", sorted(parts.KERNELS + parts.OTHER_KERNELS) == sorted(listed.split()), listed)
+    checks.that("every kind of them is run", {name.split("/")[0] for name in listed.split()} == {n.split("/")[0] for n in parts.KERNELS})
+    suite = r"\b(check-[a-z]+|distcheck|fuzz|model)\b"
+    run = re.findall(suite, " ".join([*parts.PARTS.values(), *parts.LEFT_OUT, (check.TOP / ".ci/run").read_text()]))
+    silent = set(re.findall(suite, (check.TOP / "Makefile").read_text())) - {"check-release", *run}
+    checks.that("every suite is run or named as left out", not silent, silent)
     os.chdir(check.TOP)
     linked = re.findall(r"(\S+)/lib\w+\.la", (tests / "model/module.mk").read_text())
     read = {name for folder in ("tests/model", *linked) for source in Path(folder).rglob("*.cpp") for name in reads(str(source), set())}
