@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Runs first: it compiles for minutes.
 """Builds the fuzz targets and runs them: first every input in tests/fuzz/known, which once showed a fault, then each target for a while.
 
 Without --seconds it is a test: a fixed number of inputs from a fixed random number, the same each time, for three of the
@@ -118,9 +117,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--build", type=Path, default=Path(os.environ.get("MOTET_BUILD", ".")) / "fuzz-build")
     parser.add_argument("--seconds", type=int, default=0, help="for each target; 0: the short run of a test")
+    parser.add_argument("--only-build", action="store_true", help="ahead of the test, which has a time limit")
     parser.add_argument("targets", nargs="*", help="cpg_fuzz, for example; all by default")
     options = parser.parse_args()
     if not can_fuzz():
+        if options.only_build:
+            return 0
         print("skip - fuzz.py: clang++ with libFuzzer is not here")
         return SKIP
     out: Path = options.build.resolve()
@@ -128,6 +130,8 @@ def main() -> int:
     build(out, [], dry=True)  # a source that a target names may have moved
     replayed = [] if options.targets or options.seconds else sorted(set(KNOWN.values()))
     build(out, targets + replayed)
+    if options.only_build:
+        return 0
     targets = targets or sorted(file.stem for file in (out / "bin").glob("*_fuzz"))
     for source in [] if options.targets or not options.seconds else sorted((SRC / "tests/fuzz").glob("*_fuzz.cpp")):
         if source.stem not in targets:

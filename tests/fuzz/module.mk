@@ -2,6 +2,8 @@
 # skipped. make fuzz [SECONDS=60] [TARGETS="cpg_fuzz ring_fuzz"]
 dist_check_SCRIPTS += tests/fuzz/fuzz.py
 cluster_tests += tests/fuzz/fuzz.py
-.PHONY: fuzz
+.PHONY: fuzz fuzz-built
+fuzz-built:
+	@$(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --only-build
 fuzz:
 	@$(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --seconds $(or $(SECONDS),60) $(TARGETS)
