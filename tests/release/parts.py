@@ -17,8 +17,9 @@ MACHINES = {
     "changes": "day_two,fencing",
     "services": "pair,database,tools",
 }
-KERNELS = ["gfs2/knet", "gfs2-pair/udps", "ext4/knet", "drbd/udps", "selinux", "witness"]
-OTHER_KERNELS = ["gfs2/udps", "gfs2-pair/knet", "ext4/udps", "drbd/knet"]
+# Over udps, gfs2 is upgraded from the last release, and ext4 from one that kept file systems mounted.
+KERNELS = ["gfs2/udps", "gfs2-pair/knet", "ext4/udps", "drbd/knet", "selinux", "witness"]
+OTHER_KERNELS = ["gfs2/knet", "gfs2-pair/udps", "ext4/knet", "drbd/udps"]
 PACKAGES = "{ test -e packages/DONE || { make deb && touch packages/DONE; }; }"
 FRESH_SEEDS = "$(seq -s ' ' $FRESH_SEED $((FRESH_SEED + 3)))"
 # clang-tidy also reads tests/bench/raftload.cpp, which no part builds.
@@ -49,7 +50,7 @@ LEFT_OUT = {
     "check-long": "all but the lint and the models",
     "check-kernels": ", ".join(OTHER_KERNELS),
     "check-administrator": "the seeds from 5 to 28",
-    "check-machines": "the step releases, on Debian unstable",
+    "check-machines": "the steps releases and units, which include Debian unstable",
     "check-sanitized": "the programs that .ci/run does not name",
 }
 
