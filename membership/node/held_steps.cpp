@@ -91,7 +91,7 @@ std::uint32_t Node::held_by() const {
 
 void Node::release_step() {
     if (held_.service == kNobody || totem_.state() != totem::State::operational) return;
-    if (held_by() != kNobody || held_for().until > now_) return;
+    if (isolated_ || held_by() != kNobody || held_for().until > now_) return;
     const Awaited step = std::exchange(held_, {});
     begin_step(step.service, step.round);
 }

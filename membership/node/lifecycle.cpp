@@ -53,16 +53,18 @@ void Lifecycle::read_quorum_state(Instant now) {
 void Lifecycle::follow_workers(Instant now) {
     workers_.advance(now);
     const ServiceSet blocking = workers_.blocking();
-    if ((blocking != 0) == node_.isolated()) return;
+    if (sbd_done_at_ <= now) sbd_done_at_ = kNever;
+    if ((blocking != 0 || sbd_done_at_ != kNever) == node_.isolated()) return;
     if (blocking == 0) return node_.end_isolation(now);
     if (ends_for_fencer()) return;
     const std::string name = contains(blocking, sync::kCpg)      ? "cpg"
                              : contains(blocking, sync::kQuorum) ? "quorum"
                                                                  : "confdb";
     const bool sbd = workers_.fencers().sbd;
+    if (sbd) sbd_done_at_ = now + node_.config().stay_alone;
     node_.isolate("it stays alone until the clients of " + name + " are disconnected" +
                       (sbd ? ", and until sbd has had its time" : ""),
-                  sbd, now);
+                  now);
 }
 
 void Lifecycle::stop(Instant now) {

@@ -37,7 +37,7 @@ public:
     void advance(Instant now);
 
     Phase phase() const { return phase_; }
-    Instant deadline() const { return phase_ == Phase::running ? workers_.deadline() : deadline_; }
+    Instant deadline() const { return phase_ == Phase::running ? std::min(workers_.deadline(), sbd_done_at_) : deadline_; }
     // The program for whose sake the node has ended, or null. The process must then end without another frame.
     const char* misled() const { return misled_; }
 
@@ -51,6 +51,7 @@ private:
     Host& host_;
     Phase phase_ = Phase::waiting;
     Instant deadline_ = kNever;
+    Instant sbd_done_at_ = kNever;  // An isolation lasts so long in any case.
     const char* misled_ = nullptr;
 };
 

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -120,11 +119,11 @@ public:
     Awaited awaited() const;
     // Whether the synchronisation could not go on even if that service were done.
     bool waits_for_others() const;
-    // The node leaves its ring, has no quorum, and merges with nobody until end_isolation(). For sbd it then stays alone for
-    // what is left of Config::stay_alone.
-    void isolate(std::string detail, bool for_sbd, Instant now);
+    // The node leaves its ring, has no quorum, and merges with nobody until end_isolation(). It does not synchronise its own ring
+    // either, since sbd takes any change of its group for a sign of health.
+    void isolate(std::string detail, Instant now);
     void end_isolation(Instant now);
-    bool isolated() const { return isolation_.has_value(); }
+    bool isolated() const { return isolated_; }
     // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
     void withdraw(Instant now);
     bool withdrawn() const { return leases_.confirmed(); }
@@ -295,7 +294,7 @@ private:
     bool first_ = true;                     // no ring with others yet
     bool started_ = false;
     bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
-    std::optional<Instant> isolation_;      // while isolated: until when the node stays alone in any case
+    bool isolated_ = false;
 };
 
 }  // namespace motet::node

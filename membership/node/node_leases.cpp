@@ -103,17 +103,18 @@ void Node::stay_alone(Instant until, wire::Departure reason, std::string detail)
     if (started_) totem_.step_aside(now_, *this);
 }
 
-void Node::isolate(std::string detail, bool for_sbd, Instant now) {
+void Node::isolate(std::string detail, Instant now) {
     MOTET_ASSERT(started_ && !isolated());
     now_ = now;
-    isolation_ = for_sbd ? now + config_.stay_alone : now;
+    isolated_ = true;
     stay_alone(kNever, wire::Departure::late_worker, std::move(detail));
     after_step(now);
 }
 
 void Node::end_isolation(Instant now) {
     MOTET_ASSERT(isolated() && leases_.ringless() && heartbeats_.closed());
-    heartbeats_.stay_alone(std::exchange(isolation_, std::nullopt).value_or(now));
+    isolated_ = false;
+    heartbeats_.stay_alone({});
     heartbeats_.tell_non_members();
     start(now);
 }

@@ -109,6 +109,8 @@ def judge_recovery(cluster, history, client):
     if history.fencer == SBD:
         wait_for("Health to say that the node stays alone", lambda: "stays-alone" in node.report("health").get("health", {}).get("trouble_names", []), 15)
         wait_for("its peer to say so too", lambda: "node1 stays alone" in cluster.node(2).ctl("health").stdout, 15)
+        joined = node.run("tests/bench/cpgload", "ready", "-E", 1, "-W", 2)
+        checks.steady("nobody can join a group meanwhile, which would calm sbd", joined.returncode != 0, joined)
     wait_for("node 1 to be whole again", lambda: is_whole(node), most + 20, lambda: node.log()[-2000:])
     checks.in_time("it is whole within 2 T", time.monotonic() - over < most + SLACK, time.monotonic() - over)
     wait_for("a reload", lambda: cluster.node(2).run("corosync-cfgtool", "-R", timeout=30).returncode == 0, 30)

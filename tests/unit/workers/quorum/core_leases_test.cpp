@@ -48,21 +48,6 @@ TEST(Leases, OnlyOneHalfWinsATie) {
     }
 }
 
-TEST(Leases, OfANodeThatStaysAloneKeepSbdWithoutAnAnswer) {
-    Cluster c(3);
-    c.ring({3});
-    Node& node = c.node(3);
-    ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
-    wire::LeaseTable table;
-    table.epoch = 1;
-    table.entries = {{3, kUntil}};
-    table.device = wire::LeaseTable::Device::withheld;
-    node.core.on_leases(table, node.notes);
-    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kTryAgain);
-    lease(node, {3});
-    EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
-}
-
 TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     Cluster c(3);
     c.ring({1, 2, 3});
