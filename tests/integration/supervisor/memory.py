@@ -130,7 +130,7 @@ def hung_disk():
     with on_own_disk() as (cluster, node, disk):
         witnesses = [Witness(cluster, n) for n in (1, 2, 3)]
         wait_together(witnesses)
-        members, pids = load(cluster, "locked", seconds=300, on=(1, 2)), node.pids()
+        members, pids = load(cluster, "locked", seconds=300, rate=20, on=(1, 2)), node.pids()
         disk.hang(True)
         disk.evict(pids[name] for name in ("motet", *WORKERS))
         disk.forget(("motet", *WORKERS))
@@ -148,7 +148,7 @@ def nothing_locked():
         checks.that("one line of the log names the limit", len(lines) == 1 and "limited to 64 KiB" in lines[0], lines)
         lines = [line for line in node.ctl("status").stdout.splitlines() if "memory" in line and "lock" in line]
         checks.that("and one of the status, which is no warning", len(lines) == 1 and "not enforced" in lines[0], lines)
-        members, worker = load(cluster, "unlocked", seconds=300, on=(1, 2)), node.pids()["motet-cpg"]
+        members, worker = load(cluster, "unlocked", seconds=300, rate=20, on=(1, 2)), node.pids()["motet-cpg"]
         disk.hang(True)
         disk.evict([worker])
         wait_for("the worker to wait for a page", lambda: waits_for_disk(worker), 30)
