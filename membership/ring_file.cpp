@@ -133,6 +133,15 @@ Duration RingFile::stored_lease() const {
     return milliseconds(static_cast<std::int64_t>(writer_->stored_lease_ms));
 }
 
+bool RingFile::answers(std::uint64_t probe) {
+    const std::lock_guard lock(writer_->mutex);
+    if (std::exchange(probe_, probe) != probe && writer_->lease_file) {
+        writer_->lease_due = true;
+        writer_->changed.notify_one();
+    }
+    return !writer_->lease_due;
+}
+
 int RingFile::failure() const { return writer_->failure; }
 
 node::RingReserve& RingFile::reserve() {

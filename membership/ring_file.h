@@ -40,6 +40,8 @@ public:
     void store_lease(Duration length);
     // The disk has no less than this, also while it is written. Zero: it has nothing.
     Duration stored_lease() const;
+    // Never waits. Each new number has the length of the lease written once more; true when the disk has taken that.
+    bool answers(std::uint64_t probe);
     // The errno of the last write; 0: it has succeeded.
     int failure() const;
     const std::string& path() const { return path_; }
@@ -51,6 +53,7 @@ private:
     std::string path_;
     std::shared_ptr<Writer> writer_;
     node::RingReserve reserve_;
+    std::uint64_t probe_ = 0;
 };
 
 }  // namespace motet

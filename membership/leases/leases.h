@@ -109,6 +109,7 @@ public:
     bool on_quorum_state(const wire::QuorumState& state);
     bool confirmed() const { return quorum_.epoch == epoch_; }
     bool quorate() const { return quorum_.quorate; }
+    bool lapsed() const { return quorum_.lapsed; }
     bool counted() const { return counted_; }
     bool ringless() const { return ringless_; }
     std::uint64_t epoch() const { return epoch_; }

@@ -45,6 +45,7 @@ void Lifecycle::read_quorum_state(Instant now) {
     node_.on_votes_needed(quorum != nullptr ? quorum->votes_needed() : quorum::Threshold{});
     auto state = quorum != nullptr ? quorum->take_quorum_state() : std::nullopt;
     if (!state || (state->stalled && ends_for_fencer())) return;
+    node_.set_under_sbd(workers_.fencers().sbd);
     state->stalled = state->stalled && workers_.fencers().sbd;  // Only its watchdog needs the node to stay alone.
     node_.on_quorum_state(*state, now);
 }

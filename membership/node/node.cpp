@@ -12,6 +12,8 @@
 namespace motet::node {
 namespace {
 
+constexpr Duration kDiskLook = milliseconds(10);   // nobody tells when a write has ended
+
 // Steps this node takes part in: those of a Corosync node that runs the same services, so that peers count its votes.
 ServiceSet sync_services(const Config& config) {
     ServiceSet set = config.further | service_set(sync::kCmap) | service_set(sync::kCpg) | service_set(sync::kQuorum) |
@@ -158,7 +160,7 @@ void Node::repeat_token(Instant now) {
 
 Instant Node::deadline() const {
     if (held_.service == sync::kQuorum && held_by() == kNobody && totem_.state() == totem::State::operational) return now_;
-    const Instant held = held_.service == kNobody ? kNever : held_for().until;
+    const Instant held = held_.service == kNobody ? kNever : needs_disk() ? now_ + kDiskLook : held_for().until;
     if (!started_) return kNever;
     return std::min({totem_.deadline(), heartbeats_.deadline(), leases_.deadline(), witness_.deadline(), held > now_ ? held : kNever});
 }

@@ -60,6 +60,8 @@ public:
     // As in totem::Output.
     virtual bool store_is_pending() { return false; }
     virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
+    // Whether the disk has taken a write since the first call for this round. It must not wait.
+    virtual bool disk_answers(sync::Round /*round*/) { return true; }
     // Keeps what the next process of this node needs for Config::granted. It must not wait for a disk.
     virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
     // The answer comes through Node::on_witness(), if at all.
@@ -131,6 +133,7 @@ public:
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
     void on_votes_needed(quorum::Threshold needed) { heartbeats_.on_votes_needed(needed); }
+    void set_under_sbd(bool is) { under_sbd_ = is; }
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
     bool on_stored(std::uint64_t seq) {
         gossip_.on_stored(seq);
@@ -238,6 +241,7 @@ private:
     void compare_version(ByteView message, bool foreign_order);
     std::uint32_t held_by() const;
     leases::Wait granted() const;
+    bool needs_disk() const;
     void release_step();
 
     void configure_parts();
@@ -294,7 +298,7 @@ private:
     bool first_ = true;                     // no ring with others yet
     bool started_ = false;
     bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
-    bool isolated_ = false;
+    bool isolated_ = false, under_sbd_ = false;
 };
 
 }  // namespace motet::node

@@ -129,15 +129,38 @@ def crash_and_return(cluster, witnesses, ahead):
     node.start().wait_members(3, 30)
 
 
+def hang_disk(node):
+    """It works again when the returned process is killed."""
+    delay = "strace -f -o /dev/null -e trace=pwrite64 -e inject=pwrite64:delay_enter=100s -p".split()
+    tracer = subprocess.Popen([*delay, str(node.pids()[MEMBERSHIP])], stderr=subprocess.PIPE)
+    node.cluster.clients.append(tracer)
+    assert b"attached" in tracer.stderr.readline()
+    return tracer
+
+
+def alone_without_a_disk(checks, group):
+    """sbd's queries fail from the loss of quorum until the next ring."""
+    with cluster_of(3) as cluster:
+        witness = watch(cluster)[2]
+        join(cluster, group)
+        tracer, since = hang_disk(cluster.node(3)), len(cluster.log(3))
+        for number in (1, 2):
+            cluster.node(number).kill()
+        wait_not_quorate(witness)
+        if group == SBD:
+            cluster.node(3).wait_log("members: 3;", since=since)
+            time.sleep(3)
+            checks.that("a node without disk and peers leaves sbd without an answer", witness.last().members != (3,), witness.last())
+            tracer.kill()
+        wait_for("its own ring", lambda: witness.last().members == (3,), 30)
+
+
 def slow_disks(checks):
     with cluster_of(3) as cluster:
         witnesses, struck = watch(cluster), time.monotonic()
         checks.watch()
         crash_and_return(cluster, witnesses, ahead=10**7)
-        delay = "strace -f -o /dev/null -e trace=pwrite64 -e inject=pwrite64:delay_enter=100s -p".split()
-        tracers = [subprocess.Popen([*delay, str(cluster.node(n).pids()[MEMBERSHIP])], stderr=subprocess.PIPE) for n in (1, 2)]
-        cluster.clients += tracers
-        assert all(b"attached" in tracer.stderr.readline() for tracer in tracers)
+        tracers = [hang_disk(cluster.node(n)) for n in (1, 2)]
         crash_and_return(cluster, witnesses, ahead=5000)
         checks.steady("a crashed node returns to disks that hang", not upsets(witnesses[:2], struck), story(witnesses, struck))
         early = cluster.node(3).ctl("lock", "--timeout", 3, "job", "--", "true")
@@ -169,6 +192,8 @@ def main():
     if shutil.which("strace") and os.geteuid() == 0:
         slow_disks(checks)
         slow_start(checks)
+        alone_without_a_disk(checks, SBD)
+        alone_without_a_disk(checks, PACEMAKER)
     else:
         print("skip - slow disks: needs root and strace")
     checks.end()
