@@ -75,6 +75,10 @@ void Reporting::tell_departures(Instant now) {
 }
 
 void Reporting::tell_of_wait(Instant now) {
+    if (const bool waits = node_.waits_for_disk(now); !std::exchange(disk_told_, waits) && waits)
+        MOTET_LOG(error,
+                  "this node has lost quorum, and its state directory takes no write: sbd gets no answer until the disk or "
+                  "the other nodes are back, and may reset this machine");
     const node::Node::Wait wait = node_.wait(now);
     const bool lasted = long_waits_.lasts();
     if (long_waits_.is_news(wait, now)) {

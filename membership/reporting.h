@@ -72,7 +72,7 @@ private:
     Instant explain_until_;
     Instant formed_at_;          // of the present ring
     totem::State told_state_{};  // in a debug line
-    bool ready_sent_ = false;
+    bool ready_sent_ = false, disk_told_ = false;
 };
 
 }  // namespace motet

@@ -92,8 +92,12 @@ std::uint32_t Node::held_by() const {
 // Once a node that is cut off has counted its own ring, sbd gets answers again, and only Pacemaker tells it of the lost
 // quorum. Pacemaker needs the disk for that, so without one the reset would come after the others have assumed it.
 bool Node::needs_disk() const {
-    return held_.service == sync::kCmap && under_sbd_ && !first_ && totem_.members().size() == 1 && leases_.lapsed() &&
+    return held_.service == sync::kCmap && under_sbd_ && had_peers_ && totem_.members().size() == 1 && leases_.lapsed() &&
            !leases_.is_majority();
+}
+
+bool Node::waits_for_disk(Instant now) const {
+    return needs_disk() && !isolated_ && held_by() == kNobody && now > std::max(held_since_, held_for().until) + seconds(1);
 }
 
 void Node::release_step() {

@@ -389,7 +389,8 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
-    if (totem_.members().size() > 1) version_ = Version::checked;
+    had_peers_ = totem_.members().size() > 1;
+    if (had_peers_) version_ = Version::checked;
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.

@@ -183,6 +183,8 @@ public:
         Instant until;
     };
     Wait wait(Instant now) const;
+    // Whether nothing but its disk has kept this node from counting its own ring for a second.
+    bool waits_for_disk(Instant now) const;
     const Config& config() const { return config_; }
     bool started() const { return started_; }
     const leases::Leases& leases() const { return leases_; }
@@ -296,6 +298,7 @@ private:
     totem::Verdict verdict_ = totem::Verdict::none;
     enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
     bool first_ = true;                     // no ring with others yet
+    bool had_peers_ = false;                // in the last ring that was synchronised
     bool started_ = false;
     bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
     bool isolated_ = false, under_sbd_ = false;

@@ -143,13 +143,12 @@ def alone_without_a_disk(checks, group):
     with cluster_of(3) as cluster:
         witness = watch(cluster)[2]
         join(cluster, group)
-        tracer, since = hang_disk(cluster.node(3)), len(cluster.log(3))
+        tracer = hang_disk(cluster.node(3))
         for number in (1, 2):
             cluster.node(number).kill()
         wait_not_quorate(witness)
         if group == SBD:
-            cluster.node(3).wait_log("members: 3;", since=since)
-            time.sleep(3)
+            cluster.node(3).wait_log("its state directory takes no write")
             checks.that("a node without disk and peers leaves sbd without an answer", witness.last().members != (3,), witness.last())
             tracer.kill()
         wait_for("its own ring", lambda: witness.last().members == (3,), 30)
