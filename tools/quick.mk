@@ -1,17 +1,23 @@
 # A tree whose first goal is the demo or the quick tests is built in half the time: with little optimisation, and with the headers of
-# the standard library compiled once. tools/prepare marks such a tree. Flags that the user has chosen are never changed.
+# the standard library compiled once. tools/prepare marks such a tree.
 #
-# What is installed or measured has to be fully optimised. So those goals, and QUICK=no, rebuild the tree, which then stays so.
+# What is installed or measured has to be fully optimised. So those goals, flags of the user and QUICK=no rebuild the tree for good.
 optimisation = build-aux/optimisation
-ifneq ($(and $(wildcard $(optimisation)),$(COLD_CXXFLAGS),$(filter file,$(origin CXXFLAGS))),)
+ifneq ($(wildcard $(optimisation)),)
 all_objects = $(foreach target,$(unit_targets),$($(target)_OBJECTS))
 $(all_objects) build-aux/precompiled.h.gch: $(optimisation)
 
-QUICK ?= $(if $(filter install% bench% model check-long,$(MAKECMDGOALS)),no)
+usual_flags := $(and $(COLD_CXXFLAGS),$(filter file,$(origin CXXFLAGS)))
+QUICK ?= $(if $(usual_flags),$(if $(filter install% bench% tests/bench/% model check-long,$(MAKECMDGOALS)),no),no)
 dry_run = $(findstring n,$(firstword -$(MAKEFLAGS)))
 ifeq ($(file <$(optimisation)) $(QUICK)$(dry_run),quick no)
-$(info This tree was built with little optimisation, and is now built again with all of it.)
+$(info This tree was built with little optimisation, and is now built again.)
 $(file >$(optimisation),full)
+# An installation alone would compile on one processor.
+.PHONY: rebuilt
+install: rebuilt
+rebuilt:
+	@$(if $(filter -j%,$(MAKEFLAGS)),:,$(MAKE) --no-print-directory -j$(shell nproc) all)
 endif
 
 ifeq ($(file <$(optimisation)),quick)
