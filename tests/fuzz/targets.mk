@@ -74,7 +74,7 @@ STANDARD := algorithm array deque functional map memory optional set span string
 $(OUT)/standard.pch:
 	@mkdir -p $(OUT) && printf '#include <%s>\n' $(STANDARD) >$(OUT)/standard.h
 	CCACHE_DISABLE=1 $(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
-	$(CXX) -std=c++20 -E -P -x c++ $(OUT)/standard.h | sha256sum >$@.sum
+	$(CXX) -std=c++20 -E -P -dD -x c++ $(OUT)/standard.h | sha256sum >$@.sum
 $(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
 	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<

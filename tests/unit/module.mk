@@ -7,7 +7,7 @@ unit_test_objects = $(foreach program,$(filter tests/unit/%,$(check_PROGRAMS)),$
 $(unit_test_objects): | build-aux/precompiled.h.gch
 build-aux/precompiled.h.gch: tests/unit/precompiled.h config.status
 	$(AM_V_GEN)$(MKDIR_P) build-aux && cp $< build-aux/precompiled.h && CCACHE_DISABLE=1 $(CXXCOMPILE) $(GTEST_CFLAGS) -x c++-header build-aux/precompiled.h -o $@
-	@$(CXXCOMPILE) $(GTEST_CFLAGS) -E -P -x c++ build-aux/precompiled.h | sha256sum >$@.sum
+	@$(CXXCOMPILE) $(GTEST_CFLAGS) -E -P -dD -x c++ build-aux/precompiled.h | sha256sum >$@.sum
 # Optimising the tests' own code takes longer than running it. The libraries that they test keep the configured flags.
 $(unit_test_objects) build-aux/precompiled.h.gch: private override CXXFLAGS += -Og
 EXTRA_DIST += tests/unit/free_port.h tests/unit/precompiled.h
