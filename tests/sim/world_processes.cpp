@@ -153,6 +153,7 @@ void World::strike(SimNode& n, Process process, Fault fault, Duration length) {
     if (fault == Fault::overflow && process < kAdmin && runs(n) && n.attached(process)) {
         n.linked(process)->link.overflown = true;
         settle(n);
+        if (!n.alive()) return;  // A step that has waited for this moment has ended the node.
     }
     n.processes_->strike(process, fault, length, queue_.now());
     run_processes(n);
