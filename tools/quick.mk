@@ -1,4 +1,4 @@
-# A tree whose first goal is the demo or the quick tests is built in half the time: with little optimisation, and with the headers of
+# A tree whose first goal is the demo or the quick tests is built sooner: with little optimisation, and with the headers of
 # the standard library compiled once. tools/prepare marks such a tree.
 #
 # What is installed or measured has to be fully optimised. So those goals, flags of the user and QUICK=no rebuild the tree for good.
