@@ -46,7 +46,7 @@ PKG_CHECK_MODULES([QB], [libqb >= 1.0], [], [AC_MSG_ERROR([libqb is needed: Debi
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 3.0], [], [AC_MSG_ERROR([libcrypto 3.0 or later is needed: Debian package libssl-dev])])
 PKG_CHECK_MODULES([CAPNG], [libcap-ng], [], [AC_MSG_ERROR([libcap-ng is needed: Debian package libcap-ng-dev])])
 AC_LANG_PUSH([C++])
-AC_CHECK_HEADER([nlohmann/json.hpp], [], [AC_MSG_ERROR([nlohmann-json is needed: Debian package nlohmann-json3-dev])])
+AC_PREPROC_IFELSE([AC_LANG_SOURCE([[#include <nlohmann/json.hpp>]])], [], [AC_MSG_ERROR([nlohmann-json is needed: Debian package nlohmann-json3-dev])])
 AC_LANG_POP([C++])
 
 dnl Readiness and watchdog need no library; the option stays for scripts that give it.

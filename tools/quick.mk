@@ -23,6 +23,8 @@ endif
 ifeq ($(file <$(optimisation)),quick)
 CXXFLAGS = -Og
 COLD_CXXFLAGS =
+# The models run for longer than it takes to optimise them.
+$(tests_model_quorum_model_OBJECTS) $(workers_quorum_libcore_la_OBJECTS): private override CXXFLAGS += -O1
 standard_headers = algorithm array atomic charconv cstring deque functional map memory optional set span string variant vector
 # The unit tests have a precompiled header of their own, and a compiler takes only one.
 quick_objects = $(filter-out $(unit_test_objects),$(all_objects))

@@ -4,7 +4,8 @@
 units.py SOURCE-DIR OUTPUT-DIR < LIST      LIST: for each target its canonical name, its sources, its objects and a semicolon
 
 Writes the units, and rules.mk, which puts their objects in the place of those of their sources. Two files that define the
-same private name never share a unit, so no file has to know what its neighbours call their helpers.
+same private name never share a unit, so no file has to know what its neighbours call their helpers. Only an alias may be repeated, in
+the same words.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ import re
 import sys
 
 # A longer unit saves little more, and is compiled whole after an edit of any of its files.
-UNIT_LINES_MAX = 2000
+UNIT_LINES_MAX = 2500
 
 COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|(?<!\w)'(?:\\.|[^'\\\n])+'""", re.S)
 # The sources do not indent the contents of a namespace, so what a file defines begins in the first column.
@@ -25,24 +26,27 @@ DEFINITIONS = [
     re.compile(r"^using +[\w:]+::(\w+);", re.M),
     re.compile(r"^(?!namespace|using|struct|class|enum|#)[\w\[][^(={;\n]*?[ *&](\w+|operator\W+?) *[(={;\[]", re.M),
 ]
+ALIAS = re.compile(r"^(?:using +[\w:]+::|namespace +(?=\w+ =))(\w+)[^;]*;", re.M)
 
 
 @dataclasses.dataclass
 class Unit:
     sources: list[str]
-    names: set[str]
+    names: dict[str, str]  # for an alias its declaration, for any other name its file
     lines: int
 
     def takes(self, other: Unit) -> bool:
         same_part = self.sources[0].split("/")[0] == other.sources[0].split("/")[0]
-        return same_part and not self.names & other.names and self.lines + other.lines <= UNIT_LINES_MAX
+        agree = all(self.names.get(name, meaning) == meaning for name, meaning in other.names.items())
+        return same_part and agree and self.lines + other.lines <= UNIT_LINES_MAX
 
 
 def read(root: pathlib.Path, source: str) -> Unit:
     text = (root / source).read_text()
     code = COMMENT_OR_LITERAL.sub("", text)
     names = {name for pattern in DEFINITIONS for name in pattern.findall(code)} - {"namespace"}
-    return Unit([source], names, text.count("\n"))
+    aliases = {found[1]: found[0] for found in ALIAS.finditer(code)}
+    return Unit([source], dict.fromkeys(names, source) | aliases, text.count("\n"))
 
 
 def group(files: list[Unit]) -> list[Unit]:
