@@ -60,7 +60,8 @@ uninstall-local:
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
 EXTRA_DIST += etc/packaging/bill_of_materials.py etc/packaging/oci_image.py etc/packaging/static_libraries
 
-# The version of this build. Only the programs that print it are linked again after a commit.
+# The version of this build. Only the programs that print it are linked again after a commit. It is an array, which the linker
+# does not merge with other texts, so that nothing else in a program moves with it.
 build_version = $(srcdir)/etc/packaging/version '$(PACKAGE_VERSION)'
 EXTRA_DIST += etc/packaging/version
 noinst_LTLIBRARIES += libs/base/libversion.la
@@ -70,7 +71,7 @@ CLEANFILES += build-aux/version.cpp
 .PHONY: look-at-version
 build-aux/version.cpp: look-at-version
 	@$(MKDIR_P) build-aux && version=$$($(build_version)) && \
-		printf '#include "libs/base/version.h"\nconst char* motet::version() { return MOTET_VERSION "%s"; }\n' "$${version#$(PACKAGE_VERSION)}" >$@.new && \
+		printf '#include "libs/base/version.h"\nconst char* motet::version() { static const char text[] = MOTET_VERSION "%s"; return text; }\n' "$${version#$(PACKAGE_VERSION)}" >$@.new && \
 		{ cmp -s $@.new $@ && rm $@.new || mv $@.new $@; }
 
 # One commit gives one tarball: its files have the last time that the version names, and nothing of the user or the file system.

@@ -7,11 +7,11 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "machines"))
 import check
+from builds import STORE, build, build_root, make_root
 from lab import install, root_of, run, tool
 
 PACKAGES = [word for word in check.FRESH_BOOKWORM if "paf" not in word and word != "postgresql"]
 PACKAGES += ["nftables", "python3", "+pacemaker-remote"]
-STORE = check.HOME / "motet-machines"
 PASSWORD = "only for this test"
 SET_UP = f"""set -e
 dpkg -i motet-witness_*.deb
@@ -36,7 +36,7 @@ sync
 
 def build_packages(tarball: Path, version: str) -> Path:
     """Where make check-machines has them, too."""
-    check.build(STORE, check.make_root("bookworm", STORE / "bookworm", check.PACKAGES), tarball, version, STORE / "packages-bookworm")
+    build(build_root("bookworm"), tarball, version, STORE / "packages-bookworm")
     return STORE / "packages-bookworm"
 
 
@@ -44,7 +44,7 @@ def make_image(lab: str, packages: Path, files: Path | None) -> Path:
     """`files`: what make install DESTDIR= gives, to go over the packages."""
     os.environ["MACHINES"] = lab
     tool("down", "--all")
-    tool("up", "image", "--from", check.make_root("bookworm", STORE / "administrator", PACKAGES))
+    tool("up", "image", "--from", make_root("bookworm", STORE / "administrator", PACKAGES))
     install("image", packages, "pacemaker", "pacemaker-cli-utils", "corosync-qdevice", "corosync-qnetd")
     tool("copy", HERE / "guest", *packages.glob("witness/*.deb"), "image:/root")
     run("image", SET_UP)

@@ -27,11 +27,11 @@ from clusters import CLUSTERS
 from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
-sys.path.insert(0, str(HERE.parent))
-from releases import LAST_RELEASE, RELEASES
+sys.path += [str(HERE.parent), str(HERE.parent / "machines")]
+from builds import KEEPS_MOUNTS, build_root, older_release
+from releases import LAST_RELEASE
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
-KEEPS_MOUNTS = "0.4"  # the last release whose membership process kept file systems mounted
 PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness"]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
 PACKAGES += " psmisc e2fsprogs openssh-server"
@@ -50,16 +50,10 @@ def first_release(kind):
     return KEEPS_MOUNTS if kind.can_restart_under_mount else LAST_RELEASE
 
 
-def packages_of(release):
-    """They are built once."""
-    commit = RELEASES[release]
-    tree = HOME / commit
-    if not list(tree.glob("packages/motet_*.deb")):
-        shutil.rmtree(tree, ignore_errors=True)
-        script = 'unset MAKEFLAGS MAKELEVEL; git clone -q -n "$0" "$1" && cd "$1" && git checkout -q "$2" && make deb'
-        if subprocess.run(["sh", "-c", script, HERE.parents[1], tree, commit], stdout=subprocess.DEVNULL, timeout=3600).returncode:
-            sys.exit(f"check-kernels: release {release} cannot be built from this tree; name the packages to begin on with --previous")
-    return tree / "packages"
+def packages_of(release, suite):
+    if packages := older_release(build_root(suite), release):
+        return packages
+    sys.exit(f"check-kernels: release {release} cannot be built from this tree; name the packages to begin on with --previous")
 
 
 def make_systems(options):
@@ -74,7 +68,7 @@ def make_systems(options):
     if "witness" in options.only:
         rack.vms("make", HOME / "knet", HOME / "witness", *engine_of(options.packages))
     for release in {first_release(CLUSTERS[part.split("/")[0]]) for part in options.only if part.endswith("udps")}:
-        rack.vms("make", HOME / "knet", HOME / f"udps-{release}", *engine_of(options.previous or packages_of(release)))
+        rack.vms("make", HOME / "knet", HOME / f"udps-{release}", *engine_of(options.previous or packages_of(release, suite)))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
 
 

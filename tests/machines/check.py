@@ -24,11 +24,9 @@ Not by default, as it takes a compiler that changes every day:
 """
 import argparse
 import contextlib
-import hashlib
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
@@ -46,24 +44,17 @@ import package
 import tasks
 import tutorial
 import witness
+from builds import STORE, build, build_root, make_root, older_release, suites_of
 from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import back_to_corosync, succeeds, tool, works_again
 
 TOP = HERE.parent.parent
 sys.path[:0] = [str(TOP / "tests/integration"), str(TOP / "tests")]
 from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E402
-from releases import LAST_RELEASE, RELEASES, own_version  # noqa: E402
+from releases import LAST_RELEASE  # noqa: E402
 
-HOME = Path(os.environ.get("MACHINES_DIR", "/var/tmp"))
 SUITES = ("bookworm", "trixie")
 UPGRADED_FROM = {"bookworm": ("0.3", "0.4"), "trixie": ("0.3",)}  # in the step day_two; the step database has the last release
-# What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
-PACKAGES = """
-    corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
-    build-essential debhelper ccache autoconf automake libtool libcap-ng-dev libgtest-dev libibverbs-dev libknet-dev libmicrohttpd-dev
-    libqb-dev librdmacm-dev libseccomp-dev libssl-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
-    -sbd +sbd +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
-""".split()
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo
@@ -113,35 +104,6 @@ RESOURCE = (
 def serves(node: str) -> bool:
     """Whether Motet and Pacemaker run and the ring is whole."""
     return members(node) == 3 and succeeds(node, "systemctl is-active -q pacemaker motet")
-
-
-def make_root(suite: str, place: Path, packages: list[str]) -> Path:
-    """A root file system, made once."""
-    done = tool("make", suite, place, *packages, timeout=1500, check=False)
-    if done.returncode != 0:
-        skip(f"no root file system of {suite} can be made here: {done.stderr.strip()}")
-    return place
-
-
-def build(directory: Path, root: Path, tarball: Path, version: str, out: Path, *how: str, **settings: str) -> None:
-    """Packages, or what else tests/machines/build makes of a tarball; once for each content."""
-    mark = out / "built-from"
-    # Of the files only: their times differ with each make dist.
-    said = hashlib.sha256(subprocess.run(["tar", "-xOf", tarball], capture_output=True, check=True).stdout).hexdigest()
-    if mark.exists() and mark.read_text() == said:
-        return
-    shutil.rmtree(out, ignore_errors=True)
-    done = subprocess.run(
-        [HERE / "build", *how, root, tarball, version, out],
-        capture_output=True,
-        text=True,
-        env={"CCACHE_DIR": str(directory / "ccache"), **settings, **os.environ},
-        timeout=2400,
-        check=False,
-    )
-    if done.returncode != 0:
-        raise RuntimeError(f"building in {root.name}: {(done.stdout + done.stderr)[-3000:]}")
-    mark.write_text(said)
 
 
 def configure(nodes: dict[str, int], transport: str = "knet") -> None:
@@ -366,25 +328,10 @@ def unit_tests(checks: Checks, directory: Path, root: Path, tarball: Path, versi
     """The unit tests, built and run with the compiler and libraries of a release."""
     out = directory / f"tests-{root.name}"
     try:
-        build(directory, root, tarball, version, out, "--check", "tests/unit/")
+        build(root, tarball, version, out, "--check", "tests/unit/")
         checks.that(f"{root.name}: all unit tests pass", True)
     except RuntimeError as error:
         checks.that(f"{root.name}: all unit tests pass (logs in {out})", False, error)
-
-
-def older_release(directory: Path, root: Path, release: str, *how: str) -> Path | None:
-    """Builds an older release, which needs the repository; where the result is."""
-    commit, version = RELEASES[release], own_version(release)
-    archive, out = directory / f"{commit}.tar.xz", directory / f"{commit}-{root.name}"
-    if not (out / "built-from").exists():
-        command = f"git archive --prefix=motet-{version}/ {commit} | xz -0 > {archive}"
-        if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=TOP, capture_output=True, check=False).returncode != 0:
-            print(f"skip - the upgrade from {commit} needs a repository with that commit")
-            return None
-        # Without optimisation and debugging information it is built sooner, and nothing is measured with it.
-        quickly = {"DEB_BUILD_OPTIONS": f"noopt nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
-        build(directory, root, archive, version, out, *how, **quickly)
-    return out
 
 
 def up(nodes: dict[str, str], root: dict[str, Path]) -> None:
@@ -431,14 +378,12 @@ def main() -> int:
         if shutil.which(program) is None:
             skip(f"{program} is missing (apt install mmdebstrap systemd-container iproute2 dpkg-dev)")
     os.environ.setdefault("MACHINES", "motet-check")
-    directory = HOME / "motet-machines"
+    directory = STORE
     directory.mkdir(parents=True, exist_ok=True)
     if unknown := set(steps) - {*parser.get_default("only").split(","), "releases", "units"}:
         parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
-    suites = tuple(PAIRS) if {"releases", "units"} & set(steps) else ("trixie",) if set(steps) <= ON_FRESH - {"day_two"} else SUITES
-    if set(steps) <= {"tutorial", "tasks", "pair", "database", "fencing", "tools"}:
-        suites = ("bookworm",)
-    root = {suite: make_root(suite, directory / suite, PACKAGES) for suite in suites}
+    suites = suites_of(steps)
+    root = {suite: build_root(suite) for suite in suites}
     if ON_FRESH & set(steps):
         root["fresh"] = make_root("trixie", directory / "fresh", FRESH)
     packages = {suite: directory / f"packages-{suite}" for suite in suites}
@@ -449,9 +394,9 @@ def main() -> int:
     packages |= given
     for suite in suites if set(steps) != {"units"} else ():
         if suite not in given:
-            build(directory, root[suite], options.tarball, options.version, packages[suite])
-    before = older_release(directory, root["trixie"], "0.2") if {"package", "pcs"} & set(steps) else None
-    last = {suite: [older_release(directory, root[suite], r) for r in UPGRADED_FROM[suite]] for suite in SUITES if "day_two" in steps}
+            build(root[suite], options.tarball, options.version, packages[suite])
+    before = older_release(root["trixie"], "0.2") if {"package", "pcs"} & set(steps) else None
+    last = {suite: [older_release(root[suite], r) for r in UPGRADED_FROM[suite]] for suite in SUITES if "day_two" in steps}
     checks = Checks()
 
     def single_machines() -> None:
@@ -475,7 +420,7 @@ def main() -> int:
         if "pair" in steps:
             witness.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
             tool("down", *witness.MACHINES, day_two.IMAGE)
-        if "database" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
+        if "database" in steps and (old := older_release(root["bookworm"], LAST_RELEASE)):
             database.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"], old)
 
     def fenced_cluster() -> None:
@@ -494,7 +439,7 @@ def main() -> int:
             back(checks)
 
     def another() -> None:
-        if "upgrade" in steps and (first := older_release(directory, root["bookworm"], "0.1", "--install")):
+        if "upgrade" in steps and (first := older_release(root["bookworm"], "0.1", "--install")):
             up(UPGRADED, root)
             upgrade(checks, packages["bookworm"], first)
             tool("down", *UPGRADED)  # their clients would keep the processors busy
@@ -508,7 +453,7 @@ def main() -> int:
     def first_cluster() -> None:
         if "tutorial" in steps:
             tutorial.check(checks, make_root("bookworm", directory / "empty", tutorial.EMPTY), packages["bookworm"])
-        if "tasks" in steps and (old := older_release(directory, root["bookworm"], LAST_RELEASE)):
+        if "tasks" in steps and (old := older_release(root["bookworm"], LAST_RELEASE)):
             tasks.check(checks, make_root("bookworm", directory / "manual", example_cluster.PACKAGES), packages["bookworm"], old)
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)

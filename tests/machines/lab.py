@@ -1,4 +1,6 @@
 """What the steps of `make check-machines` share: commands on machines, questions to them, and the lines of the result."""
+from __future__ import annotations
+
 import os
 import re
 import subprocess

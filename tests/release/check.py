@@ -3,7 +3,7 @@
 
 It runs the parts that have not passed yet, each in a clone of the commit, and ends with a table. Every run of a part is added to
 release-results.txt in the working directory. A result counts for all commits that differ only in what its part does not run
-(parts.py); the others are dropped.
+(parts.py), and on machines for all whose packages install the same files. The other results are dropped.
 Logs and clones are kept under $RELEASE_DIR, by default /var/tmp/motet-release.
 """
 
@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from parts import DOCUMENT, LEFT_OUT, PARTS, depends
+from parts import BESIDE, DOCUMENT, INSTALLING, LEFT_OUT, PARTS, depends
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
@@ -29,7 +29,7 @@ from harness.processes import alive, children, signal_all, tree
 
 RESULTS = Path("release-results.txt")
 HEADING = "# Written by make check-release, a line for each run of a part: sources, commit, part, result, seconds; notes after tabs.\n"
-LIMIT_SECONDS = 4 * 3600  # of one part; then it has failed
+LIMIT_SECONDS = 4 * 3600  # that the gate waits for one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
 # As a test says it, the runner of tests and CI's summary. The parts of the earlier releases run what suspend.py leaves out in CI.
@@ -50,13 +50,20 @@ class Run(NamedTuple):
     notes: str = ""  # what was skipped or drawn, with tabs between the lines
 
 
+class Started(NamedTuple):
+    run: Run
+    process: subprocess.Popen[bytes]
+    log: Path
+    began: float
+
+
 def git(*words: object, place: Path) -> str:
     return subprocess.run(["git", *map(str, words)], cwd=place, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def digest(part: str, files: list[str]) -> str:
-    """Of the part's command and of what it depends on among these lines of git ls-tree."""
-    lines = [PARTS.get(part, ""), *(line for line in files if depends(part, line.split("\t")[1]))]
+def digest(part: str, files: list[str], *installed: str) -> str:
+    """Of the part's command, of what it installs, and of what it depends on among these lines of git ls-tree."""
+    lines = [PARTS.get(part, ""), *installed, *(line for line in files if depends(part, line.split("\t")[1]))]
     return hashlib.sha256("\n".join(lines).encode()).hexdigest()[:12]
 
 
@@ -80,26 +87,44 @@ class Release:
     def __init__(self, top: Path, home: Path, parts: dict[str, str]) -> None:
         self.top, self.home, self.parts = top, home, parts
         self.commit = git("rev-parse", "--short=7", "HEAD", place=top).strip()
-        files = git("ls-tree", "-r", "HEAD", place=top).splitlines()
-        self.sources = {part: digest(part, files) for part in parts}
-        # The clone and its packages serve as long as the files stay on which every part depends.
-        self.work = home / digest("", files)
+        self.files = git("ls-tree", "-r", "HEAD", place=top).splitlines()
+        self.known: dict[tuple[str, ...], str] = {}
+        # The clone serves as long as the files stay on which every part depends.
+        self.work = home / digest("", self.files)
         text = RESULTS.read_text(errors="replace") if RESULTS.exists() else ""
-        self.runs = [Run(*words) for words in RUN.findall(text) if words[0] == self.sources.get(words[2])]
+        self.runs = [Run(*words) for words in RUN.findall(text) if words[2] in parts]
+        self.started: dict[str, Started] = {}
+
+    def needs(self, part: str) -> list[str]:
+        return [name for suite in re.findall(r"\$BUILT_(\w+)", self.parts[part]) if (name := f"packages-{suite}") != part]
+
+    def sources(self, part: str) -> str:
+        """What a result of the part holds for. It is empty while nobody knows what the part would install."""
+        builds = self.needs(part) if part.startswith(INSTALLING) else []
+        if not all(map(self.has_passed, builds)):
+            return ""
+        key = (part, *(self.of(build)[-1].notes for build in builds))
+        if key not in self.known:
+            self.known[key] = digest(part, self.files, *key[1:])
+        return self.known[key]
+
+    def built(self, part: str) -> Path:
+        return self.home / f"{part}.{self.sources(part)}"
 
     def of(self, part: str) -> list[Run]:
-        return [run for run in self.runs if run.part == part]
+        return [run for run in self.runs if run.part == part and run.sources == self.sources(part)]
 
     def has_passed(self, part: str) -> bool:
         return any(run.result.startswith("passed") for run in self.of(part)[-1:])
 
     def save(self) -> None:
+        self.runs = [run for run in self.runs if self.sources(run.part) in ("", run.sources)]
         new = RESULTS.with_suffix(".new")
         new.write_text(HEADING + "".join(f"{' '.join(run[:-1])}\t{run.notes}".rstrip() + "\n" for run in self.runs))
         new.replace(RESULTS)
 
-    def clone(self) -> Path:
-        place = self.work / "tree"
+    def clone(self, part: str) -> Path:
+        place = self.work / (BESIDE if part == BESIDE else "tree")
         if not (place / ".git").exists():
             git("clone", "-q", "-n", self.top, place, place=self.top)
         (place / ".git/index.lock").unlink(missing_ok=True)  # of a run that was killed
@@ -107,31 +132,66 @@ class Release:
         git("checkout", "-q", "-f", "--detach", self.commit, place=place)
         return place
 
-    def run(self, part: str) -> None:
+    def start(self, part: str) -> None:
         """It stands as interrupted until it has ended, so that even a power cut leaves a trace."""
-        place, log = self.clone(), self.work / f"{part.replace('/', '-')}.{self.commit}.{len(self.of(part)) + 1}.log"
+        place, log = self.clone(part), self.work / f"{part.replace('/', '-')}.{self.commit}.{len(self.of(part)) + 1}.log"
         print(f"{part}: {log}", flush=True)
-        self.runs.append(Run(self.sources[part], self.commit, part, "interrupted", "0"))
+        run = Run(self.sources(part), self.commit, part, "interrupted", "0")
+        self.runs.append(run)
         self.save()
         environment = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
         # The clone is built as CI builds it, whichever part comes first.
         environment |= {"EARLIER": str(self.home / "earlier"), "CONFIGURE_FLAGS": "CFLAGS=-O1 CXXFLAGS=-O1"}
-        environment["FRESH_SEED"] = str(1000 + int(self.sources[part], 16) % 1_000_000)
-        began, others = time.monotonic(), children(os.getpid())
-        try:
-            with open(log, "wb") as file:
-                process = subprocess.Popen(
-                    self.parts[part], shell=True, cwd=place, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
-                )
-            result = judge(process.wait(LIMIT_SECONDS), log.read_text(errors="replace"))
-        except subprocess.TimeoutExpired:
-            result = "failed"
-        finally:
-            # Not by `process`: an interruption may come before Popen has returned.
-            stop([pid for child in children(os.getpid()) if child not in others for pid in tree(child)])
-        notes = "\t".join(dict.fromkeys(" ".join(note.split()) for note in NOTE.findall(log.read_text(errors="replace"))))
-        self.runs[-1] = self.runs[-1]._replace(result=result, seconds=f"{time.monotonic() - began:.0f}", notes=notes)
+        environment["FRESH_SEED"] = str(1000 + int(run.sources, 16) % 1_000_000)
+        environment |= {name.replace("packages-", "BUILT_"): str(self.built(name)) for name in self.parts if name.startswith("packages-")}
+        with open(log, "wb") as file:
+            process = subprocess.Popen(
+                self.parts[part], shell=True, cwd=place, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file, umask=0o22
+            )
+        self.started[part] = Started(run, process, log, time.monotonic())
+
+    def finish(self, part: str) -> None:
+        run, process, log, began = self.started.pop(part)
+        if (status := process.poll()) is None:
+            stop(tree(process.pid))
+        text = log.read_text(errors="replace")
+        notes = "\t".join(dict.fromkeys(" ".join(note.split()) for note in NOTE.findall(text)))
+        result = "failed" if status is None else judge(status, text)
+        ended = run._replace(result=result, seconds=f"{time.monotonic() - began:.0f}", notes=notes)
+        self.runs = [ended if one is run else one for one in self.runs]
         self.save()
+
+    def wait(self, part: str) -> None:
+        end = time.monotonic() + LIMIT_SECONDS
+        while part in self.started:
+            time.sleep(0.05)
+            for name, one in list(self.started.items()):
+                if one.process.poll() is not None or (name == part and time.monotonic() > end):
+                    self.finish(name)
+
+    def run(self, wanted: list[str]) -> None:
+        tried: set[str] = set()
+
+        def attempt(part: str) -> None:
+            if part not in tried:
+                tried.add(part)
+                self.start(part)
+                if part != BESIDE:
+                    self.wait(part)
+
+        others = children(os.getpid())
+        try:
+            for part in sorted(wanted, key=lambda name: name != BESIDE):
+                for build in self.needs(part):
+                    # Its result may have come from another machine, without the packages.
+                    if not self.has_passed(part) and not (self.has_passed(build) and self.built(build).exists()):
+                        attempt(build)
+                if not self.has_passed(part) and all(map(self.has_passed, self.needs(part))):
+                    attempt(part)
+            self.wait(BESIDE)
+        finally:
+            # Not by `started`: an interruption may come before Popen has returned.
+            stop([pid for child in children(os.getpid()) if child not in others for pid in tree(child)])
 
     def table(self) -> bool:
         width = max(map(len, ["PART", *self.parts]))
@@ -170,9 +230,7 @@ def main(arguments: list[str], top: Path = TOP, parts: dict[str, str] = PARTS) -
         if any(not DOCUMENT.fullmatch(name) for name in git("diff", "--name-only", "HEAD", place=top).splitlines()):
             print(f"check-release: changes that are not committed are left out; this checks {release.commit}")
         try:
-            for part in parts:
-                if part.startswith(only or "") and not release.has_passed(part):
-                    release.run(part)
+            release.run([part for part in parts if part.startswith(only or "")])
         except KeyboardInterrupt:
             print("check-release: interrupted; the same command goes on from here")
     return 0 if release.table() else 1

@@ -15,6 +15,7 @@ import tempfile
 from pathlib import Path
 
 import check
+import packages
 import parts
 from harness import Checks
 from lint.new_files import reads
@@ -63,7 +64,7 @@ def results():
     for name, again in (
         ("docs/guide/tutorial.md", "ci machines-x kernels-x"),
         ("tests/kernels/rack.py", "ci kernels-x"),
-        ("tests/kernels/module.mk", "ci machines-x kernels-x"),
+        ("tests/kernels/module.mk", "ci kernels-x"),
         ("tests/integration/cpg/order.py", "ci"),
         ("tests/integration/harness/node.py", "ci machines-x kernels-x"),
     ):
@@ -98,9 +99,60 @@ def results():
         checks.that("a second run is refused", "another run" in said, said)
 
 
+def shared_packages():
+    """The product is the first line of a file, and the rest is a comment."""
+    build = "grep -qv broken product && mkdir -p $BUILT_x && head -1 product >$BUILT_x/file && echo note - installs $(cat $BUILT_x/file)"
+    gate = {"packages-x": build, "machines-a": "test -s $BUILT_x/file", "kernels-a": "test -s $BUILT_x/file"}
+
+    def step(name, status, ran, *only):
+        found = release(gate, *only)
+        checks.that(name, (found[0], found[2]) == (status, ran.split()), found)
+
+    commit("product", "one\n")
+    step("a part on machines has its packages built first", 1, "packages-x machines-a", "machines")
+    step("the next part installs the same ones", 0, "kernels-a")
+    commit("product", "one\na comment")
+    step("after a change of the product nothing counts until the packages are known", 1, "", "none")
+    step("if they install the same, the results stand", 0, "packages-x")
+    commit("product", "broken")
+    step("packages that fail are tried once, and nothing installs them", 1, "packages-x")
+    commit("product", "two")
+    step("other files void the results", 0, "packages-x machines-a kernels-a")
+    for folder in Path(os.environ["RELEASE_DIR"]).glob("packages-x.*"):
+        shutil.rmtree(folder)
+    step("results that were brought along need no packages", 0, "")
+    commit("tests/kernels/rack.py", "more")
+    step("until a part has to run", 0, "packages-x kernels-a")
+    meet = f"touch {directory}/%s; timeout 60 sh -c 'until [ -e {directory}/%s ]; do sleep 0.05; done'"
+    found = release({"a": meet % ("a", "b"), parts.BESIDE: meet % ("b", "a")})
+    checks.that("the models run beside the other parts", found[0] == 0, found)
+
+
+def stamps():
+    def installed(version="0.7.0+1.gaaaaaaa", number=1, script="true", mode=0o755, page="text"):
+        root = Path(tempfile.mkdtemp(dir=directory), "root")
+        control = f"Package: motet\nVersion: {version}\nArchitecture: all\nMaintainer: t <t@motet.invalid>\nDescription: t\n"
+        for name, text in {"DEBIAN/control": control, "DEBIAN/postinst": script, "usr/share/doc/motet/a.md": page}.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+        source = f'const char version[] = "{version}"; int main(void) {{ return {number}; }}'
+        subprocess.run(["cc", "-s", "-Wl,--build-id", "-xc", "-o", root / "program", "-"], input=source, text=True, check=True)
+        for name, bits in (("DEBIAN", 0o755), ("DEBIAN/postinst", 0o755), ("program", mode)):
+            (root / name).chmod(bits)
+        subprocess.run(["dpkg-deb", "-Znone", "-b", root, root.parent / "motet.deb"], check=True, capture_output=True)
+        return packages.installed(root.parent, version)
+
+    usual = installed()
+    checks.that("another version and manual install the same", installed("0.7.0+2.gbbbbbbb", page="more") == usual)
+    for change in ({"number": 2}, {"script": "false"}, {"mode": 0o700}):
+        checks.that(f"another {[*change][0]} does not", installed(**change) != usual)
+
+
 def nothing_is_left_out():
     tests = check.TOP / "tests"
     steps = re.findall(r'USUAL_STEPS = "(.*?)"', (tests / "machines/check.py").read_text())[0]
+    unbound = [name for name, command in parts.PARTS.items() if name.startswith(parts.INSTALLING) and "$BUILT_" not in command]
+    checks.that("every part on machines installs the gate's packages", not unbound, unbound)
     checks.that("every step on machines has a part", sorted(",".join(parts.MACHINES.values()).split(",")) == sorted(steps.split(",")))
     listed = subprocess.check_output([sys.executable, "-c", "import check; print(*check.PARTS)"], cwd=tests / "kernels", text=True)
     checks.that("every cluster on kernels is run or named", sorted(parts.KERNELS + parts.OTHER_KERNELS) == sorted(listed.split()), listed)
@@ -130,5 +182,8 @@ with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
     os.chdir(directory)
     commit("source", "one")
     results()
+    shared_packages()
+    if shutil.which("dpkg-deb"):  # The gate runs only on Debian.
+        stamps()
     os.chdir("/")
 checks.end()
