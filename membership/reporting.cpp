@@ -41,6 +41,7 @@ void Reporting::note_late_wakeup(Instant now) {
         timespec t{};
         clock_gettime(CLOCK_REALTIME, &t);
         if (late_.note(now, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
+            if (settings_.nodes.size() > 1) warnings_.near_misses.on_pause(late_.last(), now);
             WatchedLines::on_late_wakeup(late_.last());
             MOTET_LOG(warning,
                       "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer "
@@ -107,6 +108,7 @@ bool Reporting::log_events(Instant now) {
             case node::Event::Kind::transitional:
                 if (!e.left.empty()) {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
+                    warnings_.near_misses.on_member_left();
                     unexplained_ = e.left;
                     explain_until_ = now + kReasonMax;
                     tell_departures(now);
@@ -138,6 +140,9 @@ bool Reporting::log_events(Instant now) {
         }
         pages_due_ = now;
     }
+    const totem::Totem& totem = node_.totem();
+    warnings_.near_misses.look_at_token(totem.state() == totem::State::operational && totem.members().size() > 1,
+                                        totem.counters().token_received_at, settings_.token, now);
     return !events.empty();
 }
 
@@ -151,6 +156,7 @@ void Reporting::publish(std::vector<std::string> late_workers, Instant now) {
     tell_of_wait(now);
     const std::span<const transport::LinkState> links = transport_.links();
     watched_lines_.look_at_links(links);
+    warnings_.look(node_, links, settings_.token + settings_.consensus, now);
     const bool news = node_.totem().state() != totem::State::operational ||
                       std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });
     if (news || now >= pages_due_) write_pages(now);
@@ -160,8 +166,8 @@ void Reporting::publish(std::vector<std::string> late_workers, Instant now) {
 void Reporting::write_pages(Instant now) {
     pages_at_ = now;
     pages_due_ = now + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_.links().size()), kPagesEveryMax);
-    status_text_ =
-        status_json(settings_, node_, transport_, members_, witness_, unenforced_, late_workers_, not_in_force_, now);
+    status_text_ = status_json(settings_, node_, transport_, members_, witness_, unenforced_, late_workers_, not_in_force_,
+                               warnings_, now);
     values_.begin();
     status_values_.write(values_, settings_, node_, transport_, now);
     late_.write(values_);

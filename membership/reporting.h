@@ -62,6 +62,7 @@ private:
     std::string not_in_force_, status_text_;
     Instant pages_due_, pages_at_;
 
+    EarlyWarnings warnings_;
     LateWakeups late_;
     Instant expected_;
     MemberLog members_;

@@ -31,7 +31,8 @@ std::vector<transport::LinkState> unresolved_links(const config::TotemSettings& 
 }
 
 // What stats.knet.node<id>.link<n>.* shows, and more. Beyond kLinksShown, and where the page would not hold them, links are only counted.
-void links(JsonWriter& out, const transport::Transport& transport, const std::vector<transport::LinkState>& unresolved, Instant now) {
+void links(JsonWriter& out, const transport::Transport& transport, const std::vector<transport::LinkState>& unresolved,
+           const EarlyWarnings& warnings, Instant now) {
     static constexpr const char* kKinds[] = {"data", "ping", "pong", "pmtu"};
     std::vector<const transport::LinkState*> all;
     for (const transport::LinkState& l : unresolved) all.push_back(&l);
@@ -54,7 +55,7 @@ void links(JsonWriter& out, const transport::Transport& transport, const std::ve
         out.field("latency_min", l.latency_min_us);
         out.field("latency_max", l.latency_max_us);
         out.field("latency_samples", l.latency_samples);
-        out.field("loss_permille", l.loss_permille);
+        out.field("loss_permille", warnings.loss_permille(l.peer, l.link));
         out.field("up_count", l.up_count);
         out.field("down_count", l.down_count);
         out.field("send_errors", l.send_errors);
@@ -91,7 +92,7 @@ const char* MemberLog::state(NodeId node) const {
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
                         const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced,
-                        const std::vector<std::string>& late_workers, std::string_view not_in_force, Instant now) {
+                        const std::vector<std::string>& late_workers, std::string_view not_in_force, const EarlyWarnings& warnings, Instant now) {
     const totem::Totem& totem = node.totem();
     const totem::Counters& c = totem.counters();
     const transport::Counters& t = transport.counters();
@@ -123,6 +124,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
         if (hung && !peer.report.admits && peer.link.usable()) out.value(id);
     }
     out.close().list("late_workers", late_workers);
+    warnings.write(out, now);
     out.field("stays_alone", node.heartbeats().closed()).open("counters", '{');
     out.field("mcast_sent", c.mcast_sent);
     out.field("mcast_received", c.mcast_received);
@@ -164,7 +166,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     out.field("datagrams_truncated", t.dropped_truncated);
     out.close();
     if (const auto unresolved = unresolved_links(settings); !unresolved.empty() || !transport.links().empty()) {
-        links(out, transport, unresolved, now);
+        links(out, transport, unresolved, warnings, now);
         out.open("rejected", '{');
         const transport::Rejected r = transport.rejected();
         out.field("unauthenticated", r.unauthenticated);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libs/config/totem_settings.h"
+#include "membership/early_warnings.h"
 #include "membership/node/node.h"
 #include "membership/transport/transport.h"
 #include "membership/witness_contact.h"
@@ -24,6 +25,6 @@ private:
 
 std::string status_json(const config::TotemSettings& settings, const node::Node& node, const transport::Transport& transport,
                         const MemberLog& members, const WitnessContact& witness, const std::vector<std::string>& unenforced,
-                        const std::vector<std::string>& late_workers, std::string_view not_in_force, Instant now);
+                        const std::vector<std::string>& late_workers, std::string_view not_in_force, const EarlyWarnings& warnings, Instant now);
 
 }  // namespace motet

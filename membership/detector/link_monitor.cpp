@@ -34,6 +34,7 @@ void LinkMonitor::answered_late(std::uint64_t number) {
 }
 
 void LinkMonitor::count_answer() {
+    ++answers_;
     score_ = std::max(score_ - kPerAnswer, 0);
     if (score_ == 0 || streak_ == kCleanStreak) {
         score_ = 0;

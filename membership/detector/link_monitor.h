@@ -26,6 +26,7 @@ public:
     void suspect() { streak_ = good_ ? 0 : streak_; }
 
     std::uint64_t sent() const { return sent_; }
+    std::uint64_t answers() const { return answers_; }
     Instant sent_at() const { return sent_at_; }
     // A few lost probes in a row end this; only a score of 0 brings it back.
     bool good() const { return good_; }
@@ -58,6 +59,7 @@ private:
     std::uint64_t sent_ = 0, answered_ = 0;  // answered_ <= sent_
     std::uint64_t window_ = 0;               // bit n: probe answered_ - n has its answer
     int score_ = 0;                          // 0 to kScoreMax
+    std::uint64_t answers_ = 0;
     std::uint32_t streak_ = 0;
     bool good_ = false;
     Instant sent_at_, troubled_since_ = kNever, unusable_since_ = kNever;

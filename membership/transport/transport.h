@@ -49,7 +49,7 @@ struct LinkState {
     bool carries = false;                 // frames go over it, or over another link to this peer
     std::uint32_t mtu = 0;                // bytes of payload in one packet; 0: not measured yet
     std::uint32_t latency_us = 0, latency_min_us = 0, latency_max_us = 0, latency_samples = 0;
-    std::uint32_t loss_permille = 0;      // pings of the last minute without an answer
+    std::uint64_t pings = 0, answers = 0; // sent and answered, without those that measure the MTU
     Instant changed;                      // of `connected`
     bool unauthenticated = false;         // that is the cause
     std::string cause;                    // of the last change, or of the present state while it is down

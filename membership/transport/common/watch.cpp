@@ -74,23 +74,6 @@ std::string LinkWatch::describe(Cause cause, Instant now) const {
     return {};
 }
 
-void LinkWatch::measure_loss(const LinkSample& sample, Instant now) {
-    if (sample.connected && !state_.connected) slots_ = next_slot_ = state_.loss_permille = 0;     // what nobody was there to answer is not lost
-    if (slots_ > 0 && now < slot_due_) {
-        const Pings& oldest = history_[slots_ < kLossSlots ? 0 : next_slot_];
-        const std::uint64_t sent = sample.pings_sent - std::min(oldest.sent, sample.pings_sent);
-        const std::uint64_t answered = std::min(sample.pongs_received - std::min(oldest.answered, sample.pongs_received), sent);
-        // The last ping may still be under way.
-        const std::uint64_t lost = sent - answered <= 1 ? 0 : sent - answered - 1;
-        state_.loss_permille = sent == 0 ? 0 : static_cast<std::uint32_t>(lost * 1000 / sent);
-        return;
-    }
-    history_[next_slot_] = {sample.pings_sent, sample.pongs_received};
-    next_slot_ = (next_slot_ + 1) % kLossSlots;
-    slots_ = std::min(slots_ + 1, kLossSlots);
-    slot_due_ = now + kLossSlot;
-}
-
 std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, Instant now) {
     const bool first = !started_;
     if (first) {
@@ -109,7 +92,8 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     if (sample.send_errors > last_.send_errors) failed_ = now;
     if (sample.send_errno != 0) state_.last_send_errno = sample.send_errno;
     state_.send_errors = sample.send_errors;
-    measure_loss(sample, now);
+    state_.pings = sample.pings_sent;
+    state_.answers = sample.pongs_received;
 
     const bool changed = first ? sample.connected : sample.connected != state_.connected;
     state_.enabled = sample.enabled;

@@ -1,8 +1,7 @@
-// What is known of each link, from samples of libknet's counters: state, cause, loss, one-way reachability, and the lines
+// What is known of each link, from samples of libknet's counters: state, cause, one-way reachability, and the lines
 // that tell an administrator. Pure: no clock, no library.
 #pragma once
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,7 +41,6 @@ private:
 
     Cause cause_now(const LinkSample& sample, Instant now) const;
     std::string describe(Cause cause, Instant now) const;
-    void measure_loss(const LinkSample& sample, Instant now);
 
     LinkState state_;
     Duration ping_interval_;
@@ -52,13 +50,6 @@ private:
     bool started_ = false;
     Instant started_at_, heard_{}, heard_since_{}, ponged_{}, refused_{}, failed_{}, told_at_{};
     bool heard_ever_ = false;
-
-    struct Pings { std::uint64_t sent, answered; };
-    static constexpr std::size_t kLossSlots = 12;
-    static constexpr Duration kLossSlot = seconds(5);
-    std::array<Pings, kLossSlots> history_{};
-    std::size_t slots_ = 0, next_slot_ = 0;
-    Instant slot_due_{};
 };
 
 // Sends that failed, per peer; one line a minute for those that have new ones.

@@ -36,15 +36,7 @@ TEST(LinkWatch, ALinkThatComesUpIsOneLine) {
     EXPECT_TRUE(w.state().connected);
     EXPECT_EQ(w.state().cause, "node 3 answers");
     w.run(300, true, true, true);
-    EXPECT_EQ(w.state().loss_permille, 0u);
     EXPECT_EQ(w.lines.size(), 1u);
-}
-
-TEST(LinkWatch, PingsToANodeThatWasNotThereYetAreNotLost) {
-    Watched w;
-    w.run(100, false, false, false);
-    w.run(20, true, true, true);
-    EXPECT_EQ(w.state().loss_permille, 0u);
 }
 
 TEST(LinkWatch, ASilentPeerIsNamedAsSuch) {
@@ -56,7 +48,6 @@ TEST(LinkWatch, ASilentPeerIsNamedAsSuch) {
     EXPECT_EQ(w.lines[1], "link 0 to node 3 (192.0.2.3) is down: nothing heard of node 3 for 1250 ms");
     EXPECT_EQ(w.state().cause, "nothing heard of node 3 for 6000 ms");
     EXPECT_FALSE(w.state().one_way);
-    EXPECT_GT(w.state().loss_permille, 400u);
 }
 
 TEST(LinkWatch, APeerThatIsHeardButAnswersTooLateIsNotCalledSilent) {
