@@ -184,14 +184,26 @@ private:
         publish_due_ = now_ + kPublishEvery;
         metrics::StatusWriter(page_.data(), metrics::kStatusArea)
             .publish(write_troubles(JsonWriter().open('{'), troubles()).close().str(), now_.ns);
+        diagnose();
+        // Also if nothing has changed: the age of the values shows that this process runs.
+        const std::string base = "stats.worker." + name_ + ".health";
+        values_.begin();
+        values_.u32(base, static_cast<std::uint32_t>(diagnosis_.health));
+        std::map<std::string, health::Health> messages;
+        for (const Trouble& one : diagnosis_.troubles)
+            messages[base + "_message." + one.name.str()] = health::gravity_of(one.name);
+        for (const auto& [key, gravity] : messages) values_.u32(key, static_cast<std::uint32_t>(gravity));
+        for (const auto& part : diagnosis_.unseen) values_.u32(base + "_unseen." + part.first, 1);
+        values_.commit(now_.ns);
+    }
+
+    void diagnose() {
         if (now_ - compared_ < kDiagnoseEveryMin) return;
         compared_ = now_;
         const std::uint64_t digest = answers_.digest();
         if (std::exchange(digest_, digest) == digest && now_ - diagnosed_ < kDiagnoseEveryMax) return;
         diagnosed_ = now_;
-        values_.begin();
-        values_.u32("stats.worker." + name_ + ".health", static_cast<std::uint32_t>(answers_.health()));
-        values_.commit(now_.ns);
+        diagnosis_ = answers_.diagnosis();
     }
 
     loop::Poller& poller_;
@@ -210,6 +222,7 @@ private:
     std::string name_, config_file_;
     Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, compared_{}, diagnosed_{}, judged_{};
     std::uint64_t digest_ = 0;
+    health::Diagnosis diagnosis_;
 };
 
 // One heap and small stacks: five idle threads are to cost next to nothing.

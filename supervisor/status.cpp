@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <set>
 #include <utility>
 
 #include "libs/base/json.h"
@@ -16,9 +17,11 @@
 namespace motet::supervisor {
 namespace {
 
+constexpr const char* kPmxcfs = "/usr/bin/pmxcfs";
 constexpr Duration kLookEvery = seconds(10);
 constexpr Duration kLookWait = milliseconds(250);  // a slower disk's answer is for the next one who asks
 constexpr std::size_t kFileMax = std::size_t{1} << 20, kUnfinishedMax = 400, kHeldMax = 4000;
+constexpr std::size_t kMapsMax = std::size_t{4} << 20, kReplacedMax = 12;
 
 // Empty if it cannot be read.
 std::string beginning_of(const std::string& path, std::size_t most, int flags = 0) {
@@ -35,6 +38,17 @@ std::string other_digest(std::string_view path, std::string_view digest, std::si
     if (path.empty() || digest.empty()) return {};
     const std::string found = config::key_fingerprint(as_bytes(beginning_of(std::string(path), most)));
     return found == digest ? "" : found;
+}
+
+// Adds the programs and libraries that the process runs, and that an update has taken off the disk.
+void add_replaced(pid_t process, std::set<std::string>& names) {
+    constexpr std::string_view kDeleted = " (deleted)\n";
+    const std::string maps = "\n" + beginning_of("/proc/" + std::to_string(process) + "/maps", kMapsMax);
+    for (std::size_t end = 0; (end = maps.find(kDeleted, end + 1)) != std::string::npos && names.size() < kReplacedMax;) {
+        const std::string_view line = std::string_view(maps).substr(0, end).substr(maps.rfind('\n', end));
+        if (line.find(" r-xp ") != line.npos && line.find(" /memfd:") == line.npos)
+            names.emplace(line.substr(line.rfind('/') + 1));
+    }
 }
 
 // What motet-mounts could not detach, with the remedy.
@@ -75,6 +89,14 @@ config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     if (!file.empty()) found.set("file_changed", file);
     if (!other_digest(node_.snapshot().get_or(config::kKeyfile, ""), key, config::kKeyBytesMax).empty())
         found.set("key_changed", "");
+    if (!file.empty() && access(node_.config_file.c_str(), F_OK) != 0 && errno == ENOENT)
+        found.set("missing_file", node_.config_file);
+    if (access(kPmxcfs, F_OK) == 0) found.set("pmxcfs", kPmxcfs);
+    std::set<std::string> replaced;
+    add_replaced(getppid(), replaced);
+    for (std::size_t i = 0; i < children_.plan().size(); ++i)
+        if (children_.state().running(i)) add_replaced(children_[i].process.pid, replaced);
+    if (!replaced.empty()) found.set("replaced", list_of(std::vector(replaced.begin(), replaced.end())));
     return found;
 }
 
@@ -146,7 +168,8 @@ void OwnStatus::publish() {
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((node_.now - started_at).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", clients_.refused());
     const unsigned more = (children_.state().stopping() ? 1U : 0U) + (node_.snapshot().get(config::kObjections) ? 1U : 0U);
-    values_->u32("stats.supervisor.troubles", static_cast<std::uint32_t>(found_.entries().size()) + more);
+    const std::size_t details = found_.entries().count("pmxcfs") + found_.entries().count("missing_file");
+    values_->u32("stats.supervisor.troubles", static_cast<std::uint32_t>(found_.entries().size() - details) + more);
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const std::string base = "stats.worker." + std::string(children_.plan()[i].name) + ".";
         values_->u64(base + "restarts", children_.state().restarts(i));

@@ -3,7 +3,7 @@
 
 namespace motet {
 
-// Among the keys of restart_needed_for, and no trouble: it is so after every upgrade.
+// Among the keys of restart_needed_for after an upgrade.
 inline constexpr const char* kOutdatedMembership = "the program motet-membership";
 // As last_reload. A supervisor that takes over learns from it whether the last reload has succeeded.
 inline constexpr const char* kReloadDone = "done";

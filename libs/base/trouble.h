@@ -12,17 +12,18 @@ namespace motet {
 
 // Each has a section in docs/troubleshooting/health.md.
 inline constexpr auto kTroubleNames = std::to_array<std::string_view>(
-    {"unnamed",           "not-running",        "not-allowed",       "not-reached",         "stopping",
-     "process-hangs",     "process-not-ready",  "stays-alone",       "slow-reader",         "held-mounts",
-     "not-quorate",       "no-tie-breaker",     "binding-file",      "node-absent",         "node-unresolved",
-     "node-not-joining",  "key-differs",        "ring-forming",      "ring-waits",          "link-down",
-     "link-lossy",        "address-family",     "change-unfinished", "file-changed",        "key-changed",
-     "file-refused",      "reload-failed",      "restart-needed",    "settings-differ",     "files-missing",
-     "file-fault",        "file-ignored",       "key-exposed",       "log-blocked",         "audit-lost",
-     "witness-silent",    "witness-unresolved", "witness-replaced",  "witness-twice",       "witness-cluster-copy",
-     "witness-lacks-key", "witness-old-key",    "witness-disk",      "witness-on-node",     "witness-not-stored",
-     "device-silent",     "device-no-vote",     "device-outdated",   "node-unclean",        "no-fence-device",
-     "pacemaker-offline", "pacemaker-stalled",  "pacemaker-loops",   "pacemaker-other-name"});
+    {"unnamed",           "not-running",        "not-allowed",        "not-reached",          "stopping",
+     "process-hangs",     "process-not-ready",  "stays-alone",        "slow-reader",          "held-mounts",
+     "not-quorate",       "no-tie-breaker",     "binding-file",       "node-absent",          "node-unresolved",
+     "node-not-joining",  "key-differs",        "ring-forming",       "ring-waits",           "link-down",
+     "link-lossy",        "address-family",     "change-unfinished",  "file-changed",         "key-changed",
+     "file-refused",      "reload-failed",      "restart-needed",     "settings-differ",      "files-missing",
+     "file-fault",        "file-ignored",       "key-exposed",        "log-blocked",          "audit-lost",
+     "witness-silent",    "witness-unresolved", "witness-replaced",   "witness-twice",        "witness-cluster-copy",
+     "witness-lacks-key", "witness-old-key",    "witness-disk",       "witness-on-node",      "witness-not-stored",
+     "device-silent",     "device-no-vote",     "device-outdated",    "node-unclean",         "no-fence-device",
+     "pacemaker-offline", "pacemaker-stalled",  "pacemaker-loops",    "pacemaker-other-name", "packet-loss",
+     "node-paused",       "token-late",         "member-not-quorate", "timeout-too-long",     "file-missing"});
 
 class TroubleName {
 public:

@@ -10,17 +10,31 @@ namespace {
 
 // A link that has been up for this long has had the time to carry a join.
 constexpr std::int64_t kJoinMs = 5000;
+// Proxmox VE's watchdog resets a node after 60 s, and its manager needs the rest to renew its locks.
+constexpr std::int64_t kPmxcfsTimeoutMs = 45'000;
+
+bool lists(const Json& membership, const char* list, const Json& member) {
+    return std::ranges::any_of(list_of(membership, list), [&](const Json& id) { return id == number_of(member, "id"); });
+}
+
+std::string called(const Json& member) {
+    const std::string name = text_of(member, "name");
+    return "node " + text_of(member, "id", "?") + (name.empty() ? "" : " " + name);
+}
+
+std::string tenths(std::int64_t count) { return std::to_string(count / 10) + "." + std::to_string(count % 10); }
 
 // Why a node is not in the ring, as far as its links show. No ring forms across different keys or node lists, so the nodes
 // cannot compare those.
 Trouble about_absent(const Json& membership, const Json& member) {
-    const std::string node = "node " + text_of(member, "id", "?") + " " + text_of(member, "name");
+    const std::string node = called(member);
     const auto differs = [&node](TroubleName name, const char* how) {
         return Trouble{name, node + how + "; run motetctl apply on a node with the right files, usually a quorate one"};
     };
-    for (const Json& id : list_of(membership, "peers_alone"))
-        if (id == number_of(member, "id"))
-            return {"node-absent", node + " stays alone, as some of its processes have hung; motetctl why"};
+    if (lists(membership, "peers_alone", member))
+        return {"node-absent", node + " stays alone, as some of its processes have hung; motetctl why"};
+    // A link stays up for a moment after its node has stopped. Membership of 0.6 does not tell who still answers.
+    const bool answers = !membership.contains("peers_not_joining") || lists(membership, "peers_not_joining", member);
     bool silent = false, alone = true;
     for (const Json& link : list_of(membership, "links")) {
         const bool up = flag_of(link, "connected", false);
@@ -29,7 +43,10 @@ Trouble about_absent(const Json& membership, const Json& member) {
         if (flag_of(link, "unresolved", false))
             return {"node-unresolved",
                     node + " is not in the ring: " + text_of(link, "cause") + "; correct that, or remove the node"};
-        if (up && number_of(link, "changed_ms_ago") > kJoinMs)
+        if (up && answers && lists(membership, "peers_with_bad_links", member))
+            return {"node-not-joining",
+                    node + " answers but does not join the ring, as packets get lost; see motetctl links"};
+        if (up && answers && number_of(link, "changed_ms_ago") > kJoinMs)
             return differs("node-not-joining",
                            " answers but does not join the ring: unless its links are bad, its nodelist may differ");
         if (!up && flag_of(link, "unauthenticated", false))
@@ -55,6 +72,9 @@ void add_of_ring(const Json& membership, Troubles& out) {
         out.push_back({"ring-forming", "the ring is being formed (" + state + ")"});
     if (const std::string wait = text_of(membership.value("wait", Json()), "text"); !wait.empty())
         out.push_back({"ring-waits", wait + "; it goes on by itself"});
+    else if (number_of(membership, "syncing_ms") > kHangNoticeMs && !flag_of(membership, "stays_alone", false))
+        out.push_back({"ring-forming", "the new ring has waited for " + duration(number_of(membership, "syncing_ms")) +
+                                           " for the services of a member; see motetctl cluster status"});
     if (flag_of(membership, "stays_alone", false)) {
         out.push_back(
             {"stays-alone", "this node stays alone for 30 s, as some of its processes have hung; it then joins by itself"});
@@ -83,12 +103,56 @@ void add_of_ring(const Json& membership, Troubles& out) {
                                " get lost, and the next change of the ring may put a node out; see motetctl links"});
 }
 
+// What has cost no node yet.
+void add_early_warnings(const Json& supervisor, const Json& membership, bool quorate, Troubles& out) {
+    for (const Json& member : list_of(membership, "members"))
+        if (quorate && lists(membership, "members_without_quorum", member))
+            out.push_back(
+                {"member-not-quorate", called(member) + " is in the ring, but has no quorum; see motetctl quorum there"});
+    for (const Json& loss : list_of(membership, "losses"))
+        out.push_back({"packet-loss", "link " + text_of(loss, "link") + " to node " + text_of(loss, "node") + " has lost " +
+                                          tenths(number_of(loss, "loss_permille")) +
+                                          " % of its round trips in the last minute; see motetctl links"});
+    const std::int64_t timeout_ms = number_of(membership, "timeout_ms");
+    const std::string timeout = tenths(timeout_ms / 100) + " s";
+    if (supervisor.contains("pmxcfs") && timeout_ms >= kPmxcfsTimeoutMs)
+        out.push_back({"timeout-too-long",
+                       "token and consensus add up to " + timeout +
+                           ", so after one failure the watchdog of Proxmox VE may reset all nodes; bring the sum below " +
+                           duration(kPmxcfsTimeoutMs)});
+    const auto add_miss = [&](const char* field, TroubleName name, const char* what) {
+        if (const Json miss = membership.value(field, Json()); miss.is_object())
+            out.push_back({name, what + tenths(number_of(miss, "ms") / 100) + " s, " + duration(number_of(miss, "ms_ago")) +
+                                     " ago; a silence of " + timeout + " costs a node its place"});
+    };
+    add_miss("pause", "node-paused", "this node stood still for ");
+    add_miss("late_token", "token-late", "the token stayed away for ");
+}
+
+// Only motetctl may ask other programs. It says itself what it could not see.
+std::map<std::string, std::string> unseen_in(const Json& own, const Json& cpg, const Json& quorum) {
+    std::map<std::string, std::string> out;
+    if (own.contains("unseen")) {
+        for (const char* part : {"pacemaker", "device"})
+            if (own["unseen"].contains(part)) out[part] = text_of(own["unseen"], part);
+        return out;
+    }
+    if (!controllers_in(cpg).is_null()) out["pacemaker"] = "Pacemaker";
+    if (quorum.contains("device") && flag_of(quorum["device"], "configured", false))
+        out["device"] = "the settings of the quorum device";
+    return out;
+}
+
 // What a restart would change.
 void add_of_files(const Json& supervisor, const Json& confdb, Troubles& out) {
     const bool changed = flag_of(supervisor, "file_changed", false);
+    if (changed && supervisor.contains("missing_file"))
+        out.push_back({"file-missing",
+                       text_of(supervisor, "missing_file") + " is missing, so this node would not join after a restart; "
+                                                             "run motetctl apply on another node, or restore the file"});
     // With an unchanged file it is a host name that has another address.
-    if (const std::string why = text_of(confdb, "cut_off");
-        !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
+    else if (const std::string why = text_of(confdb, "cut_off");
+             !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
         out.push_back({"file-refused", text_of(supervisor, "config") +
                                            " was refused, and a node that restarts with it may be cut off: " + why +
                                            (changed ? "; fix that and reload, or put the old file back"
@@ -101,13 +165,19 @@ void add_of_files(const Json& supervisor, const Json& confdb, Troubles& out) {
         out.push_back(
             {"key-changed", text_of(supervisor, "key_file") +
                                 " is not the key in force, and the next restart would use it; run motetctl apply"});
-    std::string keys;
+    std::string keys, replaced = text_of(supervisor, "replaced");
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string() && key != kOutdatedMembership)
             keys += (keys.empty() ? "" : ", ") + printable(key.get<std::string>());
+        else if (replaced.empty())
+            replaced = "motet-membership";
     if (!keys.empty())
         out.push_back({"restart-needed",
                        "changed in the file, in force after a restart: " + keys + "; run motetctl cluster restart"});
+    if (!replaced.empty())
+        out.push_back({"restart-needed", "updated on the disk, in force after a restart: " + replaced +
+                                             (supervisor.contains("pmxcfs") ? "; restart Motet on one node after the other"
+                                                                            : "; run motetctl cluster restart")});
 }
 
 }  // namespace
@@ -131,9 +201,24 @@ Json trouble_fields(const Troubles& troubles) {
     return out;
 }
 
+Json controllers_in(const Json& cpg) {
+    // The name ends with a zero byte.
+    for (const Json& group : list_of(cpg, "groups"))
+        if (const std::string name = text_of(group, "name"); name.substr(0, name.find_first_of("?\\")) == "crmd")
+            return group;
+    return nullptr;
+}
+
+Health gravity_of(TroubleName name) {
+    const bool critical =
+        name == "process-hangs" || name == "process-not-ready" || name == "not-quorate" || name == "node-unclean";
+    return critical ? Health::critical : Health::warning;
+}
+
 Diagnosis diagnose(const Answer& answer) {
     const Json supervisor = section(answer, "supervisor"), membership = section(answer, "membership"),
-               quorum = section(answer, "quorum");
+               quorum = section(answer, "quorum"), cpg = section(answer, "cpg"), confdb = section(answer, "confdb"),
+               sam = section(answer, "sam");
     Diagnosis out;
     Troubles& all = out.troubles;
     for (const auto& [name, body] : answer)
@@ -148,7 +233,7 @@ Diagnosis diagnose(const Answer& answer) {
         if (std::ranges::none_of(all, [&](const Trouble& one) { return one.text.starts_with(name); }))
             all.push_back({"process-hangs", name + "does not do its part in a change of the ring"});
     }
-    const bool quorate = flag_of(quorum, "quorate", true), critical = !all.empty() || !quorate;
+    const bool quorate = flag_of(quorum, "quorate", true);
     if (const std::string held = text_of(supervisor, "held_mounts"); !held.empty())
         all.insert(all.begin(), {"held-mounts", held});
     // It may be the cause of all that follows, and no other advice about the files holds until it is finished.
@@ -158,6 +243,7 @@ Diagnosis diagnose(const Answer& answer) {
         all.push_back({"not-quorate", "this part of the cluster is not quorate: nothing that needs quorum runs here"});
 
     if (flag_of(supervisor, "stopping", false)) all.insert(all.begin(), {"stopping", "motet is stopping"});
+    const auto placed = std::ssize(all);
     const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
     for (const Json& process :
          {witness, quorum, section(answer, "admin"), section(answer, "motet-admin"), section(answer, "motetctl")})
@@ -167,8 +253,8 @@ Diagnosis diagnose(const Answer& answer) {
         !list_of(witness, "troubles").empty() &&
         (routes.empty() || std::ranges::any_of(routes, [](const Json& one) { return flag_of(one, "answers", false); })))
         std::erase_if(all, [](const Trouble& trouble) { return trouble.name == "witness-silent"; });
-    for (const char* service : {"cpg", "confdb", "quorum", "sam"})
-        for (const Json& slow : list_of(section(answer, service), "slow_readers"))
+    for (const auto& [service, page] : {std::pair("cpg", &cpg), {"confdb", &confdb}, {"quorum", &quorum}, {"sam", &sam}})
+        for (const Json& slow : list_of(*page, "slow_readers"))
             all.push_back({"slow-reader", "process " + text_of(slow, "pid") + " (" + text_of(slow, "process") + ", user " +
                                               text_of(slow, "uid") + ") reads its events of " + service + " too slowly: " +
                                               std::to_string(number_of(slow, "waiting_bytes") >> 20) + " MiB are waiting"});
@@ -183,8 +269,12 @@ Diagnosis diagnose(const Answer& answer) {
     if (!membership.is_null()) add_of_ring(membership, all);
     for (const Json& objection : list_of(supervisor, "objections"))
         if (objection.is_string()) all.push_back({"file-fault", printable(objection.get<std::string>())});
-    if (unfinished.empty()) add_of_files(supervisor, section(answer, "confdb"), all);
-    out.health = critical ? Health::critical : all.empty() ? Health::good : Health::warning;
+    if (unfinished.empty()) add_of_files(supervisor, confdb, all);
+    if (!membership.is_null()) add_early_warnings(supervisor, membership, flag_of(quorum, "quorate", false), all);
+    std::stable_partition(all.begin() + placed, all.end(),
+                          [](const Trouble& one) { return gravity_of(one.name) == Health::critical; });
+    for (const Trouble& one : all) out.health = std::max(out.health, gravity_of(one.name));
+    out.unseen = unseen_in(section(answer, "motetctl"), cpg, quorum);
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +
                   text_of(quorum, "why", "no quorum service");
     return out;
@@ -194,7 +284,15 @@ Json Diagnosis::as_json() const {
     constexpr std::array kNames{"good", "warning", "critical", "unknown"};
     Json out{{"state", kNames.at(static_cast<std::size_t>(health))}, {"code", static_cast<int>(health)}};
     out.update(trouble_fields(troubles));
+    out["unseen"] = Json::array();
+    for (const auto& [part, why] : unseen) out["unseen"].push_back(part);
     return out;
+}
+
+std::string Diagnosis::unseen_text() const {
+    std::string text;
+    for (const auto& [part, why] : unseen) text += (text.empty() ? "not checked: " : "; ") + why;
+    return text;
 }
 
 // A plug-in's performance data would begin at a "|".
@@ -202,6 +300,7 @@ std::string Diagnosis::line() const {
     constexpr std::array kNames{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     std::string text = troubles.empty() ? summary : troubles[0].line();
     if (troubles.size() > 1) text += " (and " + std::to_string(troubles.size() - 1) + " more: motetctl status)";
+    if (!unseen.empty() && health < Health::critical) text += " (" + unseen_text() + ")";
     std::ranges::replace(text, '|', '?');
     return std::string(kNames.at(static_cast<std::size_t>(health))) + ": " + printable(text);
 }

@@ -1,5 +1,6 @@
 // Whether all is well on a node, from what its processes have published. motet-admin and motetctl both ask here.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,16 +16,25 @@ struct Diagnosis {
     Health health = Health::good;
     Troubles troubles;    // what somebody should look at, the worst first
     std::string summary;  // where there are none
+    // What this view could not look at, which is no warning: "pacemaker" or "device", and a phrase that says why.
+    std::map<std::string, std::string> unseen = {};
 
     Json as_json() const;
     std::string line() const;
+    // Empty if it has seen everything.
+    std::string unseen_text() const;
 };
 
 // The fields that write_troubles() makes.
 Troubles troubles_in(const Json& object);
 Json trouble_fields(const Troubles& troubles);
 
-// Critical: the node does not serve, or has no quorum. Warning: it serves, with less reserve than it should have.
+// The group in which Pacemaker's controllers meet, from the status of cpg; null if none runs in the ring.
+Json controllers_in(const Json& cpg);
+
+// Critical: the node does not serve, has no quorum, or its services wait for a fencing. Warning: it serves, with less
+// reserve than it should have.
+Health gravity_of(TroubleName name);
 Diagnosis diagnose(const Answer& answer);
 
 }  // namespace motet::health

@@ -180,6 +180,15 @@ void OpenMetrics::add(std::string_view key, ValueType type, std::string_view val
         health_ = fresh_ ? value : "3";
         return;
     }
+    if (key.starts_with("stats.worker.admin.health_") || key.starts_with("stats.worker.motet-admin.health_")) {
+        const std::string last(words_of(key).back());
+        if (key.find(".health_unseen.") != key.npos)
+            gauge("motet_health_unseen", "1 for each part that only motetctl health can check.", {{"part", last}}, "1");
+        else if (fresh_)
+            gauge("motet_health_message", "1 for each present message of Health; see motetctl explain.",
+                  {{"name", last}, {"severity", value == "2" ? "critical" : "warning"}}, "1");
+        return;
+    }
     Labels labels;
     const std::string name = name_of(key, labels);
     std::string pattern;

@@ -4,7 +4,7 @@ import os
 import re
 
 from clusters import PAIR, Gfs2, corosync_conf
-from faults import MAIN, WORKERS, install
+from faults import MAIN, WELL, WORKERS, install
 from rack import HERE, Wrong
 
 PACKAGES = "corosync pacemaker pacemaker-cli-utils sbd dlm-controld lvm2 lvm2-lockd logrotate selinux-policy-default"
@@ -60,7 +60,7 @@ class Enforcing(Gfs2):
         rack.write("/root/pacemaker-sbd.cil", GUIDE.read_text().split("```cil")[1].split("```")[0])
         rack.on_all("semodule -i pacemaker-sbd.cil")
         install(self, self.nodes, packages)
-        rack.until("alpha", "motetctl health", 120)
+        rack.until("alpha", WELL, 120)
         rack.run("alpha", r"printf 'GET /metrics HTTP/1.0\r\n\r\n' | socat -t 30 - TCP:127.0.0.1:19664 | grep ^motet_")
         rack.run("alpha", f"ls -l /proc/{MAIN}/fd | grep /dev/watchdog; corosync-blackbox | grep motet-cpg")
         rack.run("alpha", "systemd-run --wait logrotate -f /etc/logrotate.d/10-motet; systemctl reload corosync")

@@ -60,8 +60,9 @@ def install(tree: str, folder: str) -> None:
 
 
 def troubles(node: Node) -> list[str]:
-    """But for the warning that every plain pair has."""
-    return [text for text in node.report("health")["health"]["troubles"] if "without a tie breaker" not in text]
+    """But for the warning that every plain pair has, and those that a sleep and an upgrade leave."""
+    names = node.report("health")["health"]["trouble_names"]
+    return [name for name in names if name not in ("no-tie-breaker", "node-paused", "token-late", "restart-needed")]
 
 
 def replaced(checks: Checks, name: str, before: str) -> None:

@@ -100,7 +100,8 @@ def strike(cluster, history):
 
 
 def is_whole(node):
-    return node.ctl("health").returncode == 0 and node.members() == 3 and node.ctl("sam", "list").returncode == 0
+    names = set(node.report("health")["health"]["trouble_names"]) - {"node-paused", "token-late"}  # These tell of the past.
+    return not names and node.members() == 3 and node.ctl("sam", "list").returncode == 0
 
 
 def judge_recovery(cluster, history, client):

@@ -45,7 +45,7 @@ TEST(Motetctl, AnUnfinishedChangeIsTheOneAdviceAboutTheFiles) {
         const std::string files = R"({"config":"f","file_changed":true,"restart_needed_for":["the program motet-membership"])";
         return health::diagnose({{"supervisor", {files + more + "}", 0}}, {"quorum", {std::string(R"({"quorate":)") + quorate + "}", 0}}});
     };
-    EXPECT_EQ(found("", "true").line(), "WARNING: f is not what is in force, and the next restart would use it; run motetctl apply [file-changed]");
+    EXPECT_EQ(found("", "true").line(), "WARNING: f is not what is in force, and the next restart would use it; run motetctl apply [file-changed] (and 1 more: motetctl status)");
     EXPECT_EQ(found(R"(,"unfinished_change":"Go on.")", "true").line(), "WARNING: Go on. [change-unfinished]");
     EXPECT_EQ(found(R"(,"unfinished_change":"Go on.")", "false").line(), "CRITICAL: Go on. [change-unfinished] (and 1 more: motetctl status)");
 }

@@ -582,10 +582,18 @@ void Run::tell_rest() {
     const bool acted = !request_.dry_run && request_.action != Action::stop;
     const Indexes own = now_.those(plan_.nodes, [](const Machine& one) { return one.locked; });
     const auto is_unwell = [](const Machine& one) { return one.seen.running && one.seen.health != 0; };
-    // A link may come up a moment after the ring.
+    // A link may come up a moment after the ring. These messages outlast any such wait.
+    const auto may_recover = [&](const Machine& one) {
+        const auto lasts = [](const std::string& name) {
+            constexpr auto kLasting = std::to_array<TroubleName>(
+                {"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long", "member-not-quorate"});
+            return std::ranges::count(kLasting, TroubleName::read(name)) != 0;
+        };
+        return is_unwell(one) && (one.seen.trouble_names.empty() || !std::ranges::all_of(one.seen.trouble_names, lasts));
+    };
     for (const auto until = agents_.now() + kHealthLimit; acted;) {
         now_.look(agents_, own, "Looking at the nodes");
-        if (now_.those(own, is_unwell).empty() || own.size() != plan_.nodes.size() || agents_.now() >= until) break;
+        if (now_.those(own, may_recover).empty() || own.size() != plan_.nodes.size() || agents_.now() >= until) break;
         agents_.pause(kHealthLimit / 4, "Looking at the nodes");
     }
     const bool services = request_.action >= Action::start;

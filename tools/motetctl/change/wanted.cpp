@@ -97,6 +97,8 @@ void Course::exchange(const std::optional<Node>& out, const std::optional<Node>&
 
 Status Course::apply() {
     const File& file = source_of(survey_, request_);
+    if (!file.settings && file.fault.empty())
+        return Error{"this node has no configuration file; run motetctl apply on another node, or restore the file"};
     if (!file.settings) return Error{file.fault};
     Settings target = *file.settings;
     if (target.nodes().size() == 2 && target.get("quorum.two_node").empty()) fit_two_node(target, before_);

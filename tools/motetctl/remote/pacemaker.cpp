@@ -1,5 +1,6 @@
 #include "tools/motetctl/remote/pacemaker.h"
 
+#include <grp.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -119,15 +120,26 @@ Status remove_from_stored_cib(const std::string& node) {
 
 Result<std::string> stored_cib() { return read_file(std::string(kCibFolder) + "/cib.xml", kCibMax); }
 
+Result<std::string> live_cib(std::chrono::seconds limit) {
+    constexpr int kNotPrivileged = 4;  // as the exit status of Pacemaker's tools
+    const group* const clients = getgrnam("haclient");
+    if (geteuid() != 0 && (clients == nullptr || (getegid() != clients->gr_gid && group_member(clients->gr_gid) == 0)))
+        return Error{"this user is not in the group haclient"};
+    const Outcome done = run_one({{"/usr/sbin/cibadmin", "--query"}}, limit);
+    if (done.status != 0 && done.status != kNotPrivileged) return std::string();
+    for (const char* part : {"<crm_config", "<nodes", "<resources", "<status"})
+        if (done.output.find(part) == std::string::npos) return Error{"its ACLs do not let this user read the whole CIB"};
+    return done.output.substr(0, done.output.find("<status"));
+}
+
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
     look_at_sbd(seen);
     look_at_cib(seen);
 }
 
-void look_at_cib(change::Seen& seen) {
+void look_at_cib(change::Seen& seen, const Result<std::string>& cib) {
     seen.edits_cib = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
-    const Result<std::string> cib = stored_cib();
     seen.has_cib = static_cast<bool>(cib);
     if (!cib) return;
     for (const char* kind : {"primitive", "bundle"})

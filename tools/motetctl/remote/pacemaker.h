@@ -8,9 +8,12 @@ namespace motet::ctl::pacemaker {
 inline constexpr const char* kCibFolder = "/var/lib/pacemaker/cib";
 
 Result<std::string> stored_cib();
+// The configuration of the running Pacemaker, for a user who cannot read the stored one. It is empty if no answer comes,
+// and an error if this user may not see all of it.
+Result<std::string> live_cib(std::chrono::seconds limit);
 void look(change::Seen& seen);
 // The part of that which runs no program.
-void look_at_cib(change::Seen& seen);
+void look_at_cib(change::Seen& seen, const Result<std::string>& cib = stored_cib());
 // Adds the remote nodes whose connection is deleted, and which a running Pacemaker still knows.
 void look_at_former_remotes(change::Seen& seen);
 // The instances and primaries that run in the cluster, without fence devices.

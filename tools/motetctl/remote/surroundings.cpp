@@ -1,5 +1,7 @@
 #include "tools/motetctl/remote/surroundings.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <sstream>
 #include <thread>
@@ -19,7 +21,8 @@ namespace motet::ctl {
 namespace {
 
 constexpr std::chrono::seconds kHealthLimit{2}, kExamineLimit{20};  // for each other program
-constexpr std::chrono::seconds kStartTime{40}, kUsualDeadtime{20};
+// A command that is too hasty fails, so it gives Pacemaker more time than Health does.
+constexpr std::chrono::seconds kStartTime{40}, kHealthStartTime{30}, kUsualDeadtime{20};
 constexpr std::chrono::milliseconds kPublishTime{1200};  // of a status page
 using Texts = std::map<std::string, std::string>;
 
@@ -55,10 +58,34 @@ std::chrono::seconds deadtime_in(std::string_view cib) {
 // Pacemaker's controllers meet in this group, so each ordinary start and election follows a change of it.
 bool controllers_changed_within(const Invocation& invocation, std::chrono::milliseconds time) {
     const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    for (const Json& group : list_of(status ? section(*status, "cpg") : Json(), "groups"))
-        if (const std::string name = text_of(group, "name"); name.substr(0, name.find_first_of("?\\")) == "crmd")
-            return number_of(group, "changed_ms_ago") < time.count();
+    if (const Json group = status ? health::controllers_in(section(*status, "cpg")) : Json(); !group.is_null())
+        return number_of(group, "changed_ms_ago") < time.count();
     return active_for(kPacemakerUnit) < time;
+}
+
+void examine_with(const Result<std::string>& cib, const Invocation& invocation, change::Seen& seen,
+                  const change::Words& nodes, pacemaker::Depth depth) {
+    const std::chrono::seconds limit = depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
+    if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
+    if (!cib) return;
+    seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
+    if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
+    const auto is_known = [&](const std::string& name) {
+        return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
+    };
+    if (!std::ranges::all_of(nodes, is_known)) pacemaker::look_at_former_remotes(seen);
+    const auto observe = [&] {
+        change::Managed managed = pacemaker::observe(limit, depth);
+        managed.starting = controllers_changed_within(
+            invocation, deadtime_in(*cib) + (depth == pacemaker::Depth::glance ? kHealthStartTime : kStartTime));
+        for (const NodeId id : pacemaker::configured_standby(*cib))
+            if (!managed.online.contains(id)) managed.standby.insert(id);
+        return managed;
+    };
+    if (seen.managed.emplace(observe()).starting || change::stalls_of(seen).empty()) return;
+    // The change may be too new to show, and a busy machine may have made a tool late.
+    std::this_thread::sleep_for(kPublishTime);
+    seen.managed = observe();
 }
 
 }  // namespace
@@ -71,27 +98,7 @@ NodeIds ring_in(const Answer& status) {
 }
 
 void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth) {
-    const std::chrono::seconds limit = depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
-    if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
-    const Result<std::string> cib = pacemaker::stored_cib();
-    if (!cib) return;
-    seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
-    if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
-    const auto is_known = [&](const std::string& name) {
-        return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
-    };
-    if (!std::ranges::all_of(nodes, is_known)) pacemaker::look_at_former_remotes(seen);
-    const auto observe = [&] {
-        change::Managed managed = pacemaker::observe(limit, depth);
-        managed.starting = controllers_changed_within(invocation, deadtime_in(*cib) + kStartTime);
-        for (const NodeId id : pacemaker::configured_standby(*cib))
-            if (!managed.online.contains(id)) managed.standby.insert(id);
-        return managed;
-    };
-    if (seen.managed.emplace(observe()).starting || change::stalls_of(seen).empty()) return;
-    // The change may be too new to show, and a busy machine may have made a tool late.
-    std::this_thread::sleep_for(kPublishTime);
-    seen.managed = observe();
+    examine_with(pacemaker::stored_cib(), invocation, seen, nodes, depth);
 }
 
 // The other programs of a machine use the node in the usual directory. One that hangs would hold their answers up.
@@ -104,15 +111,33 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.running = seen.quorate = true;  // or its health would be critical
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
-    pacemaker::look_at_cib(seen);
     seen.ring = ring_in(status);
-    if (seen.has_cib) seen.pacemaker = unit_state(kPacemakerUnit);
-    examine(invocation, seen,
-            seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
-            pacemaker::Depth::glance);
+    const Json controllers = list_of(health::controllers_in(section(status, "cpg")), "members");
+    seen.pacemaker.active =
+        std::ranges::any_of(controllers, [&](const Json& one) { return number_of(one, "node") == seen.id; });
+    const bool installed = access("/usr/sbin/crm_mon", X_OK) == 0;
+    if (installed && !seen.pacemaker.active) seen.pacemaker = unit_state(kPacemakerUnit);
+    Result<std::string> cib = pacemaker::stored_cib();
+    if (!cib && installed && seen.pacemaker.active) cib = pacemaker::live_cib(kHealthLimit);
+    pacemaker::look_at_cib(seen, cib);
+    examine_with(cib, invocation, seen,
+                 seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
+                 pacemaker::Depth::glance);
     Troubles troubles;
     for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back({flaw.name, flaw.text});
-    return {dumped(health::trouble_fields(troubles)), 0};
+    Json out = health::trouble_fields(troubles);
+    Json& unseen = out["unseen"] = Json::object();
+    const std::string why = !seen.pacemaker.active ? "it does not run here"
+                            : !installed           ? "its tools are not installed"
+                            : !cib                 ? cib.error().text
+                            : cib->empty() || !seen.managed || seen.managed->activity <= change::Managed::Activity::electing
+                                ? "it is not ready"
+                                : "";
+    if (!why.empty() && (seen.pacemaker.active || seen.pacemaker.enabled || !controllers.empty()))
+        unseen["pacemaker"] = "Pacemaker, as " + why;
+    if (change::has_arbiter(seen.loaded) && seen.device.empty())
+        unseen["device"] = "the settings of the quorum device, as it does not answer this user";
+    return {dumped(out), 0};
 }
 
 }  // namespace motet::ctl

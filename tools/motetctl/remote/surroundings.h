@@ -12,7 +12,7 @@ NodeIds ring_in(const Answer& status);
 // Fills in `fencers` for these nodes, `managed` and `device`.
 void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth);
 
-// This node's flaws as the section "motetctl" of its status, for Health. What this user may not see is no flaw.
+// This node's flaws as the section "motetctl" of its status, for Health. It also says what could not be seen.
 Section own_flaws(const Invocation& invocation, const Answer& status);
 
 }  // namespace motet::ctl

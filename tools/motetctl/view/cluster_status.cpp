@@ -14,14 +14,16 @@ using change::Machine;
 using change::Seen;
 using change::Words;
 
-std::string health_of(const Machine& one, bool flawed) {
+std::string health_of(const Machine& one, const std::vector<change::Flaw>& flaws) {
     constexpr std::array kNames{"good", "warning", "critical"};
     if (!one.seen.reached()) return "not reached";
     if (one.stranger()) return "other cluster";
     if (!one.seen.running) return "stopped";
-    const auto health = static_cast<std::size_t>(flawed && one.seen.unused() ? 2
-                                                 : flawed                    ? std::max(one.seen.health, 1)
-                                                                             : one.seen.health);
+    int worst = one.seen.health;
+    for (const change::Flaw& flaw : flaws)
+        worst =
+            std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : health::gravity_of(flaw.name)));
+    const auto health = static_cast<std::size_t>(worst);
     return health < kNames.size() ? kNames.at(health) : "unknown";
 }
 
@@ -30,9 +32,8 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     const Seen& seen = one.seen;
     const auto flaws =
         seen.reached() && !one.stranger() ? flaws_of(seen, survey.sights(one.index)) : std::vector<change::Flaw>();
-    Json row{{"id", node.id},
-             {"name", node.name.empty() ? node.first_address() : node.name},
-             {"health", health_of(one, !flaws.empty())}};
+    Json row{
+        {"id", node.id}, {"name", node.name.empty() ? node.first_address() : node.name}, {"health", health_of(one, flaws)}};
     Troubles troubles = health::troubles_in({{"troubles", seen.troubles}, {"trouble_names", seen.trouble_names}});
     if (!seen.reached()) troubles = {{"not-reached", seen.problem}};
     if (!seen.running && !seen.unfinished.empty())
@@ -64,6 +65,8 @@ Words cells_of(const Json& row) {
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
     const Words boot = row.value("at_boot", Words{"-"});
     const std::string key = text_of(row, "key_fingerprint");
+    const bool updated =
+        std::ranges::any_of(health::troubles_in(row), [](const Trouble& one) { return one.name == "restart-needed"; });
     const char* const running = flag_of(row, "standby", false) ? "standby" : "runs";
     return {text_of(row, "name"),
             text_of(row, "id"),
@@ -72,7 +75,7 @@ Words cells_of(const Json& row) {
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
-            row["restart_needed_for"].empty() ? "-" : "needed",
+            row["restart_needed_for"].empty() && !updated ? "-" : "needed",
             boot.empty() ? "nothing" : change::joined(boot, ",")};
 }
 

@@ -5,7 +5,6 @@
 #include <ctime>
 #include <vector>
 
-#include "libs/base/status_words.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
 
@@ -90,6 +89,7 @@ Printed print_status(const Answer& answer, bool json) {
     for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += "  ! " + wrong[i].line() + "\n";
     if (wrong.size() > kTroublesShown) out += "  ! and " + std::to_string(wrong.size() - kTroublesShown) + " more\n";
     if (!wrong.empty()) out += "  What a message means, and what to do: motetctl explain " + wrong[0].name.str() + "\n";
+    if (!health.unseen.empty()) out += "  (" + health.unseen_text() + ")\n";
     if (membership.is_null()) {
         out += line("State", "unknown: membership does not run or has said nothing yet");
     } else {
@@ -120,8 +120,6 @@ Printed print_status(const Answer& answer, bool json) {
     for (const std::string& one : unenforced)   // what a child misses, the supervisor may have said with the reason
         if (std::none_of(unenforced.begin(), unenforced.end(), [&one](const std::string& other) { return other.starts_with(one + ": "); }))
             notices += "not enforced: " + one + "\n";
-    for (const Json& key : list_of(supervisor, "restart_needed_for"))
-        if (key == kOutdatedMembership) notices += "motet-membership runs its program from before the upgrade until motet is restarted\n";
     if (number_of(supervisor, "refused_clients") > 0)
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";
     if (!notices.empty()) {

@@ -89,7 +89,7 @@ void Top::header(Lines& out) const {
             (cluster.empty() ? "" : ", cluster " + cluster) + ", up " + duration(number_of(supervisor, "uptime_ms")));
     const health::Diagnosis found = health::diagnose(now_.status);
     out.add(!now_.problem.empty()    ? "! " + now_.problem
-            : found.troubles.empty() ? "Health good"
+            : found.troubles.empty() ? "Health good" + (found.unseen.empty() ? "" : "; " + found.unseen_text())
                                      : "Health " + found.line());
     if (quorum.is_null())
         out.add("Quorum unknown: motet-quorum does not run or has said nothing yet");
