@@ -13,6 +13,14 @@ groups:
           summary: "Motet on {{ $labels.instance }} does not answer"
           description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
 
+      # One alert for each message of Health. The labels `name` and `severity` come from the metric.
+      - alert: MotetHealth
+        expr: motet_health_message == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }}"
+          description: "`motetctl status` on the node has the details, and `motetctl explain {{ $labels.name }}` says what to do."
+
       - alert: MotetQuorumDeviceDead
         expr: motet_quorum_device_alive == 0
         for: 1m

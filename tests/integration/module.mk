@@ -51,6 +51,8 @@ cluster_scripts = \
 	tests/integration/membership/rejoin.py \
 	tests/integration/membership/scheduling.py \
 	tests/integration/monitoring/events.py \
+	tests/integration/monitoring/health_search.py \
+	tests/integration/monitoring/warnings_of_a_node.py \
 	tests/integration/monitoring/log_hang.py \
 	tests/integration/monitoring/logs.py \
 	tests/integration/monitoring/metrics.py \
@@ -146,6 +148,7 @@ EXTRA_DIST += \
 	tests/integration/harness/node.py \
 	tests/integration/harness/pacemaker.py \
 	tests/integration/harness/processes.py \
+	tests/integration/harness/prometheus.py \
 	tests/integration/harness/qdevice.py \
 	tests/integration/harness/quorum.py \
 	tests/integration/harness/reasons.py \

@@ -16,6 +16,7 @@ MONITORING = os.path.join(HERE, "..", "..", "..", "etc", "monitoring")
 NAME = re.compile(r"\bmotet_[a-z0-9_]+")
 # There once it has happened, with a device, and with a witness.
 RARE = {"motet_schedmiss_timestamp_seconds", "motet_quorum_device_alive", "motet_quorum_witness_alive"}
+RARE |= {"motet_health_message", "motet_health_unseen"}  # health_search.py sees these
 
 
 def promtool(*args: str, text: str | None = None) -> subprocess.CompletedProcess[str]:

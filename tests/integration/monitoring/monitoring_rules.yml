@@ -94,3 +94,20 @@ tests:
             exp_annotations:
               summary: "e has other settings than a member of its ring"
               description: "`motetctl status` names the key, and where to run `motetctl apply`."
+  - interval: 15s
+    input_series:
+      - series: 'motet_health_message{instance="a",name="key-changed",severity="warning"}'
+        values: '1x10'
+      - series: 'motet_health_message{instance="a",name="ring-forming",severity="warning"}'
+        values: '_x4 1 stale'
+    alert_rule_test:
+      - eval_time: 70s
+        alertname: MotetHealth
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              instance: a
+              name: key-changed
+            exp_annotations:
+              summary: "key-changed on a"
+              description: "`motetctl status` on the node has the details, and `motetctl explain key-changed` says what to do."
