@@ -204,6 +204,7 @@ private:
         if (std::exchange(digest_, digest) == digest && now_ - diagnosed_ < kDiagnoseEveryMax) return;
         diagnosed_ = now_;
         diagnosis_ = answers_.diagnosis();
+        diagnosis_.unseen.try_emplace("pacemaker");  // One that has stopped everywhere looks like none.
     }
 
     loop::Poller& poller_;

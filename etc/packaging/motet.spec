@@ -115,7 +115,7 @@ for child in $(grep -ls "^PPid:[[:space:]]*$(systemctl show --property=MainPID -
     case $(readlink "$program") in */motet-membership*) leases_in "$program" || renew="--no-block try-restart" ;; esac
 done
 [ -z "$held" ] || renew="kill --kill-who=main --signal=USR2"
-if [ "$1" -ge 2 ] && systemctl --quiet is-active motet.service 2>/dev/null && [ "$renew" != "--no-block try-restart" ]; then
+if [ "$1" -ge 2 ] && [ -z "$held" ] && systemctl --quiet is-active motet.service 2>/dev/null && [ "$renew" != "--no-block try-restart" ]; then
     echo 'motet: a restart is due to put all of this upgrade in force; run "motetctl cluster restart" when all nodes have it' >&2
 fi
 [ "$1" -lt 2 ] || systemctl $renew motet.service >/dev/null 2>&1 || :

@@ -112,7 +112,8 @@ void add_early_warnings(const Json& supervisor, const Json& membership, bool quo
     for (const Json& loss : list_of(membership, "losses"))
         out.push_back({"packet-loss", "link " + text_of(loss, "link") + " to node " + text_of(loss, "node") + " has lost " +
                                           tenths(number_of(loss, "loss_permille")) +
-                                          " % of its round trips in the last minute; see motetctl links"});
+                                          " % of its round trips in the last minute" +
+                                          (membership.contains("links") ? "; see motetctl links" : "")});
     const std::int64_t timeout_ms = number_of(membership, "timeout_ms");
     const std::string timeout = tenths(timeout_ms / 100) + " s";
     if (supervisor.contains("pmxcfs") && timeout_ms >= kPmxcfsTimeoutMs)
@@ -147,9 +148,9 @@ std::map<std::string, std::string> unseen_in(const Json& own, const Json& cpg, c
 void add_of_files(const Json& supervisor, const Json& confdb, Troubles& out) {
     const bool changed = flag_of(supervisor, "file_changed", false);
     if (changed && supervisor.contains("missing_file"))
-        out.push_back({"file-missing",
-                       text_of(supervisor, "missing_file") + " is missing, so this node would not join after a restart; "
-                                                             "run motetctl apply on another node, or restore the file"});
+        out.push_back({"file-missing", text_of(supervisor, "missing_file") +
+                                           " is missing, so this node would not join after a restart; "
+                                           "run motetctl apply on another node, or restore the file"});
     // With an unchanged file it is a host name that has another address.
     else if (const std::string why = text_of(confdb, "cut_off");
              !why.empty() && text_of(confdb, "cut_off_by") == text_of(supervisor, "changed_file"))
@@ -271,8 +272,11 @@ Diagnosis diagnose(const Answer& answer) {
         if (objection.is_string()) all.push_back({"file-fault", printable(objection.get<std::string>())});
     if (unfinished.empty()) add_of_files(supervisor, confdb, all);
     if (!membership.is_null()) add_early_warnings(supervisor, membership, flag_of(quorum, "quorate", false), all);
-    std::stable_partition(all.begin() + placed, all.end(),
-                          [](const Trouble& one) { return gravity_of(one.name) == Health::critical; });
+    // A restart may be due for weeks, and must not hide news in the one line of a plug-in.
+    const auto rank = [](const Trouble& one) {
+        return gravity_of(one.name) == Health::critical ? 0 : one.name == "restart-needed" ? 2 : 1;
+    };
+    std::ranges::stable_sort(all.begin() + placed, all.end(), {}, rank);
     for (const Trouble& one : all) out.health = std::max(out.health, gravity_of(one.name));
     out.unseen = unseen_in(section(answer, "motetctl"), cpg, quorum);
     out.summary = counted(static_cast<std::int64_t>(list_of(membership, "members").size()), "node") + " in the ring, " +

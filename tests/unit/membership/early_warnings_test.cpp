@@ -81,8 +81,9 @@ TEST(LossMeter, TwoOutagesOfAnyLengthAreNoLastingLoss) {
 TEST(LossMeter, LateAnswersAreNotLost) {
     MeasuredLink link;
     for (int turn = 0; turn < 200; ++turn) {
-        link.run(1, 0, milliseconds(static_cast<std::int64_t>(link.random() % 6000)));
+        link.run(1, 0, milliseconds(static_cast<std::int64_t>(link.random() % 2000)));
         link.run(3, 0);
+        if (turn % 4 == 0) link.run(1, 0, seconds(6));  // The peer pauses, and then answers all.
     }
     link.run(7, 0);
     EXPECT_FALSE(link.warned);

@@ -48,6 +48,8 @@ TEST(Health, AnUpgradeAsksForARestart) {
     Answer answer = pages("");
     answer["supervisor"] = {R"({"restart_needed_for":["the program motet-membership"]})", 0};
     EXPECT_TRUE(diagnose(answer).line().ends_with("motet-membership; run motetctl cluster restart [restart-needed]"));
+    answer["membership"] = pages(R"(,"pause":{"ms":6000,"ms_ago":0})")["membership"];
+    EXPECT_TRUE(diagnose(answer).line().starts_with("WARNING: this node stood still for 6.0 s"));
 }
 
 }  // namespace

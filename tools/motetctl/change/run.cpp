@@ -33,13 +33,23 @@ std::string line_of(const Words& words) {
     return joined(all, " ");
 }
 
+// Such a message of Health outlasts a command's waits, and does not say why one has failed.
+bool is_forewarning(const std::string& name) {
+    constexpr auto kNames = std::to_array<TroubleName>(
+        {"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long", "member-not-quorate"});
+    return std::ranges::count(kNames, TroubleName::read(name)) != 0;
+}
+
 // Empty if it shows all that the goal asks.
 std::string shortfall(const Seen& seen, const Goal& goal) {
     if (!seen.reached()) return seen.problem;
     if (std::ranges::any_of(goal.without, [&](NodeId id) { return seen.ring.contains(id); }))
         return "the node is still in its ring";
     if (goal.with.empty() && !goal.device_votes) return "";
-    const std::string trouble = seen.troubles.empty() ? "" : " (" + seen.troubles.back() + ")";
+    std::string trouble;
+    for (std::size_t i = 0; i < seen.troubles.size(); ++i)
+        if (i == 0 || i >= seen.trouble_names.size() || !is_forewarning(seen.trouble_names[i]))
+            trouble = " (" + seen.troubles[i] + ")";
     if (!seen.running) return "Motet does not run; see systemctl status motet";
     Words missing;
     for (const NodeId id : goal.with)
@@ -582,14 +592,10 @@ void Run::tell_rest() {
     const bool acted = !request_.dry_run && request_.action != Action::stop;
     const Indexes own = now_.those(plan_.nodes, [](const Machine& one) { return one.locked; });
     const auto is_unwell = [](const Machine& one) { return one.seen.running && one.seen.health != 0; };
-    // A link may come up a moment after the ring. These messages outlast any such wait.
+    // A link may come up a moment after the ring.
     const auto may_recover = [&](const Machine& one) {
-        const auto lasts = [](const std::string& name) {
-            constexpr auto kLasting = std::to_array<TroubleName>(
-                {"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long", "member-not-quorate"});
-            return std::ranges::count(kLasting, TroubleName::read(name)) != 0;
-        };
-        return is_unwell(one) && (one.seen.trouble_names.empty() || !std::ranges::all_of(one.seen.trouble_names, lasts));
+        return is_unwell(one) &&
+               (one.seen.trouble_names.empty() || !std::ranges::all_of(one.seen.trouble_names, is_forewarning));
     };
     for (const auto until = agents_.now() + kHealthLimit; acted;) {
         now_.look(agents_, own, "Looking at the nodes");

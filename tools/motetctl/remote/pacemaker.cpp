@@ -127,7 +127,7 @@ Result<std::string> live_cib(std::chrono::seconds limit) {
         return Error{"this user is not in the group haclient"};
     const Outcome done = run_one({{"/usr/sbin/cibadmin", "--query"}}, limit);
     if (done.status != 0 && done.status != kNotPrivileged) return std::string();
-    for (const char* part : {"<crm_config", "<nodes", "<resources", "<status"})
+    for (const char* part : {" epoch=", "<crm_config", "<nodes", "<resources", "<status"})
         if (done.output.find(part) == std::string::npos) return Error{"its ACLs do not let this user read the whole CIB"};
     return done.output.substr(0, done.output.find("<status"));
 }

@@ -125,6 +125,10 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
                  pacemaker::Depth::glance);
     Troubles troubles;
     for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back({flaw.name, flaw.text});
+    // Without its configuration, Pacemaker's status can be misread.
+    if (cib && cib->empty())
+        std::erase_if(troubles,
+                      [](const Trouble& one) { return one.name == "node-unclean" || one.name == "pacemaker-offline"; });
     Json out = health::trouble_fields(troubles);
     Json& unseen = out["unseen"] = Json::object();
     const std::string why = !seen.pacemaker.active ? "it does not run here"
@@ -133,10 +137,10 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
                             : cib->empty() || !seen.managed || seen.managed->activity <= change::Managed::Activity::electing
                                 ? "it is not ready"
                                 : "";
-    if (!why.empty() && (seen.pacemaker.active || seen.pacemaker.enabled || !controllers.empty()))
-        unseen["pacemaker"] = "Pacemaker, as " + why;
+    const bool stalled = std::ranges::any_of(troubles, [](const Trouble& one) { return one.name == "pacemaker-stalled"; });
+    if (!why.empty() && !stalled && (installed || !controllers.empty())) unseen["pacemaker"] = "Pacemaker, as " + why;
     if (change::has_arbiter(seen.loaded) && seen.device.empty())
-        unseen["device"] = "the settings of the quorum device, as it does not answer this user";
+        unseen["device"] = "the settings of the quorum device, as corosync-qdevice-tool gets no answer";
     return {dumped(out), 0};
 }
 

@@ -50,7 +50,8 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     row["quorate"] = seen.quorate;
     row["pacemaker"] = seen.pacemaker.active;
     row["standby"] = seen.managed && seen.managed->standby.contains(node.id);
-    row["restart_needed_for"] = seen.waiting;
+    const bool updated = seen.waiting.empty() && std::ranges::count(seen.trouble_names, "restart-needed") != 0;
+    row["restart_needed_for"] = updated ? Words{"an updated program or library"} : seen.waiting;
     Words boot;
     if (seen.engine.enabled || seen.pacemaker.enabled) boot.emplace_back("motet");  // the second requires the first
     if (seen.qdevice.enabled && has_arbiter(survey.settings())) boot.emplace_back("qdevice");
@@ -65,8 +66,6 @@ Words cells_of(const Json& row) {
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
     const Words boot = row.value("at_boot", Words{"-"});
     const std::string key = text_of(row, "key_fingerprint");
-    const bool updated =
-        std::ranges::any_of(health::troubles_in(row), [](const Trouble& one) { return one.name == "restart-needed"; });
     const char* const running = flag_of(row, "standby", false) ? "standby" : "runs";
     return {text_of(row, "name"),
             text_of(row, "id"),
@@ -75,7 +74,7 @@ Words cells_of(const Json& row) {
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
-            row["restart_needed_for"].empty() && !updated ? "-" : "needed",
+            row["restart_needed_for"].empty() ? "-" : "needed",
             boot.empty() ? "nothing" : change::joined(boot, ",")};
 }
 
