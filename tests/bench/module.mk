@@ -10,7 +10,7 @@ tests_bench_rsmload_LDADD = libs/client/libmotet-rsm.la
 EXTRA_DIST += tests/bench/rsm.py tests/bench/raftload.cpp
 
 # Networks with a rate, loss and delay, part of make bench.
-EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/wires/cluster.py tests/bench/wires/delay.c \
+EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/wires/delay.c \
 	tests/bench/wires/measure.py tests/bench/wires/network.py tests/bench/wires/wires.py
 
 # cmap beside corosync's, part of make bench.

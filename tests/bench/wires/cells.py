@@ -4,11 +4,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from cluster import Nodes
+from harness import Cluster
+from harness.processes import signal_all, tree
 from network import VICTIM, Wire, add_rules, remove_rules, shell
 
-Event = Callable[[Nodes], None]
-CUT = f'iifname "p{VICTIM}l0" drop; oifname "p{VICTIM}l0" drop'
+Event = Callable[[Cluster], None]
+CUT = f'iifname "h{VICTIM}" drop; oifname "h{VICTIM}" drop'
 
 
 @dataclass(frozen=True)
@@ -30,32 +31,32 @@ def incident(event: Event, wire: Wire = Wire(), seconds: float = 5, size: int = 
 
 def rules(text: str, seconds: float, machine: int | None = None, times: int = 1) -> Event:
     """In force for so long, then gone for so long."""
-    def event(_: Nodes) -> None:
+    def event(cluster: Cluster) -> None:
         for _turn in range(times):
-            add_rules("event", text, machine)
+            add_rules(cluster, "event", text, machine)
             time.sleep(seconds)
-            remove_rules("event", machine)
+            remove_rules(cluster, "event", machine)
             time.sleep(seconds)
     return event
 
 
 def command(script: str, machine: int | None = None) -> Event:
-    def event(_: Nodes) -> None:
-        shell(script, machine)
+    def event(cluster: Cluster) -> None:
+        shell(cluster, script, machine)
     return event
 
 
-def throttled(cluster: Nodes) -> None:
+def throttled(cluster: Cluster) -> None:
     """As under a processor quota: 20 ms of each 100."""
     for _ in range(600):
-        cluster.signal(VICTIM, signal.SIGSTOP)
+        signal_all(tree(cluster.node(VICTIM).daemon()), signal.SIGSTOP)
         time.sleep(0.08)
-        cluster.signal(VICTIM, signal.SIGCONT)
+        signal_all(tree(cluster.node(VICTIM).daemon()), signal.SIGCONT)
         time.sleep(0.02)
 
 
-def killed(cluster: Nodes) -> None:
-    cluster.signal(VICTIM, signal.SIGKILL)
+def killed(cluster: Cluster) -> None:
+    signal_all(tree(cluster.node(VICTIM).daemon()), signal.SIGKILL)
 
 
 CELLS = {
@@ -87,8 +88,8 @@ CELLS = {
     "backup-bloat": Cell(Wire(20, backup=True, buffer_kib=1500), flood=0, seconds=15),
     "backup-2links": Cell(Wire(100, backup=True, buffer_kib=1024, links=2), flood=0, seconds=8),
     "slow-node": Cell(Wire(100), event=throttled),
-    "mtu-silent": incident(rules(f'oifname "p{VICTIM}l0" meta length > 1400 drop', 600), size=4000, seconds=10),
-    "mtu-told": incident(command(f"ip route add 10.0.{VICTIM}.1 dev p{VICTIM}l0 mtu lock 1400"), size=4000, seconds=10),
+    "mtu-silent": incident(rules(f'oifname "h{VICTIM}" meta length > 1400 drop', 600), size=4000, seconds=10),
+    "mtu-told": incident(command(f"ip route add 10.0.{VICTIM}.1 dev h{VICTIM} mtu lock 1400"), size=4000, seconds=10),
     "flap-2links": incident(rules(CUT, 1, times=5), Wire(links=2), seconds=11),
     "cut-2links": incident(rules(CUT, 600), Wire(links=2)),
     "outage-0.2s": incident(rules(CUT, 0.2)),

@@ -12,7 +12,7 @@ Light clients on all nodes send 30 messages a second; a message's time lasts unt
   machine_late_ms          longest wait for a processor; above 500 a run counts as `disturbed`, and for nothing else
 Counts are sums over the turns, the rest are medians with their range. In parentheses: how many times better than corosync.
 Exit status 1: a run failed, or Motet put out a living node in a cell where corosync did not.
-Needs cc, corosync, iproute2, ethtool and nft. MOTET_BUILD names the build tree.
+Needs cc, corosync, iproute2, ethtool and nft. MOTET_BUILD names the build tree, in which tests/bench/cpgload is built too.
 """
 import argparse
 import dataclasses
@@ -27,18 +27,18 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "integration"))
 import measure
 from cells import CELLS
-from cluster import BUILT, LIBRARIES
+from harness import LIBRARIES
+from harness.namespaces import enclose
 from measure import Figures
-from network import shell
 
 Turns = dict[str, list[Figures]]  # by engine
 ENGINES = ["corosync", "udps", "knet", "tcp"]
 COUNTS = {"missing", "missing_in_flood", "false_rings", "expelled", "failed", "disturbed"}
 WITHOUT_RATIO = {"overflow_%", "machine_late_ms"}
 DISTURBED_MS = 500
-PRIVATE = ["unshare", "--net", "--mount", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
 def arguments() -> argparse.Namespace:
@@ -46,7 +46,7 @@ def arguments() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cells", nargs="*", default=["*"], help="names or patterns, such as 'loss-*'")
     parser.add_argument("--engines", nargs="+", choices=ENGINES, default=ENGINES)
-    parser.add_argument("--prefix", default=BUILT, help="of an installed Motet, to be measured instead of the build tree")
+    parser.add_argument("--prefix", help="of an installed Motet, to be measured instead of the build tree")
     parser.add_argument("--beside", metavar="corosync|PREFIX", help="what the last node of Motet's rings runs")
     parser.add_argument("--turns", type=int, default=1)
     parser.add_argument("--jobs", type=int, default=1, help="runs at a time; a flood needs a processor or two")
@@ -59,17 +59,18 @@ def arguments() -> argparse.Namespace:
 
 
 def run_inside(args: argparse.Namespace) -> None:
-    if os.getpid() != 1:
-        sys.exit("--inside needs namespaces of its own")
+    enclose()
     name, engine, turn, tools = args.inside
     cell = CELLS[name]
     if args.seconds:
         cell = dataclasses.replace(cell, seconds=args.seconds, flood=cell.flood and args.seconds)
-    programs = [args.beside or args.prefix, args.prefix]
-    memory = Path("/dev/shm/work")  # nobody is to wait for a disk
-    shell(f"mount -t tmpfs -o mode=755 tmpfs /run; mount -t tmpfs tmpfs /dev/shm; mkdir {memory}")
+    tempfile.tempdir = "/dev/shm"  # nobody is to wait for a disk
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tempfile.tempdir], check=True)
+    memory = Path(tempfile.tempdir, "work")
+    memory.mkdir()
+    cluster = measure.machines(cell, engine, args.prefix, args.beside, args.totem)
     try:
-        print(json.dumps(measure.run(cell, engine, programs, Path(tools), memory, args.totem)), flush=True)
+        print(json.dumps(measure.run(cell, engine, cluster, Path(tools), memory)), flush=True)
     finally:
         if args.keep:
             shutil.copytree(memory, args.keep / f"{name}.{engine}.{turn}", dirs_exist_ok=True)
@@ -78,10 +79,10 @@ def run_inside(args: argparse.Namespace) -> None:
 
 def run_outside(args: argparse.Namespace, tools: Path, name: str, engine: str, turn: int) -> Figures:
     limit = ["timeout", "--signal=KILL", str(120 + 2 * (args.seconds or 0))]
-    done = subprocess.run([*limit, *PRIVATE, sys.executable, "-B", *sys.argv, "--inside", name, engine, str(turn), str(tools)],
+    done = subprocess.run([*limit, sys.executable, "-B", *sys.argv, "--inside", name, engine, str(turn), str(tools)],
                           text=True, capture_output=True)
     if done.returncode != 0 or "Traceback" in done.stderr:  # also in the thread of an event
-        print(f"{name} with {engine} failed: {done.stderr[-800:]}", file=sys.stderr)
+        print(f"{name} with {engine} failed: {(done.stdout + done.stderr)[-800:]}", file=sys.stderr)
         return {"failed": 1}
     figures: Figures = json.loads(done.stdout)
     return {"disturbed": 1} if figures.get("machine_late_ms", 0) > DISTURBED_MS else figures

@@ -18,15 +18,14 @@ from harness.site import Site
 
 PASSWORD, WITNESS, USER = "it's $ecret", "10.9.0.3", 65534
 PLACES = {"n1": 1, "n2": 2, WITNESS: 3}
-# /run is the test's own, so no other process finds that program.
+# /run is each machine's own, so no other process finds that program.
 ROOT = "/run/setpriv --reuid 0 --regid 0 --clear-groups env LD_LIBRARY_PATH=$LD_LIBRARY_PATH"
 # An agent uses sudo only with the usual runtime directory.
 LOGIN = f"""#!/bin/sh
 echo {USER} >/proc/self/loginuid
 unset SUDO_USER MOTET_RUNTIME_DIR
 export HOME=$SITE/$MACHINE/home
-exec unshare --mount sh -c 'mount --bind $SITE/$MACHINE/run /run/motet &&
-    exec setpriv --reuid {USER} --regid {USER} --clear-groups sh -c "$0"' "$1"
+exec setpriv --reuid {USER} --regid {USER} --clear-groups sh -c "$1"
 """
 SSH = f"""#!/bin/sh
 while [ $# -gt 2 ]; do shift; done
@@ -57,14 +56,11 @@ def harden(site):
     usual = re.search(r"else (/\S+)\)", site.ctl(1, "--help").stdout)[1]
     if os.path.realpath(usual) != "/run/motet":
         skip("the runtime directory of this build is not /run/motet")
-    script = "mkdir run; mount -t tmpfs -o mode=755 none run; mkdir run/netns run/motet; mount --rbind /run/netns run/netns\n"
-    script += "mount -n --move run /run; install -m 4755 $(command -v setpriv) /run\n"
-    script += f"for n in 1 2 3; do mkdir -p $n/run; install -d -o {USER} $n/home; done"
-    subprocess.run(["sh", "-ec", script], cwd=site.dir, check=True)
+    script = f"cd $SITE/$MACHINE; install -d -o {USER} home; chmod 755 /run; install -m 4755 $(command -v setpriv) /run\n"
+    for n in PLACES.values():
+        site.run(n, "sh", "-ec", script + "mkdir -p run /run/motet; mount --bind run /run/motet").check_returncode()
     systemctl = (site.dir / "bin/systemctl").read_text().replace("\n", '\n[ "$1" != reload ] || exec corosync-cfgtool -R\n', 1)
-    for name, text in {"log-in": LOGIN, "ssh": SSH, "sudo": SUDO, "systemctl": systemctl}.items():
-        (site.dir / "bin" / name).write_text(text)
-        (site.dir / "bin" / name).chmod(0o755)
+    site.install({"log-in": LOGIN, "ssh": SSH, "sudo": SUDO, "systemctl": systemctl})
     if site.run(1, "log-in", "motetctl --version").returncode != 0:
         skip("other users cannot run the programs of this build")
 
@@ -126,7 +122,7 @@ def asks_once(site):
 
 def audits(site):
     login = {"login_uid": USER} if site.run(1, "log-in", "cat /proc/self/loginuid").stdout == str(USER) else {}
-    who = {"action": "command", "uid": 0, "sudo_user": "nobody", "typed_by": f"nobody@{os.uname().nodename}", **login}
+    who = {"action": "command", "uid": 0, "sudo_user": "nobody", "typed_by": "nobody@n1", **login}
     for n in (1, 2):
         has_entry(site, n, f"node {n} names person, command and key", subject="key rotate", key_fingerprint=key(site), **who)
     has_entry(site, 2, "also if it was down", subject="cluster start", **who)

@@ -5,9 +5,10 @@ from __future__ import annotations
 import os
 import re
 import subprocess
+import sys
 from typing import TYPE_CHECKING
 
-from .build import BUILD, TOP, binary, corosync_libraries
+from .build import BUILD, TOP, binary, corosync_libraries, need_namespaces
 from .node import Node
 from .processes import alive
 from .verdict import Late
@@ -16,6 +17,15 @@ if TYPE_CHECKING:
     from .cluster import Cluster
 
 SCRIPT = os.path.join(TOP, "tests/bench/cluster.sh")
+
+
+def enclose() -> None:
+    """Starts this program again in namespaces of its own, so that all its processes and mounts end with it, however it ends."""
+    if os.environ.pop("MOTET_ENCLOSED", None) is None:
+        need_namespaces()
+        own = ["--net", "--mount", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        # A shell is the first process there, as it collects those that have lost their parent.
+        os.execvp("unshare", ["unshare", *own, "sh", "-c", 'MOTET_ENCLOSED=1 "$@"; exit $?', "-", sys.executable, "-B", *sys.argv])
 
 
 def address(node: int, link: int = 0) -> str:

@@ -1,30 +1,25 @@
-"""Machines for the commands that change a cluster: each has a network, files and a Motet of its own. `ssh` and `systemctl` are
-stand-ins that lead there; tests/machines has the same with the real ones."""
+"""A Cluster in namespaces whose machines begin without a configuration, for the commands that change a cluster. `ssh` and `systemctl`
+are stand-ins; tests/machines has the same with the real ones."""
 
 from __future__ import annotations
 
-import functools
 import json
 import os
+import shlex
 import shutil
-import signal
 import subprocess
-import sys
-import tempfile
 from pathlib import Path
 from typing import Any
 
-from .build import BUILD, LIBRARIES, binary, need_namespaces
-from .cluster import Record
+from .build import BUILD, binary
+from .cluster import Cluster
+from .namespaces import SCRIPT, enclose
 from .verdict import wait_for
-
-INSIDE = "MOTET_SITE"
 
 ON = """#!/bin/sh
 n=$1; shift
-export MACHINE=$n MOTET_CONFIG=$SITE/$n/etc/$FILE MOTET_RUNTIME_DIR=$SITE/$n/run MOTET_STATE_DIR=$SITE/$n/state
-[ ! -d $SITE/etc ] || set -- unshare --mount sh -c 'mount --bind $SITE/$MACHINE/etc $SITE/etc && exec "$@"' - "$@"
-exec nsenter --net=/run/netns/m$n "$@"
+export MACHINE=$n MOTET_CONFIG=$SITE/$n/etc/motet.yaml MOTET_RUNTIME_DIR=$SITE/$n/run MOTET_STATE_DIR=$SITE/$n/state
+. $SITE/bin/enter$n
 """
 # With $SITE/kill-at the command that calls it is killed at the so-manieth call that changes something, before or just behind it.
 SSH = """#!/bin/sh
@@ -43,74 +38,57 @@ SYSTEMCTL = """#!/bin/sh
 home=$SITE/$MACHINE
 if [ "$*" = "restart motet-witness" ]; then
     [ ! -e $home/witness.pid ] || { kill $(cat $home/witness.pid); sleep 0.2; }
-    setsid motet-witness </dev/null >>$home/log 2>&1 &
+    setsid motet-witness </dev/null >>$BENCH_STATE/$CLUSTER/n$MACHINE/log 2>&1 &
     echo $! >$home/witness.pid
 fi
 [ "${2:-motet}" = motet ] || exit 0
 case $1 in stop | restart)
-    if [ -e $home/pid ]; then
-        kill $(cat $home/pid)
-        for i in $(seq 400); do grep -qs '^State:.[^Z]' /proc/$(cat $home/pid)/status || break; sleep 0.05; done
-        rm $home/pid
-    fi
+    [ ! -e $home/started ] || { "$CLUSTER_SH" stop $CLUSTER $MACHINE; rm $home/started; }
 esac
 if [ $1 = restart ] || [ $1 = start ]; then
-    (set -C; : >$home/pid) 2>/dev/null || exit 0
-    setsid motet --foreground --config $MOTET_CONFIG --runtime-dir $home/run --state-dir $home/state </dev/null >>$home/log 2>&1 &
-    echo $! >$home/pid
+    (set -C; : >$home/started) 2>/dev/null || exit 0
+    "$CLUSTER_SH" start $CLUSTER $MACHINE --config $MOTET_CONFIG --runtime-dir $home/run --state-dir $home/state
     for i in $(seq 400); do motetctl quorum >/dev/null 2>&1 && break; sleep 0.05; done
 fi
 """
+# The commands put a machine's CIB aside, and must find no file or key that they have not written.
+EMPTY = "for d in /var/lib/pacemaker /etc/pacemaker /etc/corosync; do [ ! -d $d ] || mount -t tmpfs none $d; done"
 
 
 class Site:
     """Machines 1 to `count` with the addresses 10.9.0.N. The test goes on in namespaces of its own, and all ends with it."""
 
-    def __init__(self, count: int, file: str = "motet.yaml") -> None:
-        need_namespaces()
-        if INSIDE not in os.environ:
-            os.environ[INSIDE] = "1"
-            # A shell is the first process there, as it collects those that have lost their parent.
-            enter = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "-"]
-            os.execvp("unshare", [*enter, sys.executable, *sys.argv])
-        self.dir, self.count = Path(tempfile.mkdtemp(prefix="motet-site-")), count
-        self.wiped_logs: dict[int, str] = {}
-        self.dir.chmod(0o755)
-        programs = self.dir / "bin"
-        programs.mkdir()
+    def __init__(self, count: int) -> None:
+        enclose()
+        self.cluster = Cluster(count, namespaces=True, start=False, pids="shared", lifetime=4 * 3600)
+        self.dir, self.count, self.log = Path(self.cluster.dir), count, self.cluster.log
+        self.env = self.cluster.network.env
+        self.env.update(BENCH_NET="10.9.0", CLUSTER_SH=SCRIPT, CLUSTER=self.cluster.network.id, MOTET_LIBEXECDIR=BUILD)
+        self.env.update(SITE=str(self.dir), TMPDIR=str(self.dir), PATH=f"{self.dir}/bin:{os.environ['PATH']}")
+        (self.dir / "bin").mkdir()
         built = ("motet", "motetctl", "corosync-cfgtool", "corosync-blackbox")
         wrappers = {name: f'#!/bin/sh\nexec {binary(name)} "$@"\n' for name in built}
         wrappers["motet-witness"] = f'#!/bin/sh\nexec {binary("motet-witness")} --directory $SITE/$MACHINE/witness "$@"\n'
-        for name, text in {"on": ON, "ssh": SSH, "systemctl": SYSTEMCTL, "journalctl": "#!/bin/sh\n", **wrappers}.items():
-            (programs / name).write_text(text)
-            (programs / name).chmod(0o755)
-        self.env = dict(os.environ, SITE=str(self.dir), FILE=file, MOTET_LIBEXECDIR=BUILD, LD_LIBRARY_PATH=LIBRARIES, TMPDIR=str(self.dir))
-        self.env["PATH"] = f"{programs}:{os.environ['PATH']}"
-        script = "mkdir -p /run/netns; mount -t tmpfs none /run/netns; ip link add br0 up type bridge\n"
-        # The commands put a machine's CIB aside.
-        script += "for d in /var/lib/pacemaker /etc/pacemaker /etc/corosync/qdevice; do [ ! -d $d ] || mount -t tmpfs none $d; done\n"
-        for n in range(1, count + 1):
-            script += f"ip netns add m{n}; ip link add h{n} master br0 up type veth peer name eth0 netns m{n}\n"
-            script += f"ip -n m{n} address add 10.9.0.{n}/24 dev eth0; ip -n m{n} link set eth0 up; ip -n m{n} link set lo up\n"
-            for folder in ("etc", "state"):
-                (self.dir / str(n) / folder).mkdir(parents=True)
-        subprocess.run(["sh", "-ec", script], check=True)
+        self.install({"on": ON, "ssh": SSH, "systemctl": SYSTEMCTL, "journalctl": "#!/bin/sh\n", **wrappers})
 
     def __enter__(self) -> Site:
-        self.record = Record([functools.partial(self._all_logs, n) for n in range(1, self.count + 1)])
+        for node in self.cluster.__enter__().nodes:
+            self.install({f"enter{node.number}": f'exec {shlex.join(node.entry())} "$@"\n'})
+            self.cluster.must(node.number, "sh", "-ec", EMPTY)
+        self.wipe()
         return self
 
-    def __exit__(self, _kind: object = None, error: BaseException | None = None, _where: object = None) -> None:
-        self.record.close(error)
-        self.wipe()
-        shutil.rmtree(self.dir, ignore_errors=True)
+    def __exit__(self, *failure: Any) -> None:
+        try:
+            self.wipe()
+        finally:
+            self.cluster.__exit__(*failure)
 
-    def _all_logs(self, n: int) -> str:
-        return self.wiped_logs.get(n, "") + self.log(n)
-
-    def log(self, n: int) -> str:
-        file = self.dir / str(n) / "log"
-        return file.read_text(errors="replace") if file.exists() else ""
+    def install(self, scripts: dict[str, str]) -> None:
+        """Makes them commands of every machine."""
+        for name, text in scripts.items():
+            (self.dir / "bin" / name).write_text(text)
+            (self.dir / "bin" / name).chmod(0o755)
 
     def run(self, n: int, *words: object) -> subprocess.CompletedProcess[str]:
         """A command on a machine."""
@@ -126,14 +104,16 @@ class Site:
         return found
 
     def file(self, n: int) -> Path:
-        return self.dir / str(n) / "etc" / self.env["FILE"]
+        return self.dir / str(n) / "etc" / "motet.yaml"
 
     def key(self, n: int) -> Path:
         return self.dir / str(n) / "etc" / "authkey"
 
     def key_of_each(self) -> Path:
-        """One path at which, from now on, each machine has its own key."""
+        """One path at which, until it is wiped, each machine has its own key."""
         (self.dir / "etc").mkdir(exist_ok=True)
+        for n in range(1, self.count + 1):
+            self.cluster.must(n, "mount", "--bind", self.key(n).parent, self.dir / "etc")
         return self.dir / "etc" / "authkey"
 
     def edit(self, n: int, old: str, new: str) -> None:
@@ -151,18 +131,12 @@ class Site:
         if start:
             self.run(n, "systemctl", "restart")
 
-    def cable(self, n: int, plugged: bool) -> None:
-        subprocess.run(["ip", "link", "set", f"h{n}", "up" if plugged else "down"], check=True)
-
     def wipe(self, *machines: int) -> None:
-        """These machines, or all, are new again."""
+        """These machines, or all, are new again. Their logs stay."""
         for n in machines or range(1, self.count + 1):
             home = self.dir / str(n)
-            if (home / "pid").exists():
-                os.killpg(int((home / "pid").read_text()), signal.SIGTERM)
             self.run(n, "systemctl", "stop")
-            self.wiped_logs[n] = self._all_logs(n)
-            shutil.rmtree(home)
+            shutil.rmtree(home, ignore_errors=True)
             for folder in ("etc", "state"):
                 (home / folder).mkdir(parents=True)
 
