@@ -21,7 +21,7 @@ help:
 	@echo "make check-cluster  the other tests, as root: faults of the network, time-outs, Corosync and Pacemaker"
 	@echo "make check-long the long forms of the tests, some hours; TEST=name runs one"
 	@echo "make check-parity  the same histories on Corosync and on Motet, about 10 minutes; SEED=n replays one"
-	@echo "make check-rdma three nodes over RDMA, in a virtual machine that needs no hardware"
+	@echo "make check-rdma three nodes over RDMA, in a virtual machine that needs root but no hardware"
 	@echo "make bench-rdma speed over RDMA against UDP, in the same machine"
 	@echo "make demo       a three-node cluster on 127.0.0.1-3, with a crash in it"
 	@echo "make bench      speed, side by side with corosync where it is installed"

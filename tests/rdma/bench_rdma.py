@@ -56,6 +56,7 @@ def main():
     parser.add_argument("--mtu", type=int, default=1500)
     parser.add_argument("--keep", help="directory for the logs")
     options = parser.parse_args()
+    os.environ.setdefault("EMULATE", "yes")
     checks = Checks()
     with Machine(options.keep) as machine:
         status, output = machine.run(("./guest_bench.sh", str(options.rounds)), TIME_LIMIT, options.mtu)

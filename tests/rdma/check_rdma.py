@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Three Motet nodes over Soft-RoCE in a virtual machine: forming, load, loss, partition, kill, port, device.
 
-check_rdma.py [--multicast auto|no] [--crypto aes256|none] [--steady SECONDS]   needs x86-64, qemu from Debian's packages (fetched), no rights
+check_rdma.py [--multicast auto|no] [--crypto aes256|none] [--steady SECONDS]   needs x86-64, root and what tests/kernels/vms needs
 """
 import argparse
 import os

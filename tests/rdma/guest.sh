@@ -66,7 +66,7 @@ finish() { # NAME
     clients=()
     [ $failed = 0 ] && ok "$1: every client is served to the end" || bad "$1: every client is served to the end" "$(cat /out/$1-*.out | tail -n 3)"
 }
-tree() { local p; echo $1; for p in $(ps -o pid,ppid 2>/dev/null | awk -v p=$1 '$2 == p { print $1 }'); do tree $p; done; }
+tree() { local p; echo $1; for p in $(pgrep -P $1); do tree $p; done; }
 kill_tree() { kill -9 $(tree ${pids[$1]}) 2>/dev/null; wait ${pids[$1]} 2>/dev/null; }
 views() { grep -c 'members:' /out/motet$1.log; }
 same_views() { [ "$before" -gt 0 ] && [ "$(views 1)" = "$before" ]; }
