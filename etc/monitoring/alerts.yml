@@ -15,11 +15,21 @@ groups:
 
       # One alert for each message of Health. The labels `name` and `severity` come from the metric.
       - alert: MotetHealth
-        expr: motet_health_message == 1
+        expr: motet_health_message{name!="change-unfinished"} == 1
         for: 1m
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }}"
           description: "`motetctl status` on the node has the details, and `motetctl explain {{ $labels.name }}` says what to do."
+
+      # This message also stands while a command runs, and a restart of all nodes has to wait for their resources.
+      - alert: MotetHealth
+        expr: motet_health_message{name="change-unfinished"} == 1
+        for: 30m
+        labels:
+          name: change-unfinished
+        annotations:
+          summary: "change-unfinished on {{ $labels.instance }}"
+          description: "`motetctl status` on the node has the details, and `motetctl explain change-unfinished` says what to do."
 
       - alert: MotetQuorumDeviceDead
         expr: motet_quorum_device_alive == 0
@@ -99,8 +109,9 @@ groups:
         annotations:
           summary: "Link {{ $labels.link }} from {{ $labels.instance }} to node {{ $labels.node }} went down {{ $value | printf \"%.0f\" }} times in 10 minutes"
 
+      # Not around a command of motetctl, which may have restarted each node.
       - alert: MotetMembershipChanges
-        expr: increase(motet_srp_operational_entered_total[10m]) >= 5
+        expr: increase(motet_srp_operational_entered_total[10m]) >= 5 unless on (job, instance) max_over_time(motet_health_message{name="change-unfinished"}[10m])
         labels:
           severity: warning
         annotations:

@@ -111,3 +111,20 @@ tests:
             exp_annotations:
               summary: "key-changed on a"
               description: "`motetctl status` on the node has the details, and `motetctl explain key-changed` says what to do."
+  - interval: 1m
+    input_series:
+      - series: 'motet_health_message{instance="a",name="change-unfinished",severity="warning"}'
+        values: '1x40'
+      - series: 'motet_srp_operational_entered_total{instance="a"}'
+        values: '0+1x40'
+      - series: 'motet_srp_operational_entered_total{instance="b"}'
+        values: '0+1x40'
+    promql_expr_test:
+      - eval_time: 20m
+        expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MotetMembershipChanges",instance="b"}', value: 1}
+      - eval_time: 31m
+        expr: sum by (name) (ALERTS{alertstate="firing",instance="a"})
+        exp_samples:
+          - {labels: '{name="change-unfinished"}', value: 1}
