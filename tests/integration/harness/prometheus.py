@@ -16,14 +16,22 @@ import urllib.request
 
 from .build import TOP
 from .cluster import Cluster
+from .namespaces import NamespaceNode
 from .verdict import wait_for
 
 SOCKET = "/run/motet/metrics.sock"  # for metrics.listen
 INTERVALS = (5, 15, 60)
 
 
-class Proxy(socketserver.StreamRequestHandler):
+class Proxy(socketserver.ThreadingTCPServer):
     """A node serves only its own machine."""
+
+    daemon_threads = True
+    node: NamespaceNode
+
+
+class Scrape(socketserver.StreamRequestHandler):
+    server: Proxy
 
     def handle(self) -> None:
         while self.rfile.readline().strip():
@@ -41,8 +49,8 @@ class Prometheus:
     def __init__(self, cluster: Cluster) -> None:
         targets = []
         for node in cluster.nodes:
-            proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy)
-            proxy.node, proxy.daemon_threads = node, True
+            proxy = Proxy(("127.0.0.1", 0), Scrape)
+            proxy.node = node
             threading.Thread(target=proxy.serve_forever, daemon=True).start()
             targets.append({"targets": [f"127.0.0.1:{proxy.server_address[1]}"], "labels": {"instance": str(node.number)}})
         settings = {
