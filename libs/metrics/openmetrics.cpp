@@ -1,4 +1,4 @@
-// See openmetrics.h.
+// The rules of the names stand in openmetrics.h.
 #include "libs/metrics/openmetrics.h"
 
 #include <array>

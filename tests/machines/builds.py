@@ -70,14 +70,14 @@ def build(root: Path, tarball: Path, version: str, out: Path, *how: str, **setti
 def older_release(root: Path, release: str, *how: str) -> Path | None:
     """Builds an older release, which needs the repository; where the result is."""
     commit, version = RELEASES[release], own_version(release)
-    archive, out = STORE / f"{commit}.tar.xz", STORE / f"{commit}-{root.name}"
+    # Without optimisation and debugging information it is built sooner. Only emulated machines need the speed.
+    level = "" if release in (KEEPS_MOUNTS, LAST_RELEASE) else "noopt "
+    archive, out = STORE / f"{commit}.tar.xz", STORE / f"{commit}-{root.name}{'' if level else '-optimised'}"
     if not (out / "built-from").exists():
         command = f"git archive --prefix=motet-{version}/ {commit} | xz -0 > {archive}"
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=HERE.parents[1], capture_output=True, check=False).returncode != 0:
             print(f"skip - the upgrade from {commit} needs a repository with that commit")
             return None
-        # Without optimisation and debugging information it is built sooner. Only emulated machines need the speed.
-        level = "" if release in (KEEPS_MOUNTS, LAST_RELEASE) else "noopt "
         quickly = {"DEB_BUILD_OPTIONS": f"{level}nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
         build(root, archive, version, out, *how, **quickly)
     return out

@@ -38,7 +38,9 @@ REPEATED = re.compile(r"^LATE .* will be repeated", re.M)
 RUN = re.compile(r"^(\w+) (\w+) (\S+) (passed|passed-late|failed|skipped|interrupted) (\d+)[ \t]*([^\r\n]*)", re.M)
 NOTE = re.compile(r"^(?:note - |(?=skip - |SKIP ))(.*)", re.M)
 # Make hands its own variables down, and these would select among the tests of a part.
-NOT_INHERITED = re.compile(r"MAKEFLAGS|MFLAGS|MAKELEVEL|TEST|SEEDS?|FIRST|STEPS|ENGINE|RELEASE|RDMA|GTEST_.*|MOTET_.*")
+NOT_INHERITED = re.compile(
+    r"MAKEFLAGS|MFLAGS|MAKELEVEL|TEST|SEEDS?|FIRST|STEPS|ENGINE|RELEASE|RDMA|TASKS|TARGETS|ARCHITECTURES|(GTEST|MOTET|DEB|RPMBUILD)_.*"
+)
 
 
 class Run(NamedTuple):
@@ -111,6 +113,11 @@ class Release:
     def built(self, part: str) -> Path:
         return self.home / f"{part}.{self.sources(part)}"
 
+    def is_built(self, part: str) -> bool:
+        """Its result may have come from another machine, without the packages or for other ones."""
+        mark = self.built(part) / "result"
+        return self.has_passed(part) and mark.exists() and mark.read_text() == self.of(part)[-1].notes
+
     def of(self, part: str) -> list[Run]:
         return [run for run in self.runs if run.part == part and run.sources == self.sources(part)]
 
@@ -158,6 +165,8 @@ class Release:
         notes = "\t".join(dict.fromkeys(" ".join(note.split()) for note in NOTE.findall(text)))
         result = "failed" if status is None else judge(status, text)
         ended = run._replace(result=result, seconds=f"{time.monotonic() - began:.0f}", notes=notes)
+        if result == "passed" and self.built(part).exists():
+            (self.built(part) / "result").write_text(notes)
         self.runs = [ended if one is run else one for one in self.runs]
         self.save()
 
@@ -181,10 +190,10 @@ class Release:
 
         others = children(os.getpid())
         try:
-            for part in sorted(wanted, key=lambda name: name != BESIDE):
+            # Twice, because packages that are built again may void results that the first pass has accepted.
+            for part in 2 * sorted(wanted, key=lambda name: name != BESIDE):
                 for build in self.needs(part):
-                    # Its result may have come from another machine, without the packages.
-                    if not self.has_passed(part) and not (self.has_passed(build) and self.built(build).exists()):
+                    if not self.has_passed(part) and not self.is_built(build):
                         attempt(build)
                 if not self.has_passed(part) and all(map(self.has_passed, self.needs(part))):
                     attempt(part)

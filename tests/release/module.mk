@@ -1,6 +1,6 @@
 # Whether the current commit can be released. PARTS="rdma machines" runs only the parts whose names begin so.
 EXTRA_DIST += tests/release/build-earlier tests/release/check.py tests/release/earlier.py tests/release/parts.py
-EXTRA_DIST += tests/release/packages.py tests/release/source-package tests/release/two-builds
+EXTRA_DIST += tests/in-idle-time tests/release/packages.py tests/release/source-package tests/release/two-builds
 .PHONY: check-release check-earlier
 check-release:
 	@$(srcdir)/tools/prepare check-release

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """packages.py SUITE DIR: builds this commit's packages for a release of Debian, in a new clone DIR, and prints a digest of what they
-install. The digest leaves out what changes with every commit: the version, times, build ids, and the manual."""
+install. The digest leaves out what changes with every commit: the version, times, build ids, and the text of the manual."""
 
 import hashlib
 import io
@@ -36,8 +36,9 @@ def installed(folder: Path, version: str) -> str:
     for package in sorted([*folder.glob("*.deb"), *folder.glob("witness/*.deb")]):
         for half in ("--ctrl-tarfile", "--fsys-tarfile"):
             with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["dpkg-deb", half, package]))) as archive:
-                for entry in (entry for entry in archive if not LEFT_OUT.fullmatch(entry.name)):
-                    content = without_stamps(archive.extractfile(entry).read(), version) if entry.isfile() else b""
+                for entry in archive:
+                    counts = entry.isfile() and not LEFT_OUT.fullmatch(entry.name)
+                    content = without_stamps(archive.extractfile(entry).read(), version) if counts else b""
                     head = (entry.name, entry.type, entry.mode, entry.uname, entry.gname, entry.linkname, len(content))
                     digest.update(repr(head).encode() + content)
     return digest.hexdigest()[:12]
@@ -55,6 +56,8 @@ def main(suite: str, place: Path) -> None:
     version = subprocess.check_output(["tar", "-xOf", tarball, "--wildcards", "*/.tarball-version"], text=True).strip()
     if suite != HOST:
         builds.build(builds.build_root(suite), tarball, version, place / "packages")
+    if not list(place.glob("packages/motet_*.deb")):
+        sys.exit(f"not ok - {place} has no packages")
     print(f"note - installs {installed(place / 'packages', version)}")
 
 

@@ -66,7 +66,8 @@ def results():
         ("tests/kernels/rack.py", "ci kernels-x"),
         ("tests/kernels/module.mk", "ci kernels-x"),
         ("tests/integration/cpg/order.py", "ci"),
-        ("tests/integration/harness/node.py", "ci machines-x kernels-x"),
+        ("tests/integration/harness/node.py", "ci machines-x"),
+        ("tests/bench/run.py", "ci"),
     ):
         commit(name, "text")
         expect(f"a commit of {name} voids {again}", release(suites), 0, [f"{part} passed" for part in suites], again.split())
@@ -123,16 +124,21 @@ def shared_packages():
     step("results that were brought along need no packages", 0, "")
     commit("tests/kernels/rack.py", "more")
     step("until a part has to run", 0, "packages-x kernels-a")
+    (mark,) = Path(os.environ["RELEASE_DIR"]).glob("packages-x.*/result")
+    mark.write_text("installs other")
+    gate["packages-x"] += " by another compiler"
+    commit("tests/kernels/rack.py", "still more")
+    step("packages other than the recorded ones are built anew, and all parts run with those", 0, "packages-x kernels-a machines-a")
     meet = f"touch {directory}/%s; timeout 60 sh -c 'until [ -e {directory}/%s ]; do sleep 0.05; done'"
     found = release({"a": meet % ("a", "b"), parts.BESIDE: meet % ("b", "a")})
     checks.that("the models run beside the other parts", found[0] == 0, found)
 
 
 def stamps():
-    def installed(version="0.7.0+1.gaaaaaaa", number=1, script="true", mode=0o755, page="text"):
+    def installed(version="0.7.0+1.gaaaaaaa", number=1, script="true", mode=0o755, page="text", title="a"):
         root = Path(tempfile.mkdtemp(dir=directory), "root")
         control = f"Package: motet\nVersion: {version}\nArchitecture: all\nMaintainer: t <t@motet.invalid>\nDescription: t\n"
-        for name, text in {"DEBIAN/control": control, "DEBIAN/postinst": script, "usr/share/doc/motet/a.md": page}.items():
+        for name, text in {"DEBIAN/control": control, "DEBIAN/postinst": script, f"usr/share/doc/motet/{title}.md": page}.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
         source = f'const char version[] = "{version}"; int main(void) {{ return {number}; }}'
@@ -144,7 +150,7 @@ def stamps():
 
     usual = installed()
     checks.that("another version and manual install the same", installed("0.7.0+2.gbbbbbbb", page="more") == usual)
-    for change in ({"number": 2}, {"script": "false"}, {"mode": 0o700}):
+    for change in ({"number": 2}, {"script": "false"}, {"mode": 0o700}, {"title": "b"}):
         checks.that(f"another {[*change][0]} does not", installed(**change) != usual)
 
 
