@@ -4,8 +4,9 @@ groups:
   - name: motet
     rules:
       # Whatever its job is called: a target that has had Motet's metrics today. With the job "motet" also one that never had.
+      # It takes two failed scrapes, because with a long interval a single one would outlast `for`.
       - alert: MotetDown
-        expr: up == 0 and on (job, instance) (up{job="motet"} or max_over_time(motet_process_up[1d]))
+        expr: up == 0 and count_over_time(up[10m]) - sum_over_time(up[10m]) >= 2 and on (job, instance) (up{job="motet"} or max_over_time(motet_process_up[1d]))
         for: 30s
         labels:
           severity: critical

@@ -128,3 +128,14 @@ tests:
         expr: sum by (name) (ALERTS{alertstate="firing",instance="a"})
         exp_samples:
           - {labels: '{name="change-unfinished"}', value: 1}
+  - interval: 1m
+    input_series:
+      - series: 'up{job="motet",instance="a"}'
+        values: '1 1 0 1'
+      - series: 'up{job="motet",instance="b"}'
+        values: '1 0 0 0'
+    promql_expr_test:
+      - eval_time: 2m50s
+        expr: sum by (alertname, alertstate, instance) (ALERTS)
+        exp_samples:
+          - {labels: '{alertname="MotetDown",alertstate="firing",instance="b"}', value: 1}
