@@ -47,7 +47,7 @@ def files(checks: Checks) -> None:
         file.write_text(text + "# a remark\n")
         checks.that("an edit is a warning", says(node, f"{file} is not what is in force"))
         file.unlink()
-        checks.that("so is a file that has gone", says(node, f"{file} is not what is in force"))
+        checks.that("so is a file that has gone", says(node, f"{file} is missing"))
         file.write_text(text)
         checks.that("times do not count", good(node))
         key.unlink()

@@ -71,6 +71,7 @@ def up(where):
 
 
 def served(checks, where, node):
+    wait_for("the messages of the start to go", lambda: families(ask(where)[1])[1].get("motet_health") == "0", 20)
     answer, text = ask(where)
     types, samples, wrong = families(text)
     checks.that(f"{where}: OpenMetrics text with its type and its length", answer.status == 200 and wrong is None and len(types) > 20 and
