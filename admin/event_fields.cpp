@@ -33,6 +33,27 @@ constexpr Field kFields[] = {
     {EventKind::view, "waits_for", Type::number},
     {EventKind::view, "wait_ms", Type::number},
     {EventKind::view, "reason", Type::text},
+    {EventKind::view, "reason_name", Type::text},
+    {EventKind::view, "saw", Type::text},
+    {EventKind::view, "node", Type::number},
+    {EventKind::view, "timeout_ms", Type::number},
+    {EventKind::view, "settings", Type::number},
+    {EventKind::view, "lasted_ms", Type::number},
+    {EventKind::view, "late_ms", Type::number},
+    {EventKind::view, "loss_permille", Type::number},
+    {EventKind::view, "round_trip_ms", Type::number},
+    {EventKind::view, "send_errno", Type::number},
+    {EventKind::view, "multicast", Type::flag},
+    {EventKind::view, "no_witness", Type::flag},
+    {EventKind::view, "peers", Type::numbers},
+    {EventKind::view, "silent", Type::numbers},
+    {EventKind::view, "unanswering", Type::numbers},
+    {EventKind::view, "lossy", Type::numbers},
+    {EventKind::view, "refused", Type::numbers},
+    {EventKind::view, "unwatched", Type::numbers},
+    {EventKind::view, "links", Type::numbers},
+    {EventKind::view, "no_carrier", Type::numbers},
+    {EventKind::view, "no_address", Type::numbers},
     {EventKind::quorum, "quorate", Type::flag},
     {EventKind::quorum, "reason", Type::text},
     {EventKind::quorum, "reason_name", Type::text},
@@ -71,9 +92,9 @@ void write_field(JsonWriter& out, const Field& field, std::string_view value) {
 
 }  // namespace
 
-std::string_view name(EventKind kind) {
+std::string_view name(EventKind kind, std::string_view lines) {
     switch (kind) {
-        case EventKind::view: return "view";
+        case EventKind::view: return value_of(lines, "saw") ? "evidence" : "view";
         case EventKind::quorum: return "quorum";
         case EventKind::client: return "client";
         case EventKind::none: break;

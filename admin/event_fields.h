@@ -7,7 +7,7 @@
 
 namespace motet::admin {
 
-std::string_view name(EventKind kind);
+std::string_view name(EventKind kind, std::string_view lines);
 
 // Writes those of `lines` (libs/base/event_fields.h) that the kind has and that are well formed, each once.
 void write_fields(JsonWriter& out, EventKind kind, std::string_view lines);

@@ -7,9 +7,12 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <deque>
+#include <thread>
 #include <utility>
 
 #include "admin/render.h"
+#include "libs/base/event_files.h"
 #include "libs/loop/loop.h"
 
 namespace motet::admin {
@@ -33,19 +36,28 @@ std::int64_t time_of(std::string_view line) {
     return time;
 }
 
-}  // namespace
-
-// Only lines that look like whole objects: a machine may have died while one was written.
-void History::load(int fd, off_t size) {
+std::string end_of(int fd, off_t size) {
     std::string text(static_cast<std::size_t>(std::min(size, kReadMax)), '\0');
     text.resize(static_cast<std::size_t>(
         std::max<ssize_t>(pread(fd, text.data(), text.size(), size - static_cast<off_t>(text.size())), 0)));
-    cut_ = !text.empty() && text.back() != '\n';
-    const std::lock_guard lock(mutex_);
+    return text;
+}
+
+// Only lines that look like whole objects: a machine may have died while one was written.
+template <class Take>
+void each_object(std::string_view text, Take take) {
     for (std::size_t from = 0, end = 0; from < text.size(); from = end + 1) {
         end = std::min(text.find('\n', from), text.size());
-        if (end > from + 1 && text[from] == '{' && text[end - 1] == '}') keep(text.substr(from, end - from));
+        if (end > from + 1 && text[from] == '{' && text[end - 1] == '}') take(std::string(text.substr(from, end - from)));
     }
+}
+
+}  // namespace
+
+void History::load(std::string_view text) {
+    cut_ = !text.empty() && text.back() != '\n';
+    const std::lock_guard lock(mutex_);
+    each_object(text, [this](std::string line) { keep(std::move(line)); });
 }
 
 bool History::succeeded(int failure) {
@@ -74,6 +86,7 @@ bool History::prepare() {
 }
 
 bool History::take(const spool::Record& record) {
+    if (loop::monotonic_now() - unsynced_since_ >= kSyncEvery) caught_up();
     taken_ = wants(record) ? as_event(record) : "";
     if (taken_.empty()) return record.is.kind != spool::Kind::reopen || succeeded(reopen());
     if (progress().writing != progress().position + 1) {
@@ -81,7 +94,18 @@ bool History::take(const spool::Record& record) {
             return false;
         cut_ = false;
     }
+    unsynced_since_ = std::min(unsynced_since_, loop::monotonic_now());
     return succeeded(write_once(file_.get(), taken_ + "\n", progress()));
+}
+
+bool History::caught_up() {
+    unsynced_since_ = kNever;
+    const off_t size = size_of(file_.get());
+    if (size == synced_ || size == 0) return true;
+    before_sync();
+    if (!succeeded(fdatasync(file_.get()) == 0 ? 0 : errno)) return false;
+    synced_ = size;
+    return true;
 }
 
 void History::advance(std::uint64_t position) {
@@ -123,26 +147,36 @@ bool EventLog::wants(const spool::Record& record) const {
            record.is.level <= std::min(log::Level::warning, shared_.verbosity(record.process).level);
 }
 
-void EventLog::keep(std::string line) {
-    kept_.push_back(std::move(line));
-    if (kept_.size() > kKeptMax) kept_.pop_front();
-}
-
 int EventLog::open_file() {
     Shared::Answer opened = open(File::events);
     if (!opened.file) return opened.error;
     file_ = std::move(opened.file);
-    if (const UniqueFd older = open(File::older_events).file) load(older.get(), size_of(older.get()));
-    load(file_.get(), size_before_write(file_.get(), progress()));
+    const UniqueFd older_file = open(File::older_events).file;
+    const std::string older = older_file ? end_of(older_file.get(), size_of(older_file.get())) : "";
+    load(older);
+    load(without_copies(end_of(file_.get(), size_before_write(file_.get(), progress())), older));
     return 0;
 }
 
 int EventLog::shorten(off_t size) {
     constexpr off_t kEventMax = 16384;
     if (size + kEventMax <= kFileMax) return 0;
+    KeptEvents stored;
+    each_object(end_of(file_.get(), size), [&](std::string line) { stored.add(std::move(line)); });
+    caught_up();
     Shared::Answer next = open(File::next_events);
-    if (next.file) file_ = std::move(next.file);
-    return next.error;
+    if (!next.file) return next.error;
+    file_ = std::move(next.file);
+    synced_ = -1;
+    if (size_of(file_.get()) != 0) return 0;  // the file could not be renamed
+    const int failure = write_whole(file_.get(), stored.lasting());
+    cut_ = failure != 0;
+    return failure;
+}
+
+// Any client can cause events. In a flood they share their syncs, and each is still on the disk within a second.
+void EventLog::before_sync() {
+    if (!syncs_.take(loop::monotonic_now())) std::this_thread::sleep_for(std::chrono::nanoseconds(kSyncPause.ns));
 }
 
 std::vector<std::string> AuditLog::kept() const {
@@ -154,12 +188,11 @@ std::vector<std::string> AuditLog::kept() const {
 int AuditLog::open_file() {
     Shared::Answer opened = open(File::audit);
     file_ = std::move(opened.file);
-    if (file_) load(file_.get(), size_before_write(file_.get(), progress()));
+    if (file_) load(end_of(file_.get(), size_before_write(file_.get(), progress())));
     return opened.error;
 }
 
 int AuditLog::shorten(off_t size) {
-    if (loop::monotonic_now() - synced_at_ >= kSyncEvery) caught_up();
     if (size <= kFileMax) return 0;
     std::string all;
     for (const std::string& line : kept_now()) all += line + "\n";
@@ -170,15 +203,6 @@ int AuditLog::shorten(off_t size) {
     const int failure = open(File::keep_new_audit).error;
     if (failure == 0) file_ = std::move(fresh.file);
     return failure;
-}
-
-bool AuditLog::caught_up() {
-    const off_t size = size_of(file_.get());
-    if (size == synced_ || size == 0) return true;
-    if (!succeeded(fdatasync(file_.get()) == 0 ? 0 : errno)) return false;
-    synced_ = size;
-    synced_at_ = loop::monotonic_now();
-    return true;
 }
 
 std::string merged(const EventLog& events, const AuditLog& audit) {

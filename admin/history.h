@@ -1,11 +1,13 @@
 // What has happened on this node, for motetctl: events.log and audit.log in the state directory, one JSON object a line.
+// Each is synced when no other entry waits, and at least ten times a second while some do.
 // What a file does not take waits in the spool, and is shown from there.
 #pragma once
-#include <deque>
 #include <vector>
 
 #include "admin/destination.h"
+#include "admin/kept_events.h"
 #include "admin/ledger.h"
+#include "libs/base/budget.h"
 
 namespace motet::admin {
 
@@ -31,13 +33,16 @@ protected:
     // Between two writes, when the file has grown beyond its bound; an errno.
     virtual int shorten(off_t size) = 0;
 
-    void load(int fd, off_t size);
+    void load(std::string_view text);
+    bool caught_up() override;
+    virtual void before_sync() {}
     // False, and says so, unless it is 0.
     bool succeeded(int failure);
     std::vector<std::string> kept_now() const;
 
     UniqueFd file_;
-    off_t synced_ = -1;  // its size then
+    off_t synced_ = -1;  // its size at the last sync
+    bool cut_ = false;   // its last line
 
 private:
     int reopen();
@@ -49,28 +54,29 @@ private:
     mutable std::mutex mutex_;
     std::string taken_, trouble_;
     std::atomic<bool> loaded_ = false;
-    bool cut_ = false;  // the last line of the file
+    Instant unsynced_since_ = kNever;
 };
 
 class EventLog final : public History {
 public:
-    static constexpr std::size_t kKeptMax = 512;
     static constexpr off_t kFileMax = off_t{512} * 1024;  // then the file becomes events.log.old, and that one is lost
 
     explicit EventLog(Shared& shared) : History(shared, spool::Destination::events, "events.log") {}
 
 private:
     bool wants(const spool::Record& record) const override;
-    void keep(std::string line) override;
-    std::vector<std::string> kept() const override { return {kept_.begin(), kept_.end()}; }
+    void keep(std::string line) override { kept_.add(std::move(line)); }
+    std::vector<std::string> kept() const override { return kept_.all(); }
     control::OpenFile::File which_file() const override { return control::OpenFile::File::events; }
     int open_file() override;
     int shorten(off_t size) override;
+    void before_sync() override;
 
-    std::deque<std::string> kept_;
+    static constexpr Duration kSyncPause = milliseconds(400);
+    KeptEvents kept_;
+    Budget syncs_{64, kSyncPause};
 };
 
-// Entries are synced when no other waits, and at least ten times a second.
 class AuditLog final : public History {
 public:
     static constexpr off_t kFileMax = off_t{1024} * 1024;  // then it is written anew with what is kept
@@ -86,10 +92,8 @@ private:
     control::OpenFile::File which_file() const override { return control::OpenFile::File::audit; }
     int open_file() override;
     int shorten(off_t size) override;
-    bool caught_up() override;
 
     Ledger ledger_;
-    Instant synced_at_{};
 };
 
 // Both, by their time, a line each.

@@ -85,8 +85,8 @@ std::string audit_event(const spool::Record& entry) {
 
 std::string own_event(const spool::Record& event) {
     const spool::Numbers& is = event.is;
-    JsonWriter json =
-        begin_event(is, event.process, is.pid, is.reported == EventKind::none ? event.label : name(is.reported));
+    JsonWriter json = begin_event(is, event.process, is.pid,
+                                  is.reported == EventKind::none ? event.label : name(is.reported, event.fields));
     json.field("text", spool::tamed(event.text));
     write_fields(json, is.reported, event.fields);
     if (is.node != 0) json.field("node", is.node);

@@ -50,9 +50,9 @@ int open_file(File file, spool::Destination destination, const std::string& stat
         case File::log: return hand_to_admin(destination, log_file, logging::kLogFileFlags);
         case File::older_events: return hand_to_admin(destination, events + ".old", O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
         case File::next_events: (void)!rename(events.c_str(), (events + ".old").c_str()); [[fallthrough]];
-        case File::events: return hand_to_admin(destination, events, kOwnFile);
+        case File::events:
         case File::audit: {
-            const int failure = hand_to_admin(destination, audit, kOwnFile);
+            const int failure = hand_to_admin(destination, file == File::audit ? audit : events, kOwnFile);
             (void)sync_directory(state_dir);
             return failure;
         }

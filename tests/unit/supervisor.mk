@@ -13,7 +13,7 @@ tests_unit_supervisor_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
 tests_unit_supervisor_tests_LDADD = supervisor/libsupervisor.la supervisor/mounts/libmounts.la libs/sandbox/libsandbox.la libs/metrics/libmetrics.la libs/control/libcontrol.la libs/base/libbase.la $(SECCOMP_LIBS) $(CAPNG_LIBS) $(GTEST_LIBS)
 TESTS += tests/unit/supervisor_tests
 check_PROGRAMS += tests/unit/admin_tests
-tests_unit_admin_tests_SOURCES = tests/unit/admin/event_fields_test.cpp tests/unit/admin/ledger_test.cpp tests/unit/admin/output_test.cpp \
+tests_unit_admin_tests_SOURCES = tests/unit/admin/event_fields_test.cpp tests/unit/admin/kept_events_test.cpp tests/unit/admin/ledger_test.cpp tests/unit/admin/output_test.cpp \
 	tests/unit/admin/spool_test.cpp
 tests_unit_admin_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
 tests_unit_admin_tests_LDADD = admin/libadmin.la $(GTEST_LIBS)
