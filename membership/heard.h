@@ -35,6 +35,10 @@ public:
         if (nodes_.size() < kNodesMax) nodes_.push_back({from, now});
     }
 
+    Instant last_of(NodeId id) const {
+        const auto node = std::ranges::find(nodes_, id, &Node::id);
+        return node == nodes_.end() ? Instant{} : node->at;
+    }
     bool leave_recent(Instant now) const { return leave_.ns != 0 && now - leave_ < kLeaveRecent; }
     // "2 (last heard 1043 ms before)" of those who left, and when the token was last here.
     std::string why_left(const std::vector<NodeId>& left, Instant now) const {

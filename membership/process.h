@@ -106,6 +106,7 @@ private:
     Outbox outbox_;
     std::unique_ptr<WorkerLinks> links_;
     std::unique_ptr<node::Lifecycle> lifecycle_;
+    evidence::Interfaces interfaces_;
     std::unique_ptr<Reporting> reporting_;
     std::unique_ptr<Addresses> addresses_;
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order

@@ -12,7 +12,8 @@ namespace {
 
 // While only counters change, the pages of many links are written less often: so long for each link, and at most.
 constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
-constexpr Duration kReasonMax = seconds(1);  // after a node has left, for its heartbeat that says why
+constexpr Duration kTurnMax = milliseconds(100);  // a longer turn of the loop was held up
+constexpr Duration kReasonMax = seconds(1);       // after a node has left, for its heartbeat that says why
 
 std::string list(std::span<const NodeId> nodes) {
     std::string out;
@@ -26,6 +27,17 @@ std::string hexadecimal(unsigned long long value) {
     return text;
 }
 
+const char* name_of(wire::Departure departure) {
+    switch (departure) {
+        case wire::Departure::bad_links: return "bad-links";
+        case wire::Departure::missing_frames: return "missing-message";
+        case wire::Departure::stalled: return "stalled";
+        case wire::Departure::disk: return "disk";
+        case wire::Departure::late_worker: return "late-worker";
+        default: return "unknown";
+    }
+}
+
 // For the administrator's list of events; as a log line it may be lost.
 void tell_event(const std::string& text, const EventFields& fields) {
     metrics::record_text(text);
@@ -36,17 +48,21 @@ void tell_event(const std::string& text, const EventFields& fields) {
 
 // The kernel gave us the processor too late, or somebody stopped us: others may have counted us out meanwhile.
 void Reporting::note_late_wakeup(Instant now) {
-    if (expected_ != Instant{} && now > expected_) late_.count(now - expected_);
+    if (expected_ != Instant{} && now > expected_) {
+        late_.count(now - expected_);
+        evidence_.on_late_wakeup(now - expected_, now);
+    }
     if (expected_ != Instant{} && now - expected_ > settings_.token * 4 / 5) {
         timespec t{};
         clock_gettime(CLOCK_REALTIME, &t);
         if (late_.note(now, expected_, settings_.token, std::int64_t{t.tv_sec} * 1000 + t.tv_nsec / 1'000'000)) {
             if (settings_.nodes.size() > 1) warnings_.near_misses.on_pause(late_.last(), now);
             WatchedLines::on_late_wakeup(late_.last());
-            MOTET_LOG(warning,
-                      "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer "
-                      "totem.token",
-                      static_cast<long long>(late_.last().ms()), static_cast<long long>(settings_.token.ms()));
+            MOTET_EVENT(
+                warning, evidence::saw("pause").number("lasted_ms", late_.last().ms()),
+                "this process was not scheduled for %lld ms, of the %lld ms that a token may take; consider a longer "
+                "totem.token",
+                static_cast<long long>(late_.last().ms()), static_cast<long long>(settings_.token.ms()));
         }
     }
     expected_ = now;
@@ -54,12 +70,18 @@ void Reporting::note_late_wakeup(Instant now) {
 
 // An orderly stop has lines of its own.
 void Reporting::tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now) {
+    // The other members can give the node up before its leave arrives here.
+    if (departure == wire::Departure::stop && node != settings_.self().id && !announced_)
+        tell_event("node " + std::to_string(node) + " was stopped", evidence::saw("stop").number("peers", node));
     if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now))) return;
     const std::string reason = wire::reason_of(departure) + (detail.empty() ? "" : "; " + detail);
     const std::string text =
         (node == settings_.self().id ? "this node" : "node " + std::to_string(node)) + " leaves the ring: " + reason;
     MOTET_LOG(warning, "%s", text.c_str());
-    tell_event(text, EventFields(EventKind::view).number("stepped_aside", node).text("reason", reason));
+    tell_event(text, EventFields(EventKind::view)
+                         .number("stepped_aside", node)
+                         .text("reason", reason)
+                         .text("reason_name", name_of(departure)));
 }
 
 // The heartbeat with a node's reason can come after the ring that has formed without it.
@@ -92,6 +114,7 @@ void Reporting::tell_of_wait(Instant now) {
 }
 
 bool Reporting::log_events(Instant now) {
+    if (now - expected_ > kTurnMax) note_late_wakeup(now);
     watched_lines_.look_at_token(node_.totem(), settings_, now);
     tell_departures(now);
     if (const totem::State state = node_.totem().state(); state != std::exchange(told_state_, state)) {
@@ -109,6 +132,8 @@ bool Reporting::log_events(Instant now) {
                 if (!e.left.empty()) {
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
                     warnings_.near_misses.on_member_left();
+                    announced_ = heard_.leave_recent(now);
+                    evidence_.on_departure(announced_, now);
                     unexplained_ = e.left;
                     explain_until_ = now + kReasonMax;
                     tell_departures(now);
@@ -116,7 +141,7 @@ bool Reporting::log_events(Instant now) {
                                EventFields(EventKind::view)
                                    .numbers("left", e.left)
                                    .numbers("silent_ms", heard_.silent_ms(e.left, now))
-                                   .flag("announced", heard_.leave_recent(now)));
+                                   .flag("announced", announced_));
                 }
                 break;
             case node::Event::Kind::regular: {
@@ -126,7 +151,7 @@ bool Reporting::log_events(Instant now) {
                           list(e.joined).c_str());
                 tell_event("ring " + ring + ": " + std::to_string(e.members.size()) + " members: " + list(e.members) +
                                "; joined: " + list(e.joined),
-                           EventFields(EventKind::view)
+                           evidence_.on_ring(e.members)
                                .text("ring", ring)
                                .numbers("members", e.members)
                                .numbers("joined", e.joined));
@@ -148,6 +173,7 @@ bool Reporting::log_events(Instant now) {
 
 void Reporting::on_configuration(std::string failure) {
     not_in_force_ = std::move(failure);
+    evidence_.on_configuration();
     pages_due_ = {};
 }
 
@@ -156,6 +182,7 @@ void Reporting::publish(std::vector<std::string> late_workers, Instant now) {
     tell_of_wait(now);
     const std::span<const transport::LinkState> links = transport_.links();
     watched_lines_.look_at_links(links);
+    evidence_.look(now);
     warnings_.look(node_, links, settings_.token + settings_.consensus, now);
     const bool news = node_.totem().state() != totem::State::operational ||
                       std::ranges::any_of(links, [this](const auto& link) { return link.changed > pages_at_; });

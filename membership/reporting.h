@@ -5,6 +5,7 @@
 
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
+#include "membership/evidence/recorder.h"
 #include "membership/heard.h"
 #include "membership/outbox.h"
 #include "membership/status.h"
@@ -18,7 +19,8 @@ class Reporting {
 public:
     // `page`: the mapped status page. `unenforced`: what this machine has not allowed at the start.
     Reporting(const config::TotemSettings& settings, node::Node& node, const transport::Transport& transport,
-              const WitnessContact& witness, Outbox& outbox, void* page, std::vector<std::string> unenforced)
+              const WitnessContact& witness, Outbox& outbox, evidence::Interfaces& interfaces, void* page,
+              std::vector<std::string> unenforced)
         : settings_(settings),
           node_(node),
           transport_(transport),
@@ -26,7 +28,8 @@ public:
           outbox_(outbox),
           status_(page, metrics::kStatusArea),
           values_(metrics::values_area(page)),
-          unenforced_(std::move(unenforced)) {}
+          unenforced_(std::move(unenforced)),
+          evidence_(settings, node, transport, heard_, interfaces) {}
 
     void on_frame(ByteView frame, Instant now) { heard_.note(frame, now); }
     // The loop goes to sleep, and is to turn again at this time at the latest.
@@ -68,9 +71,11 @@ private:
     MemberLog members_;
     WatchedLines watched_lines_;
     Heard heard_;
+    evidence::Recorder evidence_;
     LongWaits long_waits_;
     std::vector<NodeId> unexplained_;  // They have left the ring, and have not said why.
     Instant explain_until_;
+    bool announced_ = false;     // A leave had come when they left.
     Instant formed_at_;          // of the present ring
     totem::State told_state_{};  // in a debug line
     bool ready_sent_ = false, disk_told_ = false;

@@ -88,8 +88,12 @@ Process::Ended Process::start(control::Message& message) {
                   options_.state_dir.c_str(), settings_.self().id, static_cast<long long>(ring_file_->stored_lease().ms()));
     witness_.open_file(options_.state_dir, settings_.self().id);
     if (!options_.runtime_dir.empty()) {
-        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, loop::monotonic_now());
+        const Instant now = loop::monotonic_now();
+        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, now);
         if (!grants) return {3, grants.error().text};
+        if (grants->made() != now)
+            control::send_line(control::Type::event, 0, "the machine has not booted since Motet last ran",
+                               evidence::saw("same-boot"));
         grant_file_.emplace(std::move(*grants));
     }
     // The kernel denies RDMA devices to a process whose rights changed since it opened them: that transport comes last.
@@ -114,6 +118,7 @@ Process::Ended Process::start(control::Message& message) {
                         .start_threads = [this] {
                             ring_file_->start_writer();
                             witness_.start_writer();
+                            interfaces_.start_thread();
                         }});
     if (!confined) return {sandbox::kExitCode, confined.error().text};
     for (const std::string& one : confined->missing) unenforced_.push_back("membership: " + one);
@@ -137,7 +142,8 @@ Process::Ended Process::start(control::Message& message) {
     node_->on_stored_length(ring_file_->stored_lease());
     links_ = std::make_unique<WorkerLinks>(*node_, *poller_, kTagLink, outbox_, std::bind_front(&Process::carry_out, this));
     lifecycle_ = std::make_unique<node::Lifecycle>(*node_, links_->workers(), *this);
-    reporting_ = std::make_unique<Reporting>(settings_, *node_, *transport_, witness_, outbox_, page, unenforced_);
+    reporting_ =
+        std::make_unique<Reporting>(settings_, *node_, *transport_, witness_, outbox_, interfaces_, page, unenforced_);
     addresses_ = std::make_unique<Addresses>(settings_, *node_, *transport_);
     limit_frames();
     witness_.configure(settings_, *poller_, kTagWitness, loop::monotonic_now());

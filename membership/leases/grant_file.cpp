@@ -51,11 +51,13 @@ GrantFile::~GrantFile() {
     if (page_ != nullptr) ::munmap(page_, sizeof(Page));
 }
 
+Instant GrantFile::made() const { return {page_->made_ns}; }
+
 // What was granted before the file was made has ended one lease later. What is noted counts whole, as the process that
 // granted it may have had a longer T.
 Instant GrantFile::granted(NodeId node, Instant now, Duration longest) const {
     const auto* found = std::ranges::find(page_->entries, node, &Page::Entry::node);
-    if (found == page_->entries.end()) return std::min(Instant{page_->made_ns}, now) + longest;
+    if (found == page_->entries.end()) return std::min(made(), now) + longest;
     return std::min(Instant{found->until_ns}, now + std::max(longest, kLongestNoted));
 }
 

@@ -21,6 +21,7 @@ public:
     GrantFile& operator=(GrantFile&&) = delete;
     ~GrantFile();
 
+    Instant made() const;
     // What earlier processes have granted to this node. `longest`: of any lease that they may have granted.
     Instant granted(NodeId node, Instant now, Duration longest) const;
     // With all places taken, the one that ends first is used again.

@@ -117,7 +117,7 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     if (sample.connected || !news || !worth) return std::nullopt;
     told_ = cause;
     told_at_ = now;
-    return Line{log::Level::warning, where() + (changed ? " is down: " : " stays down: ") + state_.cause};
+    return Line{warnings_.take(now) ? log::Level::warning : log::Level::notice, where() + (changed ? " is down: " : " stays down: ") + state_.cause};
 }
 
 void SendErrors::note(NodeId peer, std::uint64_t total, int why) {

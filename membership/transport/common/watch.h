@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/budget.h"
 #include "libs/base/log.h"
 #include "libs/base/time.h"
 #include "membership/transport/transport.h"
@@ -50,6 +51,7 @@ private:
     bool started_ = false;
     Instant started_at_, heard_{}, heard_since_{}, ponged_{}, refused_{}, failed_{}, told_at_{};
     bool heard_ever_ = false;
+    Budget warnings_{8, seconds(3600)};   // A warning is an event and goes to the disk, so a link that flaps gets notices.
 };
 
 // Sends that failed, per peer; one line a minute for those that have new ones.
