@@ -10,8 +10,6 @@ namespace {
 
 // A link that has been up for this long has had the time to carry a join.
 constexpr std::int64_t kJoinMs = 5000;
-// Proxmox VE's watchdog resets a node after 60 s, and its manager needs the rest to renew its locks.
-constexpr std::int64_t kPmxcfsTimeoutMs = 45'000;
 
 bool lists(const Json& membership, const char* list, const Json& member) {
     return std::ranges::any_of(list_of(membership, list), [&](const Json& id) { return id == number_of(member, "id"); });

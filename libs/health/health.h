@@ -9,6 +9,9 @@
 
 namespace motet::health {
 
+// Proxmox VE's watchdog resets a node after 60 s, and its manager needs the rest to renew its locks.
+inline constexpr std::int64_t kPmxcfsTimeoutMs = 45'000;
+
 // The exit statuses of a monitoring plug-in.
 enum class Health : std::uint8_t { good = 0, warning = 1, critical = 2, unknown = 3 };
 

@@ -55,8 +55,13 @@ int run_timing(const Invocation& invocation) {
     if (!invocation.words.empty()) return refuse_words(invocation);
     const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
     const Result<Answer> values = status ? ask(invocation.runtime_dir, "values", invocation.limit_ms) : status;
-    return values ? print(print_timing(measured_of(*status, *values), invocation.json))
-                  : complain(values.error().text, kNoAnswer);
+    const Result<Answer> events = values ? ask(invocation.runtime_dir, "events", invocation.limit_ms) : values;
+    if (!events) return complain(events.error().text, kNoAnswer);
+    Measured measured = measured_of(*status, *values);
+    add_silences(measured, *events, std::int64_t{std::time(nullptr)} * 1000);
+    if (const Result<Answer> file = ask(invocation.runtime_dir, "configuration", invocation.limit_ms))
+        add_settings(measured, *file);
+    return print(print_timing(measured, invocation.json));
 }
 
 // What keeps the probe from looking says nothing about the node.
@@ -96,7 +101,7 @@ constexpr std::array kCommands{
     Command{"top", run_top, "", "a live view of the node, its ring, links and groups", "", "--once --interval", true},
     Command{"why", run_why, "[FILE]...", "who was away, for how long and why; the last change of the ring and of quorum",
             "", "--all --hours", true},
-    Command{"timing", run_timing, "", "how long the token was waited for, and the smallest safe token time"},
+    Command{"timing", run_timing, "", "how long the token was waited for, and whether the token time is long enough"},
     Command{"quorum", [](const Invocation& i) { return show(i, "status", print_quorum); }, "",
             "who counts, whether this part may act, why, and what would change the decision"},
     Command{"events", [](const Invocation& i) { return show(i, "events", print_events); }, "",

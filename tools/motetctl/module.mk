@@ -2,7 +2,12 @@
 noinst_LTLIBRARIES += tools/libmotetctl.la
 tools_libmotetctl_la_SOURCES = tools/motetctl/view/text.cpp tools/motetctl/view/text.h \
 	tools/motetctl/view/metrics.cpp tools/motetctl/fields.h tools/motetctl/fixed_words.h tools/motetctl/invocation.cpp tools/motetctl/invocation.h \
-	tools/motetctl/view/why.cpp tools/motetctl/view/why.h tools/motetctl/view/old_events.cpp tools/motetctl/view/old_events.h \
+	tools/motetctl/view/why.cpp tools/motetctl/view/why.h \
+	tools/motetctl/incidents/account.cpp tools/motetctl/incidents/account.h tools/motetctl/incidents/causes.h \
+	tools/motetctl/incidents/diagnosis.cpp tools/motetctl/incidents/diagnosis.h tools/motetctl/incidents/history.cpp \
+	tools/motetctl/incidents/history.h tools/motetctl/incidents/incidents.cpp tools/motetctl/incidents/incidents.h \
+	tools/motetctl/incidents/network.cpp tools/motetctl/incidents/old_events.cpp tools/motetctl/incidents/old_events.h \
+	tools/motetctl/incidents/timeline.cpp \
 	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/view/timing.cpp tools/motetctl/view/timing.h \
 	tools/motetctl/view/values.cpp tools/motetctl/view/values.h tools/motetctl/view/top.cpp tools/motetctl/view/top.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/motetctl/change/quorum_rule.h \

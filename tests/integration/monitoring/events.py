@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """motetctl events: starts, deaths with their causes and last words, changes of the ring with evidence, across restarts of everything."""
+import json
 import os
 import re
 import signal
@@ -71,6 +72,16 @@ def main():
         one.kill()
         one.start()
         checks.that("half a line in the file harms nobody", wait_for("service", lambda: one.members() == 1, 20) and len(one.events()) > len(before), one.log()[-500:])
+        for turn in (1, 2, 3):
+            one.stop()
+            with open(os.path.join(one.state_dir, "events.log"), "a") as f:
+                f.writelines(f'{{"time_ms":{turn}{n},"process":"membership","kind":"log","text":"{"flap" * 50}"}}\n' for n in range(2100))
+            one.start().wait_members(1)
+        env = dict(one.env(), MOTET_STATE_DIR=one.state_dir)
+        for where in ("in memory", "in the files"):
+            found = [e["text"] for e in json.loads(one.client("motetctl", "--runtime-dir", one.run_dir, "--json", "events", env=env).stdout.read())["events"]]
+            checks.that(f"an absence outlasts three full files of other events, once: {where}", found.count(left[-1]) == 1, len(found))
+            one.stop()
         checks.that("the pid was kept over the replacement", alive(since) is False, since)
     checks.end()
 

@@ -69,7 +69,7 @@ def main() -> None:
         p = first.client("motetctl", "--runtime-dir", first.run_dir, "why", "--all", env=env)
         out, err = p.communicate(timeout=60)
         checks.that("why tells the last change of the ring", p.returncode == 0 and "The ring changed last at" in out, (out, err))
-        recorded = "That node recorded" in out and "signal 9" in out
+        recorded = "engine-killed" in out and "signal 9" in out
         checks.that("and what the other node recorded: its membership was killed", recorded, (out, err))
     checks.end()
 

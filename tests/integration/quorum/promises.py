@@ -373,8 +373,8 @@ def long_packets(t: Trial) -> None:
         if t.transport != "udpu":  # the others get through with short packets
             return
         t.cluster.must(3, "nft", drop)
-        for node, text in ((3, "which stepped aside: it gets the token"), (1, "stepped aside: it gets the token")):
-            wait_for(f"node {node} to tell why", lambda: text in t.cluster.node(node).ctl("why").stdout, 40)
+        for node in (3, 1):
+            wait_for(f"node {node} to tell why", lambda: "Cause     long-packets-lost" in t.cluster.node(node).ctl("why").stdout, 40)
         t.patience(others)
 
 

@@ -7,7 +7,7 @@
 #include "libs/base/status_words.h"
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/fixed_words.h"
-#include "tools/motetctl/view/old_events.h"
+#include "tools/motetctl/incidents/old_events.h"
 
 namespace motet::ctl {
 namespace {

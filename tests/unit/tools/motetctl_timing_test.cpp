@@ -21,22 +21,38 @@ Measured measured(std::int64_t longest_us, std::int64_t token_ms) {
             .all_motet = true};
 }
 
-TEST(Timing, TheSmallestTokenTimeCoversTheLongestWaitThreeTimes) {
-    EXPECT_EQ(advise(measured(2'000, 3000)).smallest_ms, 200);  // never less
-    EXPECT_EQ(advise(measured(100'000, 3000)).smallest_ms, 300);
-    EXPECT_EQ(advise(measured(100'001, 3000)).smallest_ms, 310);
-    EXPECT_EQ(advise(measured(1'234'000, 3000)).smallest_ms, 3800);
+TEST(Timing, AShortWaitIsCoveredThreeTimes) {
+    EXPECT_EQ(advise(measured(333'000, 1000)).verdict, Verdict::fits);
+    EXPECT_EQ(advise(measured(400'000, 1000)).verdict, Verdict::short_);
+    EXPECT_EQ(advise(measured(400'000, 1000)).smallest_ms, 1200);
 }
 
-TEST(Timing, ThePresentTimeIsTooShortFitsOrIsLongerThanNeeded) {
-    EXPECT_EQ(advise(measured(400'000, 1000)).verdict, Verdict::short_);
-    EXPECT_EQ(advise(measured(333'000, 1000)).verdict, Verdict::fits);
-    EXPECT_EQ(advise(measured(83'000, 1000)).verdict, Verdict::fits);
-    EXPECT_EQ(advise(measured(80'000, 1000)).verdict, Verdict::long_);
+TEST(Timing, TheAdviceIsNeverShorterAndNeverTooLongForProxmox) {
+    for (std::int64_t token = 100; token < 30'000; token += 1700)
+        for (std::int64_t silence = 0; silence < 60'000; silence += 450) {
+            Measured m = measured(2'000, token);
+            m.silence_ms = silence;
+            EXPECT_GE(advise(m).smallest_ms, std::max(token, silence));
+            m.pmxcfs = true;
+            EXPECT_GE(advise(m).smallest_ms, token);
+            EXPECT_TRUE(advise(m).smallest_ms == token || advise(m).smallest_cut_off_ms < 45'000);
+            EXPECT_TRUE(silence < token || advise(m).verdict == Verdict::short_);
+        }
+}
+
+TEST(Timing, APauseThatBrokeTheRingCountsAndAnOutageDoesNot) {
+    Measured m = measured(2'000, 3650);
+    m.token.count = 1;
+    m.coefficient_ms = 650;
+    add_silences(m, {{"events", {"{\"lasted_ms\":6000}\n{\"lasted_ms\":600000}\n", 0}}}, 1000);
+    const std::string text = print_timing(m, false).text;
+    for (const char* what :
+         {"silent for 6.0 s", "10 min is not counted", "totem.token to 7850", "SBD_DELAY_START above 18.7 s"})
+        EXPECT_NE(text.find(what), std::string::npos) << what << "\n" << text;
 }
 
 TEST(Timing, FromFewWaitsNothingFollows) {
-    Measured few = measured(400'000, 1000);
+    Measured few = measured(40'000, 1000);
     few.token.count = 99;
     EXPECT_EQ(advise(few).verdict, Verdict::unknown);
     EXPECT_EQ(advise(few).smallest_ms, 0);
@@ -47,7 +63,6 @@ TEST(Timing, TheCostIsHowLongTheOthersStandStill) {
     Measured m = measured(2'000, 1000);
     EXPECT_EQ(advise(m).cut_off_ms, 2200);
     EXPECT_EQ(advise(m).cut_off_max_ms, 2454);
-    EXPECT_EQ(advise(m).smallest_cut_off_ms, 440);
 }
 
 Answer answer(const std::string& text) {
@@ -67,14 +82,14 @@ TEST(Timing, ReadsWhatMembershipPublishes) {
         "stats.knet.node3.link0.latency_ave 300\nrubbish\n"));
     const Measured m = measured_of(status, values);
     const std::string text = print_timing(m, false).text;
-    for (const char* what : {"for 2 h", "0.2 ms     0.9 ms     45.0 ms", "0.3 ms                9.0 ms", "lost once",
-                             "token 1000 ms", "up to 1.0 s costs no member", "2.2 s to 2.5 s",
-                             "Longer than this cluster has needed", "token time: 200 ms", "less than a day"})
+    for (const char* what :
+         {"for 2 h", "0.2 ms     0.9 ms     45.0 ms", "0.3 ms                9.0 ms", "lost once", "token 1000 ms",
+          "up to 1.0 s costs no member", "2.2 s to 2.5 s", "This fits", "less than a day"})
         EXPECT_NE(text.find(what), std::string::npos) << what << "\n" << text;
     const auto json = nlohmann::json::parse(print_timing(m, true).text);
-    EXPECT_EQ(json["smallest_token_ms"], 200);
+    EXPECT_EQ(json["smallest_token_ms"], 1000);
     EXPECT_EQ(json["token_wait_us"]["longest"], 45000);
-    EXPECT_EQ(json["verdict"], "long");
+    EXPECT_EQ(json["verdict"], "fits");
 }
 
 TEST(Timing, AProcessThatPublishesNoneIsNamed) {

@@ -29,8 +29,8 @@ bool has(const std::string& where, const char* what) { return where.find(what) !
 TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     const std::string text = explain({here()});
     EXPECT_TRUE(has(text, "Ring 1.d has the members 1 2.")) << text;
-    EXPECT_TRUE(has(text, "Node 3 fell silent: last heard 1043 ms before.")) << text;
-    EXPECT_TRUE(has(text, "That node's events are not known here")) << text;
+    EXPECT_TRUE(has(text, "3 (last heard 1043 ms before)")) << text;
+    EXPECT_TRUE(has(text, "The events of node 3 would tell more")) << text;
     EXPECT_TRUE(has(text, "has been quorate since")) << text;
     EXPECT_TRUE(has(text, "The decision followed the change of the ring above.")) << text;
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
@@ -52,37 +52,44 @@ TEST(MotetctlWhy, TellsADecisionBeforeTheRingFromOneAfterIt) {
 
 TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
     const std::string text = explain({{.node = 1, .place = "", .events = events_of(R"({"events":[
+        {"time_ms":5,"kind":"view","text":"reworded","ring":"1.9","members":[1,2,3,4],"joined":[]},
         {"time_ms":10,"kind":"view","text":"ring 9.9: 1 members: 9; joined: 9","left":[3,4],"silent_ms":[70,-1],"announced":false},
         {"time_ms":20,"kind":"view","text":"reworded","ring":"1.d","members":[1,2],"joined":[2]},
         {"time_ms":30,"kind":"quorum","text":"quorate: reworded","quorate":false,"reason":"2 of 4 votes"}]})")}});
-    for (const char* part :
-         {"Ring 1.d has the members 1 2.", "Node 3 fell silent: last heard 70 ms", "Node 4 fell silent: never heard",
-          "New in it: node 2.", "has NOT been quorate", ": 2 of 4 votes."})
+    for (const char* part : {"Ring 1.d has the members 1 2.", "nodes 3 and 4 were away", "New in it: node 2.",
+                             "has NOT been quorate", ": 2 of 4 votes."})
         EXPECT_TRUE(has(text, part)) << part << " in " << text;
 }
 
 TEST(MotetctlWhy, FindsTheCauseOnTheNodeThatLeft) {
-    const History there{.node = 3, .place = "c", .events = {event(499'000, "membership", "exit", "killed by signal 9")}};
-    EXPECT_TRUE(has(explain({here(), there}), "membership: killed by signal 9"));
-    const History quiet{.node = 3, .place = "c", .events = {event(100'000, "membership", "exit", "long ago")}};
-    const std::string text = explain({here(), quiet});
-    EXPECT_TRUE(has(text, "look at the network between the nodes")) << text;
+    const auto with = [](std::vector<Json> events) {
+        events.insert(events.begin(), {event(100'000, "membership", "exit", "long ago"), here().events[1]});
+        return explain({here(), {.node = 3, .place = "c", .events = events}});
+    };
+    std::string text = with({event(499'000, "membership", "exit", "killed by signal 9")});
+    EXPECT_TRUE(has(text, "Cause     engine-killed") && has(text, "membership: killed by signal 9")) << text;
     EXPECT_FALSE(has(text, "long ago")) << text;
+    text = with({event(501'000, "membership", "log", "this process was not scheduled for 8329 ms, of the 3650 ms"),
+                 event(501'100, "membership", "view", "2 left: 1 (never heard), 2 (never heard)")});
+    EXPECT_TRUE(has(text, "Cause     machine-paused") && has(text, "not scheduled for 8.3 s")) << text;
+    text = with({event(800'000, "motet", "start", "motet 0.1.0 starts as node 3, configuration f")});
+    EXPECT_TRUE(has(text, "machine-down") && has(text, "Node 3 recorded no stop")) << text;
 }
 
 TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
     const std::string text = explain({here(), {.node = 3, .place = "c", .events = {}, .silent = true}}, {{3, "gamma"}});
-    EXPECT_TRUE(has(text, "Node 3 (gamma) fell silent")) << text;
-    EXPECT_TRUE(has(text, "That node does not answer now.")) << text;
+    EXPECT_TRUE(has(text, "node 3 (gamma) was away")) << text;
+    EXPECT_TRUE(has(text, "cannot be fetched now")) << text;
     History w = here();
     w.events[2] =
         event(500'000, "membership", "view", "1 left: 3 (last heard 3 ms before); a leave was announced 2 ms before");
-    EXPECT_TRUE(has(explain({w}), "Node 3 left: a leave was announced")) << explain({w});
+    EXPECT_TRUE(has(explain({w}), "Cause     orderly-stop")) << explain({w});
+    w = here();
     w.events.insert(w.events.begin() + 2,
                     event(499'998, "membership", "view", "membership of node 3 has ended: its machine refuses its port"));
-    EXPECT_TRUE(has(explain({w}), "Node 3 ended: its machine answers")) << explain({w});
+    EXPECT_TRUE(has(explain({w}), "its machine refuses its port")) << explain({w});
     w.events[2] = event(499'998, "membership", "view", "node 3 has stepped aside");
-    EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside: it has bad links")) << explain({w});
+    EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside")) << explain({w});
 }
 
 TEST(MotetctlWhy, NobodyWaitsForARemovedNode) {
@@ -93,26 +100,18 @@ TEST(MotetctlWhy, NobodyWaitsForARemovedNode) {
     EXPECT_TRUE(has(explain({here()}), "node 3 was away, with no end recorded"));
 }
 
-TEST(MotetctlWhy, ADepartureOfAnEarlierRingIsNotThisOnes) {
+TEST(MotetctlWhy, NamesWhoIsNewInTheRing) {
     History w = here();
     w.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
     const std::string text = explain({w});
     EXPECT_TRUE(has(text, "New in it: node 3.")) << text;
-    EXPECT_FALSE(has(text, "left:")) << text;
-    const History there{
-        .node = 3,
-        .place = "c",
-        .events = {event(599'000, "cpg", "exit", "exit code 0"), event(599'010, "motet", "stop", "stopped")}};
-    const std::string known = explain({w, there});
-    EXPECT_TRUE(has(known, "  Node 3:\n    That node recorded:\n")) << known;
-    EXPECT_FALSE(has(known, "exit code 0")) << known;
 }
 
 TEST(MotetctlWhy, TellsWhoWasAwayAfterAllAreBack) {
     History w = here();
     w.events.push_back(event(800'010, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
     const std::string text = explain({w}, {{3, "gamma"}});
-    EXPECT_TRUE(has(text, "node 3 (gamma) was away for 5 min.\n    Node 3 (gamma) fell silent")) << text;
+    EXPECT_TRUE(has(text, "node 3 (gamma) was away for 5 min.\n")) << text;
     EXPECT_TRUE(has(explain({w}, {}, {.time_ms = 8'000'000, .hours = 1}), "In the last 1 hour: no member went missing."));
 }
 

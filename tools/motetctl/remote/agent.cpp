@@ -25,6 +25,7 @@
 #include "tools/motetctl/remote/pacemaker.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/remote/units.h"
+#include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
 namespace {
@@ -357,6 +358,7 @@ Status Agent::carry_out(const Order& order, Reply& reply) {
                 run_one({{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "--json", "events"}},
                         std::chrono::seconds(10));
             reply.files["events"] = events.output;
+            reply.files["fencing"] = fencing_history(invocation_);
             return events.status == 0 ? Status(Done{}) : Error{events.complaint()};
         }
         default: break;

@@ -260,7 +260,7 @@ Printed print_events(const Answer& answer, bool json) {
     const std::string& body = it->second.body;
     for (std::size_t from = 0, end; (end = body.find('\n', from)) != body.npos; from = end + 1)
         if (Json event = Json::parse(body.substr(from, end - from), nullptr, false); event.is_object()) events.push_back(std::move(event));
-    if (json) return as_json({{"events", events}});
+    if (json) return as_json({{"running", !answer.contains("down")}, {"events", events}});
     std::string out;
     for (const Json& event : events) {
         const std::int64_t pid = number_of(event, "pid");

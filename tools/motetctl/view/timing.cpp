@@ -3,18 +3,21 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "tools/motetctl/fields.h"
+#include "libs/config/snapshot.h"
+#include "libs/health/health.h"
+#include "tools/motetctl/incidents/history.h"
 
 namespace motet::ctl {
 namespace {
 
-constexpr std::int64_t kEnough = 100;       // waits for the token; fewer say nothing
-constexpr std::int64_t kMargin = 3;         // the longest wait may come three times as long
-constexpr std::int64_t kTokenMin_ms = 200;  // below that an ordinary machine's scheduler decides
-constexpr std::int64_t kMuch = 4;           // times the smallest token time: more than it needs
+constexpr std::int64_t kEnough = 100;  // waits for the token; fewer say nothing
+constexpr std::int64_t kMargin = 3;    // the longest wait may come three times as long
+constexpr std::int64_t kLongMargin_ms = 1000, kUsualToken_ms = 3000;
 constexpr std::int64_t kLeaseMargin_ms = 250;
 constexpr std::int64_t kDay_ms = 86'400'000;
-constexpr const char* kVerdicts[] = {"unknown", "short", "fits", "long"};
+constexpr const char* kVerdicts[] = {"unknown", "short", "fits"};
+constexpr std::int64_t kSilenceDays = 30;
+constexpr std::int64_t kOutage_ms = 60'000;  // nobody wants to wait that long for a dead node
 
 // To two digits, so that people can remember it.
 std::int64_t rounded_up(std::int64_t ms) {
@@ -54,6 +57,8 @@ Json as_json(const Measured& m, const Advice& a) {
             {"cut_off_ms", known(a.cut_off_ms)},
             {"cut_off_max_ms", known(a.cut_off_max_ms)},
             {"smallest_token_ms", known(a.smallest_ms)},
+            {"longest_silence_ms", known(m.silence_ms)},
+            {"advised_cut_off_ms", known(a.smallest_cut_off_ms)},
             {"verdict", kVerdicts[static_cast<std::size_t>(a.verdict)]}};
 }
 
@@ -67,10 +72,33 @@ std::string measured_text(const Measured& m) {
     if (m.processor.count > 0)
         row("wait for a processor", shown(m.processor.usual), shown(m.processor.rare), m.processor.longest);
     if (m.link_longest > 0) row("answer over a link", shown(m.link_average), "", m.link_longest);
+    if (m.silence_ms > 0)
+        out += "  In the last " + counted(kSilenceDays, "day") + ", a node was paused or silent for " +
+               shown_ms(m.silence_ms) + " and then went on.\n";
+    if (m.outage_ms > 0)
+        out += "  An outage of " + duration(m.outage_ms) + " is not counted: no token time should cover that.\n";
     if (m.losses > 0)
         out += "  The token was lost " + (m.losses == 1 ? std::string("once") : std::to_string(m.losses) + " times") +
                ": a node had ended, or paused for longer than the token may take. See motetctl why\n";
     return out;
+}
+
+std::string remedy_text(const Measured& m, const Advice& a) {
+    std::string out = "\nTOO SHORT: the longest wait leaves too little room.";
+    if (a.capped)
+        return out + " Remove its cause.\n  With a token time that covers it, T would reach " +
+               duration(health::kPmxcfsTimeoutMs) +
+               ",\n  and after one failure the watchdog of Proxmox VE could reset all nodes.\n";
+    const std::string timeout = shown_ms(a.smallest_cut_off_ms);
+    out += " Smallest safe token time: " + std::to_string(a.smallest_ms) + " ms\n  Set totem.token to " +
+           std::to_string(a.smallest_ms - m.coefficient_ms);
+    if (m.coefficient_ms > 0) out += " (token_coefficient adds " + std::to_string(m.coefficient_ms) + ")";
+    if (m.consensus_set) out += " and totem.consensus to " + std::to_string(a.smallest_cut_off_ms - a.smallest_ms);
+    out += m.pmxcfs ? " in /etc/pve/corosync.conf.\n" : ", then run motetctl apply.\n";
+    out += "  T is then " + timeout + ": so long the others stand still when a node dies.\n";
+    return m.pmxcfs ? out
+                    : out + "  With sbd, set SBD_DELAY_START above " + timeout +
+                          " + stonith-watchdog-timeout. Its watchdog timeout can stay.\n";
 }
 
 std::string advice_text(const Measured& m, const Advice& a) {
@@ -80,24 +108,16 @@ std::string advice_text(const Measured& m, const Advice& a) {
            " costs no member and no quorum.\n";
     out += "  When a node is cut off, the others stand still for " + shown_ms(a.cut_off_ms) +
            (a.cut_off_max_ms > a.cut_off_ms ? " to " + shown_ms(a.cut_off_max_ms) : std::string()) + ".\n";
-    const std::string smallest = std::to_string(a.smallest_ms) + " ms";
     switch (a.verdict) {
         case Advice::Verdict::unknown:
             return out + "\nNothing follows yet: the token was waited for " + counted(m.token.count, "time") +
                    " only. Look again when the cluster has worked for a while.\n";
-        case Advice::Verdict::short_:
-            out += "\nTOO SHORT: the longest wait for the token leaves too little room. Smallest safe token time: " +
-                   smallest + "\n";
-            break;
-        case Advice::Verdict::fits: out += "\nThis fits. Smallest safe token time: " + smallest + "\n"; break;
-        case Advice::Verdict::long_:
-            out += "\nLonger than this cluster has needed so far. Smallest safe token time: " + smallest +
-                   "\n  With that time the other nodes stand still for about " + shown_ms(a.smallest_cut_off_ms) +
-                   " when a node is cut off.\n";
+        case Advice::Verdict::short_: return out + remedy_text(m, a);
+        case Advice::Verdict::fits:
+            out +=
+                "\nThis fits all waits that this node knows of. A node that was reset while it stood still leaves none.\n";
             break;
     }
-    if (a.verdict != Advice::Verdict::fits)
-        out += "  To change the time: totem.token in the configuration, then motetctl apply.\n";
     if (m.for_ms < kDay_ms) out += "  Measured for less than a day: backups and updates may bring longer waits.\n";
     return out;
 }
@@ -109,12 +129,20 @@ Advice advise(const Measured& m) {
     // The others wait out the lease of the node, which is a quarter of a second longer.
     out.cut_off_ms = m.token_ms + m.consensus_ms;
     out.cut_off_max_ms = out.cut_off_ms + kLeaseMargin_ms + out.cut_off_ms / 500;
-    if (m.token.count < kEnough || m.token_ms <= 0) return out;
-    out.smallest_ms = std::max(kTokenMin_ms, rounded_up((m.token.longest * kMargin + 999) / 1000));
-    out.smallest_cut_off_ms = out.smallest_ms * 22 / 10;
-    out.verdict = m.token_ms < out.smallest_ms           ? Advice::Verdict::short_
-                  : m.token_ms > out.smallest_ms * kMuch ? Advice::Verdict::long_
-                                                         : Advice::Verdict::fits;
+    std::int64_t longest = m.silence_ms;
+    for (const std::int64_t us : {m.token.longest, m.processor.longest})
+        if (us / 1000 < kOutage_ms) longest = std::max(longest, (us + 999) / 1000);
+    // Short waits vary much. A long one has a cause with a length of its own.
+    const std::int64_t needed = std::min(longest * kMargin, longest * 5 / 4 + kLongMargin_ms);
+    if (m.token_ms <= 0 || (m.token.count < kEnough && needed <= m.token_ms)) return out;
+    out.verdict = needed > m.token_ms ? Advice::Verdict::short_ : Advice::Verdict::fits;
+    const std::int64_t token = rounded_up(needed),
+                       timeout = token + std::max(token * 12 / 10, m.consensus_set ? m.consensus_ms : 0);
+    out.capped = needed > m.token_ms && m.pmxcfs && timeout >= health::kPmxcfsTimeoutMs;
+    // Quiet days prove nothing about the next snapshot, so a shorter time is never advised.
+    const bool stays = needed <= m.token_ms || out.capped;
+    out.smallest_ms = stays ? m.token_ms : token;
+    out.smallest_cut_off_ms = stays ? out.cut_off_ms : timeout;
     return out;
 }
 
@@ -132,7 +160,8 @@ Measured measured_of(const Answer& status, const Answer& answer) {
                  .losses = value("srp.operational_token_lost"),
                  .token_ms = value("srp.token_timeout"),
                  .consensus_ms = value("srp.consensus_timeout"),
-                 .all_motet = value("srp.motet_ring") != 0};
+                 .all_motet = value("srp.motet_ring") != 0,
+                 .pmxcfs = section(status, "supervisor").contains("pmxcfs")};
     for (const Json& child : list_of(section(status, "supervisor"), "children"))
         if (text_of(child, "name") == "membership") out.for_ms = number_of(child, "uptime_ms");
     for (const auto& [name, latency] : values) {
@@ -144,6 +173,24 @@ Measured measured_of(const Answer& status, const Answer& answer) {
         out.link_average = value(link.substr(0, link.size() - 3) + "ave");
     }
     return out;
+}
+
+void add_silences(Measured& measured, const Answer& events, std::int64_t now_ms) {
+    if (!events.contains("events")) return;
+    for (const Json& event : events_of(events.at("events").body)) {
+        const std::int64_t lasted = incidents::ms_of(event, "lasted_ms");
+        std::int64_t& longest = lasted < kOutage_ms ? measured.silence_ms : measured.outage_ms;
+        if (now_ms - incidents::ms_of(event) < kSilenceDays * kDay_ms) longest = std::max(longest, lasted);
+    }
+}
+
+void add_settings(Measured& measured, const Answer& configuration) {
+    if (!configuration.contains("snapshot")) return;
+    const Result<config::Snapshot> file = config::Snapshot::decode(as_bytes(configuration.at("snapshot").body));
+    if (!file) return;
+    const auto token = static_cast<std::int64_t>(file->number_or("totem.token", 0));
+    measured.coefficient_ms = std::max<std::int64_t>(measured.token_ms - (token > 0 ? token : kUsualToken_ms), 0);
+    measured.consensus_set = file->number_or("totem.consensus", 0) != 0;
 }
 
 Printed print_timing(const Measured& measured, bool json) {

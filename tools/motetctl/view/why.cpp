@@ -1,156 +1,61 @@
 #include "tools/motetctl/view/why.h"
 
 #include <algorithm>
-#include <optional>
 #include <span>
 
-#include "tools/motetctl/view/old_events.h"
+#include "tools/motetctl/incidents/incidents.h"
 
 namespace motet::ctl {
 namespace {
 
-constexpr std::int64_t kSameChangeMs = 2000;                             // a departure and the ring that follows it
-constexpr std::int64_t kCauseBeforeMs = 60'000, kCauseAfterMs = 10'000;  // clocks of nodes differ a little
-constexpr std::int64_t kOwnBeforeMs = 10'000;                            // this node's own clock does not
-constexpr std::size_t kAbsencesMax = 20;
-constexpr std::size_t kCausesMax = 4;  // lines of one node
+using incidents::Incident;
+using incidents::ms_of;
 
-struct Departure {
-    std::int64_t node = 0;
-    std::int64_t silent_ms = -1;  // -1: it was never heard
-};
+constexpr std::int64_t kSameChangeMs = 10'000;  // a ring and a decision
+constexpr std::size_t kListedMax = 20, kTimelinesMax = 3, kOwnMax = 5;
+constexpr std::size_t kAdvisedMax = 4;  // where more causes fit, the advice is to get more evidence
+constexpr std::size_t kWhyWidth = 120;
 
-struct RingChange {
-    std::int64_t time_ms = 0;
-    std::string ring;
-    std::vector<std::int64_t> members, joined;
-    std::vector<Departure> left;
-    bool announced = false;  // a leave came before the departures
-};
-
-std::vector<std::int64_t> numbers(const Json& event, const char* field) {
-    std::vector<std::int64_t> out;
-    for (const Json& one : list_of(event, field))
-        if (one.is_number_integer()) out.push_back(one.get<std::int64_t>());
-    return out;
+const Json* last_ring(const std::vector<Json>& events) {
+    const auto found = std::find_if(events.rbegin(), events.rend(), [](const Json& e) { return e.contains("ring"); });
+    return found == events.rend() ? nullptr : &*found;
 }
 
-// The newest ring of the events, with who left for it.
-std::optional<RingChange> last_ring(std::span<const Json> events) {
-    const auto is_view = [](const Json& event) { return text_of(event, "kind") == "view"; };
-    const auto formed =
-        std::find_if(events.rbegin(), events.rend(), [&](const Json& e) { return is_view(e) && e.contains("ring"); });
-    if (formed == events.rend()) return std::nullopt;
-    RingChange change{.time_ms = number_of(*formed, "time_ms"),
-                      .ring = text_of(*formed, "ring"),
-                      .members = numbers(*formed, "members"),
-                      .joined = numbers(*formed, "joined"),
-                      .left = {}};
-    const auto before = std::find_if(std::next(formed), events.rend(), is_view);
-    if (before == events.rend() || change.time_ms - number_of(*before, "time_ms") > kSameChangeMs) return change;
-    const std::vector<std::int64_t> left = numbers(*before, "left"), silent_ms = numbers(*before, "silent_ms");
-    for (std::size_t i = 0; i < left.size(); ++i)
-        change.left.push_back({.node = left[i], .silent_ms = i < silent_ms.size() ? silent_ms[i] : -1});
-    change.announced = flag_of(*before, "announced", false);
-    return change;
+// Further lines begin below the first word of the text.
+std::string hanging(std::string label, std::string_view text) {
+    const std::size_t indent = label.size(), room = kWhyWidth - std::min(indent, kWhyWidth / 2);
+    for (std::size_t end = 0; text.size() > room && (end = text.rfind(' ', room)) != text.npos; text.remove_prefix(end + 1))
+        label.append(text.substr(0, end)).append("\n").append(indent, ' ');
+    return label.append(text).append("\n");
 }
 
-const History* history_of(const std::vector<History>& all, std::int64_t node) {
-    const auto found = std::find_if(all.begin(), all.end(), [&](const History& w) { return w.node == node; });
-    return found == all.end() ? nullptr : &*found;
-}
-
-// What a node recorded of its own starts and deaths around a moment.
-std::string causes(const History& history, std::int64_t time_ms, std::int64_t before_ms = kCauseBeforeMs) {
-    std::vector<std::string> lines;
-    for (const Json& event : history.events) {
-        const std::string kind = text_of(event, "kind"), process = text_of(event, "process");
-        const std::int64_t at = number_of(event, "time_ms");
-        if (at < time_ms - before_ms || at > time_ms + kCauseAfterMs) continue;
-        const bool telling = kind == "exit" || kind == "hung" || kind == "stop" || kind == "replaced" ||
-                             (kind == "start" && process == "motet");
-        if (kind == "exit" && number_of(event, "exit_code", -1) == 0)
-            continue;  // an orderly stop, of which motet has a line of its own
-        if (telling) lines.push_back("    " + when(at) + "  " + process + ": " + text_of(event, "text") + "\n");
-    }
-    std::string out;
-    for (std::size_t i = lines.size() > kCausesMax ? lines.size() - kCausesMax : 0; i < lines.size(); ++i) out += lines[i];
-    return out;
-}
-
-std::string called(std::int64_t node, const Names& names) {
-    const auto found = names.find(node);
-    return "node " + std::to_string(node) +
-           (found == names.end() || found->second.empty() ? "" : " (" + found->second + ")");
-}
-
-std::string capital(std::string text) {
-    if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
-    return text;
-}
-
-std::string about_node(const std::vector<History>& all, std::int64_t node, std::int64_t time_ms, const Names& names) {
-    const History* there = history_of(all, node);
-    if (there == nullptr && !names.empty() && !names.contains(node))  // --all asks only the nodes of the list
-        return "    That node is no longer in the nodelist. To see its events, run motetctl why there.\n";
-    if (there == nullptr) return "    That node's events are not known here; motetctl why --all fetches them over ssh.\n";
-    if (there->silent)
-        return "    That node does not answer now. When it runs again, motetctl why --all shows its events.\n";
-    const std::string recorded = causes(*there, time_ms);
-    if (!recorded.empty()) return "    That node recorded:\n" + recorded;
-    return "    That node recorded no start and no end of a process then: look at the network between the nodes, or "
-           "whether the machine stood still.\n";
-}
-
-// Events of release 0.3 name none.
-std::string reason_for_leaving(const Json& event) {
-    return ": " + text_of(event, "reason", "it has bad links to other members, or its membership process stood still") +
-           ".\n";
-}
-
-// The evidence of the ring, as a sentence.
-std::string departure(const History& here, const Departure& one, const RingChange& change, const Names& names) {
-    const std::string who = "  " + capital(called(one.node, names));
-    for (const Json& event : here.events) {
-        if (std::abs(number_of(event, "time_ms") - change.time_ms) >= kSameChangeMs) continue;
-        if (number_of(event, "stepped_aside") == one.node) return who + " stepped aside" + reason_for_leaving(event);
-        if (number_of(event, "stepped_aside", -1) == here.node)
-            return who + " went on without this node, which stepped aside" + reason_for_leaving(event);
-        if (number_of(event, "ended") == one.node)  // only in events of release 0.2
-            return who + " ended: its machine answers, but no motet-membership runs there.\n";
-    }
-    if (change.announced) return who + " left: a leave was announced, as at an orderly stop.\n";
-    const std::string heard =
-        one.silent_ms < 0 ? "never heard" : "last heard " + std::to_string(one.silent_ms) + " ms before";
-    return who + " fell silent: " + heard + ". It has ended, its machine stood still, or the network to it was cut.\n";
-}
-
-std::string list(const std::vector<std::int64_t>& nodes, const Names& names) {
-    std::string out;
-    for (std::size_t i = 0; i < nodes.size(); ++i)
-        out += (i == 0 ? "" : i + 1 == nodes.size() ? " and " : ", ") + called(nodes[i], names);
-    return out;
-}
-
-std::string explain_ring(const std::vector<History>& all, const Names& names) {
-    const std::optional<RingChange> change = last_ring(all.front().events);
-    if (!change) return "The ring: no change has been recorded here.\n";
-    std::string out = "The ring changed last at " + when(change->time_ms) + ". Ring " + change->ring + " has the members";
-    for (const std::int64_t member : change->members) out += " " + std::to_string(member);
+std::string explain_ring(const History& here, const Names& names) {
+    const Json* ring = last_ring(here.events);
+    if (ring == nullptr) return "The ring: no change has been recorded here.\n";
+    std::string out =
+        "The ring changed last at " + when(ms_of(*ring)) + ". Ring " + text_of(*ring, "ring") + " has the members";
+    for (const std::int64_t member : incidents::nodes_in(*ring, "members")) out += " " + std::to_string(member);
     out += ".\n";
-    for (const Departure& one : change->left) {
-        out += departure(all.front(), one, *change, names);
-        out += about_node(all, one.node, change->time_ms, names);
+    if (const incidents::Nodes joined = incidents::nodes_in(*ring, "joined"); !joined.empty())
+        out += "  New in it: " + incidents::called(joined, names) + ".\n";
+    for (const Json& event : here.events)
+        if (event.contains("waits_for") && &event > ring)
+            out += "  At " + when(ms_of(event)) + ": " + text_of(event, "text") + ".\n";
+    return out;
+}
+
+// What has ended Motet, as far as it has said so.
+std::string last_words(const std::vector<Json>& events) {
+    std::vector<std::string> lines;
+    for (const Json& event : events) {
+        const std::string kind = text_of(event, "kind");
+        const bool ends = kind == "stop" || kind == "hung" || (kind == "exit" && number_of(event, "exit_code", -1) != 0);
+        if (ends && ms_of(events.back()) - ms_of(event) <= kSameChangeMs)
+            lines.push_back("    " + when(ms_of(event)) + "  " + text_of(event, "process") + ": " + text_of(event, "text") +
+                            "\n");
     }
-    if (!change->joined.empty()) out += "  New in it: " + list(change->joined, names) + ".\n";
-    for (const std::int64_t node : change->joined)
-        if (node != all.front().node && change->left.empty() && history_of(all, node) != nullptr)
-            out += "  " + capital(called(node, names)) + ":\n" + about_node(all, node, change->time_ms, names);
-    for (const Json& event : all.front().events)
-        if (event.contains("waits_for") && number_of(event, "time_ms") >= change->time_ms)
-            out += "  At " + when(number_of(event, "time_ms")) + ": " + text_of(event, "text") + ".\n";
-    if (const std::string here = causes(all.front(), change->time_ms, kOwnBeforeMs); !here.empty())
-        out += "  This node recorded around that time:\n" + here;
+    std::string out;
+    for (const std::string& line : std::span(lines).last(std::min(lines.size(), kOwnMax))) out += line;
     return out;
 }
 
@@ -181,9 +86,7 @@ std::string reason_of(const Json& quorum, const char* field) {
 
 std::string explain_quorum(const std::vector<History>& all, const Present& present) {
     if (present.down) {
-        const std::string last = all.front().events.empty()
-                                     ? ""
-                                     : causes(all.front(), number_of(all.front().events.back(), "time_ms"), kOwnBeforeMs);
+        const std::string last = last_words(all.front().events);
         return "Motet does not run here, so this node has no quorum." +
                (last.empty() ? "\n" : " At the end Motet recorded:\n" + last);
     }
@@ -199,87 +102,141 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                        : reason.empty()    ? ""
                                            : (quorate ? ", then with " : ": ") + reason) +
                       ".\n";
-    if (const std::optional<RingChange> ring = last_ring(all.front().events);
-        ring && !is_start(*decision) && std::abs(ring->time_ms - number_of(*decision, "time_ms")) < kCauseAfterMs)
-        out += ring->time_ms <= number_of(*decision, "time_ms")
-                   ? "  The decision followed the change of the ring above.\n"
-                   : "  The decision came shortly before the change of the ring above.\n";
+    if (const Json* ring = last_ring(all.front().events);
+        ring != nullptr && !is_start(*decision) && std::abs(ms_of(*ring) - ms_of(*decision)) < kSameChangeMs)
+        out += ms_of(*ring) <= ms_of(*decision) ? "  The decision followed the change of the ring above.\n"
+                                                : "  The decision came shortly before the change of the ring above.\n";
     return out + now + "  What would change the decision: motetctl quorum.\n";
 }
 
-// A time in which a node was not in this node's ring, or this node did not run or had no quorum.
-struct Absence {
-    std::int64_t from_ms = 0, until_ms = -1;  // -1: it lasts
-    std::string what, why;
-    std::int64_t node = 0;  // that was away
-    bool removed = false;
-};
+std::int64_t since_of(const std::vector<History>& all, const Present& present) {
+    const std::vector<Json>& events = all.front().events;
+    return (present.time_ms != 0 || events.empty() ? present.time_ms : ms_of(events.back())) -
+           std::int64_t{present.hours} * 3'600'000;
+}
 
-std::vector<Absence> absences(const std::vector<History>& all, const Names& names) {
-    const History& here = all.front();
-    constexpr std::int64_t kQuorum = -1;
-    std::vector<Absence> out;
-    std::map<std::int64_t, std::size_t> open;  // by node
-    const auto begin = [&](std::int64_t node, Absence absence) {
-        if (open.emplace(node, out.size()).second) out.push_back(std::move(absence));
+// These can happen without the loss of a member.
+std::string explain_own_gaps(const History& here, std::int64_t since) {
+    std::vector<std::string> lines;
+    const Json *last = nullptr,
+               *lost = nullptr;  // lines of the log are skipped: a start logs warnings before its own event
+    const auto add = [&](const Json& from, const Json& until, const char* what, const std::string& why) {
+        if (ms_of(until) >= since)
+            lines.push_back(hanging("  " + when(ms_of(from)) + "  ",
+                                    what + duration(std::max<std::int64_t>(ms_of(until) - ms_of(from), 0)) + why + "."));
     };
-    const auto end = [&](std::int64_t node, std::int64_t time_ms) {
-        if (const auto found = open.extract(node)) out[found.mapped()].until_ms = time_ms;
-    };
-    const Json* last = nullptr;  // lines of the log are skipped: a start logs warnings before its own event
-    for (std::size_t i = 0; i < here.events.size(); ++i) {
-        const Json& event = here.events[i];
-        const std::int64_t at = number_of(event, "time_ms");
+    for (const Json& event : here.events) {
         const std::string kind = text_of(event, "kind");
         if (is_start(event) && last != nullptr) {
             const bool orderly = text_of(*last, "kind") == "stop";
-            out.push_back({number_of(*last, "time_ms"), at, orderly ? "Motet was down here" : "Motet was down here at most",
-                           orderly ? causes(here, number_of(*last, "time_ms") - kCauseAfterMs, 0)
-                                   : "    No stop was recorded: Motet was killed, or the machine went down.\n"});
+            add(*last, event, orderly ? "Motet was down here for " : "Motet was down here at most for ",
+                orderly ? "" : ". No stop was recorded");
         }
         if (kind != "log") last = &event;
-        if (kind == "quorum" && flag_of(event, "quorate", false)) end(kQuorum, at);
-        if (kind == "quorum" && !flag_of(event, "quorate", false))
-            begin(kQuorum, {at, -1, "no quorum here", "    " + capital(reason_of(event, "reason")) + ".\n"});
-        if (kind != "view" || !event.contains("ring")) continue;
-        const std::optional<RingChange> change = last_ring(std::span(here.events).first(i + 1));
-        if (!change) continue;
-        for (const Departure& one : change->left) {
-            std::string why = "  " + departure(here, one, *change, names);
-            if (history_of(all, one.node) != nullptr) why += about_node(all, one.node, at, names);
-            begin(one.node, {at, -1, called(one.node, names) + " was away", why, one.node});
-        }
-        for (const std::int64_t node : change->members) end(node, at);
+        if (kind != "quorum" || flag_of(event, "quorate", false) == (lost == nullptr)) continue;
+        if (lost != nullptr) add(*lost, event, "no quorum here for ", ": " + reason_of(*lost, "reason"));
+        lost = lost == nullptr ? &event : nullptr;
     }
-    // `names` has all nodes of the list, or none if that is not known.
-    for (Absence& one : out) {
-        one.removed = one.node != 0 && one.until_ms < 0 && !names.empty() && !names.contains(one.node);
-        if (one.removed) one.what = called(one.node, names) + " left, and is no longer in the nodelist";
-    }
-    std::ranges::stable_sort(out, {}, &Absence::from_ms);
+    std::ranges::sort(lines);
+    std::string out = lines.empty() ? "" : "The last times without Motet or quorum here:\n";
+    for (const std::string& line : std::span(lines).last(std::min(lines.size(), kOwnMax))) out += line;
     return out;
 }
 
-std::string explain_hours(const std::vector<History>& all, const Names& names, const Present& present) {
-    const std::vector<Json>& events = all.front().events;
-    if (events.empty()) return {};
-    const std::int64_t since = (present.time_ms != 0 ? present.time_ms : number_of(events.back(), "time_ms")) -
-                               std::int64_t{present.hours} * 3'600'000;
-    std::vector<Absence> found = absences(all, names);
-    std::erase_if(found, [&](const Absence& one) { return (one.until_ms < 0 ? one.from_ms : one.until_ms) < since; });
-    const std::int64_t first = number_of(events.front(), "time_ms");
-    std::string out = first > since ? "Since " + when(first) + ", where the record begins"
-                                    : "In the last " + counted(present.hours, "hour");
-    out += found.empty() ? ": no member went missing.\n" : ":\n";
-    if (found.size() > kAbsencesMax)
-        out += "  " + std::to_string(found.size() - kAbsencesMax) + " earlier ones are in motetctl events.\n";
-    for (const Absence& one : std::span(found).last(std::min(found.size(), kAbsencesMax)))
-        out += "  " + when(one.from_ms) + "  " + one.what +
-               (one.removed        ? ""
-                : one.until_ms < 0 ? ", with no end recorded"
-                                   : " for " + duration(one.until_ms - one.from_ms)) +
-               ".\n" + one.why;
+// `names` has all nodes of the list, or none if that is not known.
+bool is_removed(std::int64_t node, const Names& names) { return !names.empty() && !names.contains(node); }
+
+std::vector<std::string> advice_for(const Incident& incident, const std::vector<History>& all, const Names& names) {
+    std::map<std::string, incidents::Nodes> unheard;
+    for (const std::int64_t node : incident.unheard) {
+        const auto there = std::ranges::find(all, node, &History::node);
+        unheard[there != all.end() && there->silent
+                    ? "cannot be fetched now. When that works again, run motetctl why --all."
+                : there != all.end()      ? "say nothing more of that time. Read the journal there: journalctl -b -1 -e."
+                : is_removed(node, names) ? "are no longer asked for. Run motetctl why there."
+                                          : "would tell more. motetctl why --all fetches them over ssh."]
+            .insert(node);
+    }
+    std::vector<std::string> out;
+    out.reserve(unheard.size() + kAdvisedMax);
+    for (const auto& [words, nodes] : unheard)
+        out.push_back("The events of " + incidents::called(nodes, names) + " " + words);
+    if (incident.causes.size() <= kAdvisedMax)
+        for (const incidents::Cause cause : incident.causes) out.emplace_back(about(cause).advice);
+    if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
     return out;
+}
+
+std::string headline(const Incident& one, const Names& names) {
+    const std::string start = (one.seen ? "" : "After ") + when(one.time_ms) + "  ";
+    const std::string who = one.nodes == one.members ? "all nodes" : incidents::called(one.nodes, names);
+    if (one.nodes.size() == 1 && one.until_ms < 0 && is_removed(*one.nodes.begin(), names))
+        return start + who + " left, and is no longer in the nodelist.\n";
+    const std::string span = one.times > 1 ? " within " : one.seen ? " for " : " for at most ";
+    return start + who +
+           (one.nodes.size() == 1      ? " was away"
+            : one.nodes == one.members ? " were without their ring"
+                                       : " were away") +
+           (one.times > 1 ? " " + counted(one.times, "time") : "") +
+           (one.until_ms < 0 ? ", with no end recorded" : span + duration(one.until_ms - one.time_ms)) + ".\n";
+}
+
+std::string cause_lines(const incidents::Causes& causes) {
+    std::string out = causes.size() == 1 ? "" : "  Cause     The evidence fits each of these:\n", many;
+    for (const incidents::Cause cause : causes) {
+        many += (many.empty() ? "" : ", ") + std::string(about(cause).name);
+        if (causes.size() <= kAdvisedMax)
+            out += hanging(padded(out.empty() ? "  Cause" : "", 11),
+                           std::string(about(cause).name) + ": " + about(cause).meaning + ".");
+    }
+    return causes.size() <= kAdvisedMax ? out : out + hanging(padded("", 11), many + ".");
+}
+
+std::string labelled_lines(const char* label, const std::vector<std::string>& lines) {
+    std::string out;
+    for (const std::string& line : lines) out += hanging(padded(out.empty() ? label : "", 11), line);
+    return out;
+}
+
+std::string timeline_lines(const Incident& incident) {
+    constexpr std::size_t kDay = sizeof "2000-01-01", kNodesShown = 3;
+    std::string out, day = when(incident.time_ms).substr(0, kDay);
+    for (const incidents::Moment& moment : incident.timeline) {
+        std::string who = moment.nodes.empty() ? "Pacemaker" : moment.nodes.size() == 1 ? "node" : "nodes";
+        for (const std::int64_t node : moment.nodes) who += " " + std::to_string(node);
+        if (moment.nodes.size() > kNodesShown) who = std::to_string(moment.nodes.size()) + " nodes";
+        const std::string time = when(moment.time_ms);
+        if (!time.starts_with(day)) day = time.substr(0, kDay), out += "    " + day.substr(0, kDay - 1) + "\n";
+        out += hanging("    " + time.substr(kDay) + "  " + padded(who, 12), moment.text);
+    }
+    return out;
+}
+
+// The newest come last, where a terminal shows them. Orderly stops push no other incident out.
+std::string explain_incidents(const std::vector<History>& all, const Names& names, const Present& present) {
+    const std::vector<Json>& events = all.front().events;
+    const std::int64_t since = since_of(all, present);
+    const std::vector<Incident> found = incidents::incidents_in(all, names, since);
+    if (events.empty() && found.empty()) return {};
+    std::string out;
+    std::size_t faults = 0, stops = 0, omitted = 0;
+    for (auto one = found.rbegin(); one != found.rend(); ++one) {
+        const bool orderly = one->causes == incidents::Causes{incidents::Cause::orderly_stop};
+        if (++(orderly ? stops : faults) > kListedMax) {
+            ++omitted;
+            continue;
+        }
+        std::string text = "\n" + headline(*one, names) + cause_lines(one->causes);
+        if (!orderly)
+            text += labelled_lines("  Evidence", one->evidence) + labelled_lines("  To do", advice_for(*one, all, names));
+        if (!orderly && faults <= kTimelinesMax) text += timeline_lines(*one);
+        out.insert(0, text);
+    }
+    if (omitted > 0) out.insert(0, "  " + std::to_string(omitted) + " earlier ones are in motetctl why --json.\n");
+    return (!events.empty() && ms_of(events.front()) > since
+                ? "Since " + when(ms_of(events.front())) + ", where the record begins"
+                : "In the last " + counted(present.hours, "hour")) +
+           (found.empty() ? ": no member went missing.\n" : ":\n") + out;
 }
 
 std::string explain_client(const std::vector<History>& all) {
@@ -291,26 +248,34 @@ std::string explain_client(const std::vector<History>& all) {
 
 }  // namespace
 
-std::vector<Json> events_of(const std::string& text) {
-    std::vector<Json> out;
-    const Json whole = Json::parse(text, nullptr, false);
-    if (whole.is_object() && whole.contains("events")) {
-        for (const Json& event : list_of(whole, "events"))
-            if (event.is_object()) out.push_back(event);
-    } else {
-        // A line that cannot be read was damaged in its file; the others are what they are.
-        for (std::size_t from = 0, end = 0; (end = text.find('\n', from)) != text.npos; from = end + 1)
-            if (Json event = Json::parse(text.substr(from, end - from), nullptr, false); event.is_object())
-                out.push_back(std::move(event));
-    }
-    for (Json& event : out) add_fields(event);
-    return out;
-}
-
 std::string explain(const std::vector<History>& histories, const Names& names, const Present& present) {
     if (histories.empty()) return {};
-    return explain_ring(histories, names) + explain_quorum(histories, present) + explain_hours(histories, names, present) +
-           explain_client(histories);
+    return explain_ring(histories.front(), names) + explain_quorum(histories, present) + explain_client(histories) +
+           explain_own_gaps(histories.front(), since_of(histories, present)) + explain_incidents(histories, names, present);
+}
+
+Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present) {
+    Json list = Json::array();
+    incidents::Nodes read;
+    for (const History& one : histories)
+        if (!one.events.empty()) read.insert(one.node);
+    for (const Incident& one :
+         incidents::incidents_in(histories, names, histories.empty() ? 0 : since_of(histories, present))) {
+        Json causes = Json::array(), timeline = Json::array();
+        for (const incidents::Cause cause : one.causes) causes.push_back(about(cause).name);
+        for (const incidents::Moment& moment : one.timeline)
+            timeline.push_back({{"time_ms", moment.time_ms}, {"nodes", moment.nodes}, {"text", moment.text}});
+        list.push_back({{"time_ms", one.time_ms},
+                        {"time_known", one.seen},
+                        {"until_ms", one.until_ms < 0 ? Json() : Json(one.until_ms)},
+                        {"times", one.times},
+                        {"nodes", one.nodes},
+                        {"causes", causes},
+                        {"evidence", one.evidence},
+                        {"advice", advice_for(one, histories, names)},
+                        {"timeline", timeline}});
+    }
+    return {{"schema", kSchema}, {"nodes", read}, {"incidents", list}};
 }
 
 }  // namespace motet::ctl

@@ -1,26 +1,12 @@
-// motetctl why: the last change of the ring, of quorum, and the last client that was disconnected, in sentences. What other
-// nodes have recorded completes what this one knows.
+// motetctl why: the incidents with their causes, and the last change of the ring, of quorum and of clients, in sentences.
 #pragma once
-#include <map>
 #include <string>
 #include <vector>
 
 #include "tools/motetctl/config/config.h"
-#include "tools/motetctl/fields.h"
+#include "tools/motetctl/incidents/history.h"
 
 namespace motet::ctl {
-
-// What one node has recorded.
-struct History {
-    std::int64_t node = 0;  // 0: not known
-    std::string place;      // where it was read from, for people
-    std::vector<Json> events;
-    bool silent = false;  // it was asked and has not answered
-};
-using Names = std::map<std::int64_t, std::string>;  // of all nodes of the list; empty if that is not known
-
-// The events of `motetctl events`, as text of the daemon or as JSON of another motetctl.
-std::vector<Json> events_of(const std::string& text);
 
 // What is so now, as far as it is known.
 struct Present {
@@ -32,11 +18,14 @@ struct Present {
 
 // `histories`: this node first.
 std::string explain(const std::vector<History>& histories, const Names& names = {}, const Present& present = {});
+Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present);
 
 // The answer to "events", from the state directory while motet is down.
 Result<Answer> events_here(const Invocation& invocation);
 
-// why [--all] [FILE]...: --all asks the other nodes over ssh, FILEs hold what `motetctl --json events` printed there.
+// As XML; empty where Pacemaker cannot be asked.
+std::string fencing_history(const Invocation& invocation);
+
 int run_why(const Invocation& invocation);
 
 }  // namespace motet::ctl

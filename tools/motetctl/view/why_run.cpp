@@ -3,14 +3,17 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "libs/base/event_files.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/sessions.h"
 #include "tools/motetctl/view/why.h"
 
@@ -20,25 +23,86 @@ namespace {
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
 constexpr const char* kHelp =
     "Usage: motetctl why [--all] [--hours N] [FILE]...\n"
-    "The last change of the ring and of quorum, and the last client that was disconnected, with their causes.\n"
-    "Then who was away lately, for how long and why. It works while Motet is down.\n"
-    "  --hours  how far back to list absences (default: 24)\n"
+    "Who was away lately and why, with the evidence, what to do, and a timeline of all nodes. Before that, the last "
+    "change\n"
+    "of the ring and of quorum, and the last client that was disconnected. It works while Motet is down.\n"
+    "  --hours  how far back to list incidents (default: 24)\n"
     "  --all    asks the other nodes too, over ssh\n"
-    "  FILE     what `motetctl --json events` printed on another node\n";
+    "  FILE     what `motetctl --json events` printed on another node; or the archive of `motetctl report`, packed or\n"
+    "           not, which is read in the place of this node\n";
+constexpr std::chrono::seconds kFencerLimit{3}, kUnpackLimit{60};
+constexpr std::size_t kEventFileMax = std::size_t{16} << 20;
 
-// Every start of motet says as which node.
+// Every start of motet says as which node, and so does every ring.
 std::int64_t node_of(const std::vector<Json>& events) {
     std::int64_t node = 0;
-    for (const Json& event : events)
-        if (text_of(event, "kind") == "start") node = number_of(event, "node", node);
+    for (const Json& event : events) node = number_of(event, "node", node);
     return node;
 }
 
-void add(std::vector<History>& histories, const std::string& place, const std::string& text, std::int64_t node) {
+History& add(std::vector<History>& histories, const std::string& place, const std::string& text, std::int64_t node) {
     std::vector<Json> events = events_of(text);
-    if (events.empty()) std::fprintf(stderr, "motetctl: %s: no events in it\n", place.c_str());
     if (node == 0) node = node_of(events);
-    histories.push_back({.node = node, .place = place, .events = std::move(events)});
+    if (events.empty() || node == 0)
+        std::fprintf(stderr, "motetctl: %s: %s\n", printable(place).c_str(),
+                     events.empty() ? "no events in it" : "these events do not say whose they are; use motetctl why --all");
+    const bool down = !flag_of(Json::parse(text, nullptr, false), "running", true);
+    return histories.emplace_back(History{.node = node, .place = place, .events = std::move(events), .down = down});
+}
+
+void add_names(Names& names, const Json& membership) {
+    for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
+}
+
+// It may be a pipe.
+Status read_events(const std::string& path, std::vector<History>& histories) {
+    std::string text(kEventFileMax, '\0');
+    text.resize(static_cast<std::size_t>(std::ifstream(path).read(text.data(), std::ssize(text)).gcount()));
+    if (text.empty()) return Error{path + ": cannot be read"};
+    add(histories, path, text, 0);
+    return Done{};
+}
+
+bool is_report(const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_directory(path, ignored) || path.ends_with("gz") || path.ends_with(".tar");
+}
+
+// An archive comes from another machine, so nothing of it is unpacked to the disk.
+Status read_report(const std::string& path, std::vector<History>& histories, Names& names) {
+    namespace fs = std::filesystem;
+    std::error_code failure;
+    const bool packed = !fs::is_directory(path, failure);
+    std::set<fs::path> files;
+    if (packed) {
+        const Outcome listed = run_one({{"tar", "--force-local", "-tf", path}}, kUnpackLimit);
+        if (listed.status != 0) return Error{path + ": cannot be read as an archive: " + listed.complaint()};
+        std::istringstream lines(listed.output);
+        for (std::string line; std::getline(lines, line);) files.insert(line);
+    } else {
+        for (fs::recursive_directory_iterator at(path, failure), end; at != end; at.increment(failure)) {
+            if (at.depth() == 2) at.disable_recursion_pending();
+            if (at->is_regular_file(failure)) files.insert(at->path());
+        }
+    }
+    const auto read = [&](const fs::path& file) -> std::string {
+        if (!files.contains(file)) return "";
+        if (packed)
+            return run_one({{"tar", "--force-local", "--occurrence", "-xOf", path, "--", file}}, kUnpackLimit).output;
+        const Result<std::string> text = read_file(file, kEventFileMax);
+        return text ? *text : "";
+    };
+    const std::size_t before = histories.size();
+    for (const fs::path& file : files) {
+        if (file.filename() != "events.json" || histories.size() >= kNodesMax) continue;
+        const Json status = Json::parse(read(file.parent_path() / "status.json"), nullptr, false);
+        const Json membership = status.is_object() ? status.value("membership", Json()) : Json();
+        add_names(names, membership);
+        add(histories, file, read(file), number_of(membership, "node")).fencings =
+            fencings_of(read(file.parent_path() / "fencing.xml"));
+    }
+    if (histories.size() == before) return Error{path + ": has no events.json; give the archive of motetctl report"};
+    return Done{};
 }
 
 // An older release has no such order, but the command.
@@ -55,7 +119,8 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
             replies[i] = {.error = said.status == 0 ? "" : said.complaint(), .files = {{"events", said.output}}};
         }
         if (replies[i].error.empty()) {
-            add(histories, host, replies[i].files["events"], one.seen.running ? one.seen.id : one.node.id);
+            add(histories, host, replies[i].files["events"], one.seen.running ? one.seen.id : one.node.id).fencings =
+                fencings_of(replies[i].files["fencing"]);
             continue;
         }
         std::fprintf(stderr, "motetctl: node %u (%s) was not asked: %s\n", one.node.id, one.called().c_str(),
@@ -87,7 +152,16 @@ Result<Answer> events_here(const Invocation& invocation) {
     const Result<std::string> older = read_file(path + ".old"), newer = read_file(path);
     if (!newer) return Error{answer.error().text + " " + newer.error().text};
     std::fprintf(stderr, "motetctl: motet does not run here; this is what %s holds\n", printable(path).c_str());
-    return Answer{{"events", {.body = (older ? *older + "\n" : "") + *newer, .age_ms = 0}}};
+    const std::string both = older ? *older + "\n" + std::string(without_copies(*newer, *older)) : *newer;
+    return Answer{{"events", {.body = both, .age_ms = 0}}, {"down", {}}};
+}
+
+// The Pacemaker of a machine uses the node in the usual directory.
+std::string fencing_history(const Invocation& invocation) {
+    if (invocation.runtime_dir != MOTET_RUNDIR) return "";
+    const Result<std::string> xml =
+        pacemaker::tool({"stonith_admin", "--history", "*", "--verbose", "--output-as=xml"}, kFencerLimit);
+    return xml ? *xml : "";
 }
 
 int run_why(const Invocation& invocation) {
@@ -99,34 +173,37 @@ int run_why(const Invocation& invocation) {
     const std::vector<std::string>& files = given.operands;
     std::vector<History> histories;
     Names names;
-    Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
+    const bool report = std::ranges::any_of(files, is_report);
+    Result<Answer> status = report ? Error{} : ask(invocation.runtime_dir, "status", invocation.limit_ms);
     const Result<Answer> events = status || files.empty() ? events_here(invocation) : status;
     Present present{.time_ms = std::int64_t{std::time(nullptr)} * 1000, .hours = std::stoi(hours)};
     if (events) {
         const Json membership = status ? section(*status, "membership") : members_at_rest();
         present.down = !status;
         if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
-        for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
+        add_names(names, membership);
         const auto body = events->find("events");
-        add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
+        History& here =
+            add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
+        here.down = events->contains("down");
+        here.fencings = fencings_of(fencing_history(invocation));
         if (given.has("all")) ask_members(histories, invocation);
+    } else if (report) {
+        present.time_ms = 0;
     } else if (given.has("all") && geteuid() != 0) {
         ask_members(histories, invocation);  // the agents use sudo, here too
         if (files.empty() && std::ranges::all_of(histories, &History::silent)) return kNothing;
     } else {
         std::fprintf(stderr, "motetctl: %s\n", events.error().text.c_str());
         if (files.empty()) return kNothing;  // otherwise the first file takes this node's place
+        present.time_ms = 0;
     }
     for (const std::string& name : files) {
-        std::ifstream file(name);
-        std::ostringstream text;
-        if (!file || !(text << file.rdbuf())) {
-            std::fprintf(stderr, "motetctl: %s: cannot be read\n", name.c_str());
-            return kUsage;
-        }
-        add(histories, name, text.str(), 0);
+        if (const Status read = is_report(name) ? read_report(name, histories, names) : read_events(name, histories); !read)
+            return std::fprintf(stderr, "motetctl: %s\n", printable(read.error().text).c_str()), kUsage;
     }
-    const std::string out = explain(histories, names, present);
+    const std::string out =
+        invocation.json ? dumped(explain_as_json(histories, names, present)) + "\n" : explain(histories, names, present);
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? kNothing : kOk;
 }
 

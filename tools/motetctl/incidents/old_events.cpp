@@ -1,4 +1,4 @@
-#include "tools/motetctl/view/old_events.h"
+#include "tools/motetctl/incidents/old_events.h"
 
 #include <charconv>
 #include <optional>
@@ -12,7 +12,8 @@ namespace {
 constexpr std::string_view kMembers = " members: ", kJoined = "; joined: ", kLeft = " left: ",
                            kAnnounced = "; a leave was announced", kSteppedAside = " has stepped aside",
                            kEnded = " has ended", kEndedNode = "membership of node ", kNode = "node ",
-                           kStartsAs = "starts as node ", kExitCode = "exit code ", kNotQuorate = "not ", kRing = "ring ";
+                           kStartsAs = "starts as node ", kExitCode = "exit code ", kNotQuorate = "not ", kRing = "ring ",
+                           kSignal = "killed by signal ", kPaused = "this process was not scheduled for ";
 
 // What stands between the first `before` and the next `after`, or the end of the text.
 std::optional<std::string_view> between(std::string_view text, std::string_view before, std::string_view after) {
@@ -65,13 +66,33 @@ void take_view(Json& event, std::string_view text) {
     }
 }
 
+// Up to 0.6 a node that stepped aside gave only the sentence.
+void take_reason(Json& event) {
+    const std::string reason = text_of(event, "reason");
+    for (const auto& [words, name] : {std::pair("it has bad links to members", "bad-links"),
+                                      {"it gets the token", "missing-message"},
+                                      {"its membership process", "stalled"},
+                                      {"it cannot write", "disk"}})
+        if (reason.starts_with(words)) event["reason_name"] = name;
+}
+
+// Up to 0.6 a pause was a line of the log. An outdated file still is: workers cannot give fields to such a line.
+void take_line(Json& event, std::string_view text) {
+    if (text.starts_with(kPaused)) event["saw"] = "pause", take_number(event, "lasted_ms", text, kPaused);
+    if (text.ends_with("to it, which stops at a change of the ring")) take_number(event, "outdated", text, kNode);
+    if (text.ends_with("to this node, which stops at a change of the ring")) event["outdated"] = 0;
+}
+
 }  // namespace
 
 void add_fields(Json& event) {
+    if (event.contains("stepped_aside") && !event.contains("reason_name")) take_reason(event);
     for (const char* field : {"ring", "left", "stepped_aside", "waits_for", "quorate", "node", "exit_code"})
         if (event.contains(field)) return;
     const std::string kind = text_of(event, "kind"), text = text_of(event, "text");
     if (kind == "view") take_view(event, text);
+    if (kind == "log") take_line(event, text);
+    if (kind == "exit") take_number(event, "signal", text, kSignal);
     if (kind == "start") take_number(event, "node", text, kStartsAs);
     if (kind == "exit") take_number(event, "exit_code", text, kExitCode);
     if (kind == "quorum") {

@@ -1,4 +1,4 @@
-// Events that the releases 0.1 and 0.2 stored have a text only. Their wording no longer changes, so their fields
+// Some events that earlier releases stored have a text only. Their wording no longer changes, so their fields
 // can be read from it.
 #pragma once
 #include "tools/motetctl/fields.h"

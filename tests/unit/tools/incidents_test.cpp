@@ -1,0 +1,141 @@
+// The diagnosis of what the search on real nodes cannot bring about.
+#include "tools/motetctl/incidents/incidents.h"
+
+#include <gtest/gtest.h>
+
+namespace motet::ctl::incidents {
+namespace {
+
+// Three nodes have been in one ring since the second 100, with a T of 8 s.
+class Incidents : public testing::Test {
+protected:
+    using enum Cause;
+
+    void SetUp() override {
+        for (std::int64_t node = 1; node <= 3; ++node) all.push_back({.node = node, .place = "", .events = {}});
+        ring({1, 2, 3}, 100);
+    }
+    void add(const Nodes& nodes, int second, const char* kind, const std::string& fields,
+             const char* process = "membership") {
+        Json event = Json::parse("{" + fields + "}");
+        event["time_ms"] = second * 1000, event["process"] = process, event["kind"] = kind;
+        for (const std::int64_t node : nodes) all.at(static_cast<std::size_t>(node - 1)).events.push_back(event);
+    }
+    void ring(const Nodes& nodes, int second) {
+        add(nodes, second, "view",
+            R"("timeout_ms":8000,"ring":")" + std::to_string(second) + R"(","members":)" + Json(nodes).dump());
+    }
+    void saw(const Nodes& nodes, int second, const std::string& fields) {
+        add(nodes, second, "evidence", R"("saw":"network",)" + fields);
+    }
+    void others_miss_the_third() {
+        saw({1, 2}, 995, R"("silent":[3])");
+        add({1, 2}, 1000, "view", R"("left":[3])");
+        ring({1, 2}, 1000);
+    }
+    void third_boots() {
+        add({3}, 1300, "start", "", "motet");
+        ring({1, 2, 3}, 1301);
+    }
+    Incident only() const {
+        const std::vector<Incident> found = incidents_in(all, {{3, "gamma"}});
+        EXPECT_EQ(found.size(), 1U);
+        return found.at(0);
+    }
+
+    std::vector<History> all;
+};
+
+TEST_F(Incidents, ARecordThatJustEndsNeverBlamesTheNetwork) {
+    saw({3}, 500, R"("silent":[1,2],"no_carrier":[0])");
+    saw({3}, 502, R"("links":[0])");
+    others_miss_the_third();
+    third_boots();
+    EXPECT_EQ(only().causes, (Causes{machine_down, machine_paused, engine_killed}));
+    EXPECT_EQ(only().until_ms, 1'301'000);
+}
+
+TEST_F(Incidents, AnEarlierReleaseLosesItsLastEventsSoTheirLackExcludesNothing) {
+    all[2].events[0].erase("timeout_ms");
+    others_miss_the_third();
+    third_boots();
+    EXPECT_TRUE(only().causes.contains(carrier_lost) && only().causes.contains(machine_down));
+}
+
+TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossExcludeNothing) {
+    others_miss_the_third();
+    EXPECT_TRUE(only().causes.contains(carrier_lost));
+    all[2].down = true;
+    EXPECT_FALSE(only().causes.contains(carrier_lost));
+}
+
+TEST_F(Incidents, APauseWithTheClockStoppedIsAPause) {
+    others_miss_the_third();
+    add({3}, 992, "view", R"("left":[1,2])");
+    EXPECT_EQ(only().causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, OneLinkOfTwoWithoutItsCarrierIsNotTheWholeCause) {
+    saw({3}, 995, R"("silent":[1,2],"links":[0,1],"no_carrier":[1])");
+    others_miss_the_third();
+    third_boots();
+    EXPECT_EQ(only().causes, (Causes{carrier_lost, switch_down, firewall}));
+}
+
+TEST_F(Incidents, AFencingBeforeTheLossIsItsCauseAndALaterOneIsNot) {
+    others_miss_the_third();
+    third_boots();
+    const auto fenced_at = [&](const std::string& time) {
+        all[1].fencings =
+            fencings_of(R"(<fence_event action="off" target="gamma" status="success" completed=")" + time + "\"/>");
+        return only();
+    };
+    EXPECT_EQ(fenced_at("1970-01-01 01:16:33.250 +01:00").causes, Causes{fenced_as_member});
+    const Incident later = fenced_at("1970-01-01 00:16:42Z");
+    EXPECT_FALSE(later.causes.contains(fenced_as_member));
+    EXPECT_EQ(std::ranges::count(later.timeline, 1'002'000, &Moment::time_ms), 1);
+}
+
+TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
+    others_miss_the_third();
+    add({3}, 1001, "evidence", R"("saw":"pause","lasted_ms":9000)");
+    add({3}, 1001, "view", R"("left":[1,2])");
+    ring({1, 2, 3}, 1001);
+    add({1, 2}, 1011, "view", R"("left":[3])");
+    ring({1, 2}, 1011);
+    third_boots();
+    EXPECT_EQ(incidents_in(all, {}).size(), 2U);
+    all[0].fencings = {{{"time_ms", 1'004'000}, {"target", "gamma"}, {"done", true}}};
+    EXPECT_EQ(only().causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, TwoNodesWithTwoCausesAreTwoIncidents) {
+    add({2}, 999, "exit", R"("signal":9)");
+    add({3}, 1001, "evidence", R"("saw":"pause","lasted_ms":9000)");
+    add({3}, 1001, "view", R"("left":[1,2])");
+    add({1}, 1000, "view", R"("left":[2,3])");
+    const std::vector<Incident> found = incidents_in(all, {});
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_EQ(found[0].causes, Causes{engine_killed});
+    EXPECT_EQ(found[1].causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, NoFieldOfAnyTypeOrSizeEndsTheProgram) {
+    saw({3}, 995, R"("silent":[1,2],"late_ms":1)");
+    others_miss_the_third();
+    third_boots();
+    const Json odd = Json::parse(R"([null,"x",-1,9223372036854775807,[],[0,"x"],{}])");
+    for (History& history : all)
+        for (Json& event : history.events)
+            for (Json& field : event) {
+                const Json before = field;
+                for (const Json& value : odd) {
+                    field = value;
+                    for (const Incident& one : incidents_in(all, {})) EXPECT_FALSE(one.causes.empty() || one.nodes.empty());
+                }
+                field = before;
+            }
+}
+
+}  // namespace
+}  // namespace motet::ctl::incidents

@@ -1,0 +1,45 @@
+// What the record of one node says of the end of one ring. It goes by the order of that node's events and by its own clock,
+// so clocks that differ change nothing.
+#pragma once
+#include "tools/motetctl/incidents/history.h"
+
+namespace motet::ctl::incidents {
+
+struct Account {
+    enum class End : std::uint8_t {
+        none,        // the node is still in the ring, or has entered another one without a loss
+        lost_peers,  // and ran on
+        stopped,
+        killed,
+        hung,
+        broken_off,  // the record ends without a word
+    };
+    enum class Contact : std::uint8_t { unknown, answering, lossy, unanswering, silent };
+
+    const Record* record = nullptr;
+    const Stay* stay = nullptr;
+    End end = End::none;
+    std::size_t at = 0;  // the event that says so, or the last one
+    Nodes left = {};
+    Nodes parted = {};  // these left with the others, though they answered, and are in the next ring
+    bool announced = false;
+    bool quorate = false;                            // in the next ring
+    const Json* network = nullptr;                   // what it saw of the others then
+    std::map<std::int64_t, const Json*> aside = {};  // the reasons of the nodes that stepped aside
+    Nodes outdated = {};                             // these had an older config_version
+    std::int64_t paused_ms = 0;
+    // For how long membership still stood after the quorum worker had seen the leases end; -1: that did not happen.
+    std::int64_t outrun_ms = -1;
+    bool same_boot = false;  // at the next start
+    std::int64_t settings = 0;
+    bool reloaded = false;  // those settings are new
+
+    const Json& event() const { return (*record)[at]; }
+    std::int64_t time_ms() const { return record->times[at]; }
+    Contact contact_with(std::int64_t node) const;
+    Nodes troubled() const;
+};
+
+Account account_of(const Record& record, const Stay& stay);
+
+}  // namespace motet::ctl::incidents

@@ -1,0 +1,164 @@
+#include "tools/motetctl/incidents/history.h"
+
+#include <algorithm>
+#include <ctime>
+#include <optional>
+
+#include "tools/motetctl/incidents/old_events.h"
+#include "tools/motetctl/remote/pacemaker_tools.h"
+
+namespace motet::ctl {
+namespace {
+
+// "2000-01-31 10:00:00.123456 +01:00". Older releases of Pacemaker have no fraction, and UTC is "Z".
+std::optional<std::int64_t> pacemaker_time(const std::string& text) {
+    std::tm parts{}, zone{};
+    const char* rest = strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &parts);
+    if (rest == nullptr) return std::nullopt;
+    std::int64_t ms = 0;
+    if (*rest == '.')
+        for (std::int64_t unit = 100; *++rest >= '0' && *rest <= '9'; unit /= 10) ms += (*rest - '0') * unit;
+    if (strptime(rest, " %z", &zone) == nullptr) return std::nullopt;
+    return (std::int64_t{timegm(&parts)} - zone.tm_gmtoff) * 1000 + ms;
+}
+
+}  // namespace
+
+std::vector<Json> events_of(const std::string& text) {
+    std::vector<Json> out;
+    const Json whole = Json::parse(text, nullptr, false);
+    if (whole.is_object() && whole.contains("events")) {
+        for (const Json& event : list_of(whole, "events"))
+            if (event.is_object()) out.push_back(event);
+    } else {
+        // A line that cannot be read was damaged in its file; the others are what they are.
+        for (std::size_t from = 0, end = 0; (end = text.find('\n', from)) != text.npos; from = end + 1)
+            if (Json event = Json::parse(text.substr(from, end - from), nullptr, false); event.is_object())
+                out.push_back(std::move(event));
+    }
+    for (Json& event : out) add_fields(event);
+    return out;
+}
+
+std::vector<Json> fencings_of(std::string_view xml) {
+    std::vector<Json> out;
+    for (const std::string_view tag : pacemaker::tags(xml, "fence_event")) {
+        const auto field = [tag](const char* name) { return printable(pacemaker::attribute(tag, name)); };
+        const std::optional<std::int64_t> time = pacemaker_time(field("completed"));
+        if (!time || field("action") == "on") continue;
+        const bool done = field("status") == "success";
+        out.push_back({{"time_ms", *time},
+                       {"target", field("target")},
+                       {"done", done},
+                       {"text", (done ? "has fenced " : "has failed to fence ") + field("target") + " (" + field("action") +
+                                    "), for " + field("client") + " on " + field("origin")}});
+    }
+    return out;
+}
+
+namespace incidents {
+namespace {
+
+constexpr std::int64_t kTimeMax = std::int64_t{1} << 44, kUsualTimeoutMs = 8000;
+
+Record record_of(const History& history) {
+    Record record{.history = &history, .stays = {}, .times = {}};
+    bool within = false;
+    for (const Json& event : history.events) {
+        if (is(event, "motet", "start")) within = false;
+        if (text_of(event, "kind") == "view" && event.contains("ring")) {
+            const std::int64_t timeout = ms_of(event, "timeout_ms");
+            record.stays.push_back({.ring = text_of(event, "ring"),
+                                    .members = nodes_in(event, "members"),
+                                    .begin = record.size(),
+                                    .timeout_ms = timeout > 0 ? timeout : kUsualTimeoutMs,
+                                    .with_evidence = timeout > 0});
+            within = true;
+        }
+        record.times.push_back(ms_of(event));
+        if (within) record.stays.back().end = record.size();
+    }
+    return record;
+}
+
+// A clock is often set at a boot, so each event goes by the nearest shared ring of its own run of Motet.
+void align(Record& record, std::span<const Record> aligned) {
+    std::map<std::size_t, std::int64_t> offsets;
+    for (const Stay& stay : record.stays)
+        for (const Record& other : aligned)
+            if (const Stay* same = other.find(stay, record.times[stay.begin]))
+                offsets.emplace(stay.begin, other.times[same->begin] - record.times[stay.begin]);
+    if (offsets.empty()) return;
+    const std::vector<std::int64_t> own = record.times;
+    std::vector<std::size_t> run(own.size());
+    for (std::size_t i = 1; i < own.size(); ++i) run[i] = run[i - 1] + (is(record[i], "motet", "start") ? 1 : 0);
+    for (std::size_t i = 0; i < own.size(); ++i) {
+        const auto distance = [&](std::size_t at) { return std::pair(run[at] != run[i], std::abs(own[at] - own[i])); };
+        auto best = offsets.lower_bound(i);
+        if (best == offsets.end() || (best != offsets.begin() && distance(std::prev(best)->first) < distance(best->first)))
+            --best;
+        record.times[i] += best->second;
+    }
+}
+
+}  // namespace
+
+Nodes nodes_in(const Json& event, const char* field) {
+    Nodes out;
+    for (const Json& one : list_of(event, field))
+        if (one.is_number_integer()) out.insert(one.get<std::int64_t>());
+    return out;
+}
+
+std::int64_t ms_of(const Json& event, const char* field) {
+    return std::clamp<std::int64_t>(number_of(event, field), 0, kTimeMax);
+}
+
+bool is(const Json& event, const char* process, const char* kind) {
+    return text_of(event, "kind") == kind && text_of(event, "process") == process;
+}
+
+std::string called(const Nodes& nodes, const Names& names) {
+    constexpr std::size_t kNamedMax = 3;
+    std::string out = nodes.size() == 1 ? "node " : "nodes ";
+    for (const std::int64_t node : nodes) {
+        if (node != *nodes.begin()) out += node == *nodes.rbegin() ? " and " : ", ";
+        out += std::to_string(node);
+        const auto name = names.find(node);
+        if (name != names.end() && !name->second.empty() && nodes.size() <= kNamedMax) out += " (" + name->second + ")";
+    }
+    return out;
+}
+
+std::string seconds_of(std::int64_t ms) {
+    return ms >= 60'000 ? duration(ms) : std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s";
+}
+
+const Stay* Record::find(const Stay& other, std::int64_t near_ms) const {
+    const Stay* best = nullptr;
+    for (const Stay& stay : stays)
+        if (stay.ring == other.ring && stay.members == other.members &&
+            (best == nullptr || std::abs(times[stay.begin] - near_ms) < std::abs(times[best->begin] - near_ms)))
+            best = &stay;
+    return best;
+}
+
+std::int64_t Record::aligned(std::int64_t time_ms) const {
+    const auto nearest =
+        std::ranges::min_element(history->events, {}, [&](const Json& event) { return std::abs(ms_of(event) - time_ms); });
+    return time_ms + times[static_cast<std::size_t>(nearest - history->events.begin())] - ms_of(*nearest);
+}
+
+std::vector<Record> records_of(std::span<const History> histories) {
+    std::vector<Record> records;
+    for (const History& history : histories) {
+        if (history.events.empty() || std::ranges::count(records, history.node, &Record::node) != 0) continue;
+        Record record = record_of(history);
+        align(record, records);
+        records.push_back(std::move(record));
+    }
+    return records;
+}
+
+}  // namespace incidents
+}  // namespace motet::ctl

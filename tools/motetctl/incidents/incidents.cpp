@@ -1,0 +1,216 @@
+#include "tools/motetctl/incidents/incidents.h"
+
+#include <algorithm>
+
+namespace motet::ctl::incidents {
+namespace {
+
+constexpr std::int64_t kRelapseMs = 60'000;     // a node that is lost again so soon after its return has the same incident
+constexpr std::int64_t kFencingEarlyMs = 1000;  // Pacemaker's history may be cut to whole seconds
+
+struct Break {
+    BrokenRing ring;
+    std::int64_t time_ms = 0;
+    bool seen = false;
+};
+
+// The members need not agree on the ring that has broken: some may have entered one more than the others.
+Account account_near(const Record& record, const Account& first) {
+    const std::int64_t formed = first.record->times[first.stay->begin], near = 3 * first.stay->timeout_ms;
+    const Stay* stay = record.find(*first.stay, formed);
+    if (stay == nullptr && first.stay != first.record->stays.data() && first.time_ms() - formed < near)
+        stay = record.find(*(first.stay - 1), formed);
+    Account account = stay == nullptr ? Account() : account_of(record, *stay);
+    while (stay != nullptr && account.end == Account::End::none && stay != &record.stays.back()) {
+        const std::int64_t entered = record.times[(++stay)->begin];
+        account = account_of(record, *stay);
+        if (record.times[account.at] - entered > near) return {};
+    }
+    return account;
+}
+
+// Those who have lost a peer know the time best, and among them the earliest, as a paused node learns of it late.
+void date(Break& broken) {
+    std::vector<std::int64_t> missed, ended, last;
+    for (const auto& [node, account] : broken.ring.accounts) {
+        const bool mute = account.end == Account::End::broken_off && account.troubled().empty();
+        (account.end == Account::End::lost_peers ? missed : mute ? last : ended).push_back(account.time_ms());
+    }
+    broken.seen = !missed.empty() || !ended.empty();
+    broken.time_ms = broken.seen ? std::ranges::min(missed.empty() ? ended : missed) : std::ranges::max(last);
+}
+
+std::vector<Break> breaks_in(std::span<const Record> records) {
+    std::vector<Break> breaks;
+    std::set<const Stay*> used;
+    for (const Record& record : records) {
+        for (const Stay& stay : record.stays) {
+            if (stay.members.size() < 2 || used.contains(&stay)) continue;
+            const Account first = account_of(record, stay);
+            if (first.end == Account::End::none) continue;
+            Break& broken = breaks.emplace_back(Break{{stay.members, stay.timeout_ms, {{record.node(), first}}}});
+            for (const Record& other : records) {
+                if (&other == &record || !stay.members.contains(other.node())) continue;
+                if (Account account = account_near(other, first); account.end != Account::End::none) {
+                    if (account.stay->members == stay.members) used.insert(account.stay);
+                    if (account.stay->with_evidence) broken.ring.timeout_ms = account.stay->timeout_ms;
+                    broken.ring.accounts.emplace(other.node(), std::move(account));
+                }
+            }
+            date(broken);
+        }
+    }
+    std::ranges::stable_sort(breaks, {}, &Break::time_ms);
+    return breaks;
+}
+
+// Pacemaker's nodes share their history, so the longest one is taken.
+std::vector<Fencing> fencings_in(std::span<const Record> records, const Names& names) {
+    std::vector<Fencing> out;
+    const auto best = std::ranges::max_element(records, {}, [](const Record& one) { return one.history->fencings.size(); });
+    if (best == records.end()) return out;
+    for (const Json& one : best->history->fencings) {
+        const auto name = std::ranges::find(names, text_of(one, "target"), &Names::value_type::second);
+        out.push_back({best->aligned(ms_of(one)), name == names.end() ? 0 : name->first, flag_of(one, "done", false),
+                       text_of(one, "text")});
+    }
+    return out;
+}
+
+// The first later ring that has the nodes together with another one.
+std::int64_t return_of(const Nodes& nodes, const BrokenRing& ring) {
+    std::int64_t first = -1;
+    for (const auto& [node, account] : ring.accounts) {
+        const Record& record = *account.record;
+        const auto back = std::ranges::find_if(record.stays, [&](const Stay& stay) {
+            return stay.begin > account.at && std::ranges::includes(stay.members, nodes) &&
+                   (stay.members.size() > nodes.size() || nodes == ring.members);
+        });
+        if (back != record.stays.end() && (first < 0 || record.times[back->begin] < first))
+            first = record.times[back->begin];
+    }
+    return first;
+}
+
+// A node that has started again can be kept out by what was changed while it was down.
+void add_failed_return(Incident& incident, const BrokenRing& ring, const Names& names) {
+    const std::int64_t node = *incident.nodes.begin();
+    bool refused = false;
+    std::set<std::int64_t> theirs, own;
+    for (const auto& [observer, account] : ring.accounts) {
+        const Record& record = *account.record;
+        std::int64_t started = -1;
+        if (observer != node && account.settings != 0) theirs.insert(account.settings);
+        for (std::size_t i = account.at + 1; i < record.size(); ++i) {
+            const Json& event = record[i];
+            const Nodes members = nodes_in(event, "members"), strangers = nodes_in(event, "refused");
+            if (members.size() > 1 && members.contains(node)) {
+                if (started >= 0) own.erase(number_of(event, "settings"));
+                break;
+            }
+            // Where all nodes are stopped for a change, it is no fault that they meet old and new for a while.
+            if (observer != node && is(event, "motet", "start")) return;
+            refused |= observer == node ? !strangers.empty() : strangers.contains(node);
+            if (is(event, "motet", "start")) started = ms_of(event);
+            if (event.contains("settings") && (observer != node || started >= 0))
+                (observer == node ? own : theirs).insert(number_of(event, "settings"));
+        }
+    }
+    const bool other_file = !theirs.empty() && !std::ranges::includes(theirs, own);
+    if (!refused && !other_file) return;
+    incident.evidence.push_back(sentence(
+        called({node}, names) + " could not join again: " +
+        (other_file ? "it started with other nodes, addresses, ports or ciphers" : "its packets did not authenticate")));
+    if (incident.causes != Causes{Cause::orderly_stop}) return;
+    incident.causes = {other_file ? Cause::file_differs : Cause::key_differs};
+    if (theirs.empty() || !ring.accounts.contains(node)) incident.causes.insert(Cause::file_differs);
+}
+
+// One fault can break several rings: the nodes do not all notice it at once, and a bad link lets its node in and out.
+bool absorb(Incident& earlier, const Incident& later) {
+    const bool lasts = earlier.until_ms < 0 || later.time_ms <= earlier.until_ms;
+    const bool soon = later.time_ms - earlier.last_ms <= 2 * earlier.timeout_ms;
+    const bool same = later.causes == earlier.causes, orderly = earlier.causes == Causes{Cause::orderly_stop};
+    const bool known = std::ranges::includes(earlier.nodes, later.nodes);
+    const bool relapse = known && !lasts && !orderly && later.time_ms - earlier.until_ms < kRelapseMs;
+    if (later.secondary && soon && !orderly && !known && !same && later.until_ms >= 0) {
+        if (std::ranges::count(earlier.evidence, kPartedToo) == 0) earlier.evidence.emplace_back(kPartedToo);
+        return true;
+    }
+    if (!(same && ((lasts && soon) || relapse)) && !(later.secondary && soon && known && !orderly)) return false;
+    if (!known) earlier.evidence.insert(earlier.evidence.end(), later.evidence.begin(), later.evidence.end());
+    earlier.nodes.insert(later.nodes.begin(), later.nodes.end());
+    if (same) earlier.unheard.insert(later.unheard.begin(), later.unheard.end());
+    earlier.until_ms = std::min(earlier.until_ms, later.until_ms) < 0 ? -1 : std::max(earlier.until_ms, later.until_ms);
+    earlier.last_ms = later.time_ms;
+    earlier.times += relapse ? 1 : 0;
+    return true;
+}
+
+// A fencing is carried out even if its node has come back meanwhile. Returns whether that is known to have happened.
+bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing> fencings, const Names& names) {
+    const std::int64_t back_ms = later.time_ms - earlier.until_ms;
+    const bool mute = later.causes.contains(Cause::machine_down) || later.causes.contains(Cause::fenced_as_member);
+    if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
+        earlier.causes.contains(Cause::orderly_stop) || !std::ranges::includes(earlier.nodes, later.nodes))
+        return false;
+    const auto fenced = [&](std::int64_t from, std::int64_t until) {
+        return std::ranges::any_of(fencings, [&](const Fencing& one) {
+            return one.done && later.nodes.contains(one.node) && one.time_ms >= from && one.time_ms <= until;
+        });
+    };
+    if (fenced(earlier.time_ms, earlier.until_ms)) return false;
+    const std::string who = called(later.nodes, names);
+    if (!fenced(earlier.until_ms, later.time_ms + kRelapseMs)) {
+        later.evidence.push_back(sentence(who + " had just been away, so this may be the fencing for that"));
+        return false;
+    }
+    earlier.evidence.resize(std::min(earlier.evidence.size(), kEvidenceMax - 1));
+    earlier.evidence.push_back(sentence(who + " came back, and was then fenced"));
+    earlier.until_ms = later.until_ms;
+    earlier.last_ms = later.time_ms;
+    ++earlier.times;
+    return true;
+}
+
+}  // namespace
+
+std::vector<Incident> incidents_in(std::span<const History> histories, const Names& names, std::int64_t since_ms) {
+    const std::vector<Record> records = records_of(histories);
+    const std::vector<Fencing> fencings = fencings_in(records, names);
+    std::vector<Incident> all;
+    for (Break& broken : breaks_in(records)) {
+        for (const Fencing& one : fencings)
+            if (const std::int64_t early = broken.time_ms - one.time_ms;
+                one.done && broken.seen && early > kFencingEarlyMs && early < 2 * broken.ring.timeout_ms)
+                broken.ring.fenced_before.insert(one.node);
+        for (const Finding& finding : diagnose(broken.ring, names)) {
+            const std::int64_t back = return_of(finding.nodes, broken.ring);
+            Incident incident{finding,
+                              broken.time_ms,
+                              back < 0 ? back : std::max(back, broken.time_ms),
+                              broken.time_ms,
+                              broken.ring.timeout_ms,
+                              broken.seen,
+                              broken.ring.members};
+            if (incident.nodes.size() == 1 && !incident.causes.contains(Cause::file_differs) &&
+                !incident.causes.contains(Cause::key_differs))
+                add_failed_return(incident, broken.ring, names);
+            if (!all.empty() && absorb_fencing(all.back(), incident, fencings, names)) continue;
+            if (std::none_of(all.rbegin(), all.rend(), [&](Incident& earlier) { return absorb(earlier, incident); }))
+                all.push_back(std::move(incident));
+        }
+    }
+    // A listed node that is still away is of interest however long ago it went.
+    std::erase_if(all, [&](const Incident& one) {
+        const bool listed = std::ranges::all_of(one.nodes, [&](std::int64_t node) { return names.contains(node); });
+        return std::max(one.last_ms, one.until_ms) < since_ms && !(one.until_ms < 0 && listed);
+    });
+    for (Incident& one : all) {
+        one.evidence.resize(std::min(one.evidence.size(), kEvidenceMax));
+        one.timeline = timeline_of(one, records, fencings);
+    }
+    return all;
+}
+
+}  // namespace motet::ctl::incidents

@@ -1,0 +1,37 @@
+// The times at which nodes went missing, each with its cause and a timeline of all nodes. A pure function of their events.
+#pragma once
+#include "tools/motetctl/incidents/diagnosis.h"
+
+namespace motet::ctl::incidents {
+
+struct Moment {
+    std::int64_t time_ms = 0;
+    Nodes nodes;  // that have recorded it; none: Pacemaker
+    std::string text;
+};
+
+struct Incident : Finding {
+    // Times are by the clock of the first node.
+    std::int64_t time_ms = 0, until_ms = -1;  // -1: not all of the nodes are known to be back
+    std::int64_t last_ms = 0;                 // of the last ring that has broken
+    std::int64_t timeout_ms = 0;
+    bool seen = false;   // otherwise no node ran to see it, and `time_ms` is the last event before it
+    Nodes members = {};  // before it
+    int times = 1;       // that a node went missing, each soon after its return
+    std::vector<Moment> timeline = {};
+};
+
+inline constexpr std::size_t kTimelineMax = 12, kEvidenceMax = 4;
+
+// Oldest first, without those that had ended before `since_ms`.
+std::vector<Incident> incidents_in(std::span<const History> histories, const Names& names, std::int64_t since_ms = 0);
+
+struct Fencing {
+    std::int64_t time_ms = 0, node = 0;  // 0: Pacemaker has another name for it
+    bool done = false;
+    std::string text;
+};
+std::vector<Moment> timeline_of(const Incident& incident, std::span<const Record> records,
+                                std::span<const Fencing> fencings);
+
+}  // namespace motet::ctl::incidents
