@@ -31,6 +31,7 @@ nft add chain inet filter input '{ type filter hook input priority 0; }'
 nft add rule inet filter input meta l4proto udp drop"""
 UPGRADE = "Upgrading"
 AT_ONCE = 3
+SWITCH_SECONDS = 40
 FENCING_SECONDS = 12  # from a failure until the power is cut
 
 
@@ -57,10 +58,18 @@ def lose_all_but_the_backup(cluster: ExampleCluster) -> None:
     run("alpha", "base64 -d | tar -x", text=backup)
 
 
-def crash(cluster: ExampleCluster) -> None:
-    cluster.power_off("gamma")
+def pull_cable(cluster: ExampleCluster) -> None:
+    run("gamma", "ip link set eth0 down")
     until("alpha", "stonith_admin --history gamma | grep -q 'was able\\|succe'")
     until("gamma", "motetctl health")
+
+
+def reboot_switch(cluster: ExampleCluster) -> None:
+    for node in cluster.nodes:
+        run(node, CLOSED)
+    time.sleep(SWITCH_SECONDS)
+    for node in cluster.nodes:
+        run(node, "nft delete table inet filter")
 
 
 START: dict[str, Callable[[ExampleCluster], None]] = {
@@ -82,6 +91,7 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
     "Open the firewall": {"": close_firewall},
     "Change addresses, or move to another network": {"": second_network},
     "Add a second link": {"": second_network},
+    "Work on a switch": {"motetctl links": reboot_switch},
     "Fence a pair": {
         "apt": lambda cluster: cluster.add_empty_machine("gamma"),
         "stonith-enabled": lambda cluster: cluster.add_fence_devices("alpha", "beta"),
@@ -92,7 +102,7 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
     "A node is not quorate": {"": lambda cluster: cluster.destroy("beta", "gamma")},
     "A node will not join": {"": on("gamma", "systemctl stop motet; corosync-keygen -k /etc/motet/authkey; systemctl start motet")},
     "A node will not start": {"": on("gamma", f"systemctl stop motet; sed -i s/transport:/transprot:/ {FILE}; ! systemctl start motet")},
-    "A node was fenced": {"": crash},
+    "A node was fenced": {"": pull_cable},
     "After a repair": {"": on("gamma", "crm_standby -N beta -v on; systemctl stop pacemaker")},
     "A reload or a change is refused": {"": on("alpha", f"sed -i s/10.77.0.3/10.77.0.33/ {FILE}")},
 }
