@@ -50,6 +50,7 @@ cluster_scripts = \
 	tests/integration/membership/membership_death.py \
 	tests/integration/membership/rejoin.py \
 	tests/integration/membership/scheduling.py \
+	tests/integration/incidents/why_search.py \
 	tests/integration/monitoring/events.py \
 	tests/integration/monitoring/health_search.py \
 	tests/integration/monitoring/warnings_of_a_node.py \
@@ -142,6 +143,7 @@ EXTRA_DIST += \
 	tests/integration/harness/loopback.py \
 	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \
+	tests/integration/incidents/scene.py \
 	tests/integration/harness/outside_voter.py \
 	tests/integration/harness/own_witness.py \
 	tests/integration/harness/namespaces.py \
