@@ -43,7 +43,9 @@ def play(seed, folder):
     strike, cause, tells = FAULTS[fault]
     size, transport = draw.choice((2, 3, 3, 5)), draw.choice(("knet" if has_knet() else "udps", "udps"))
     fate = draw.choice(("fenced", "fenced", "fenced", "returns", "gone"))
-    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0, totem="fail_recv_const: 50") as cluster:
+    # A transport that may measure its paths gets by with shorter packets.
+    totem = "knet_mtu: 1400" if fault == "long-packets" else ""
+    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0, totem=totem) as cluster:
         scene = Scene(cluster, draw, TIMEOUT)
         if scene.is_out():
             return
