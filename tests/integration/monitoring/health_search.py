@@ -178,10 +178,16 @@ def restart(watch, victim, others):
 
 def loss(watch, victim, others):
     link, percent = watch.draw.randrange(watch.links), watch.draw.choice((10, 15))
-    with watch.only(f"{percent} % of loss on link {link}", {"packet-loss", "link-down"}):
+    allowed, since = {"packet-loss", "link-down"}, {n: len(watch.cluster.log(n)) for n in NODES}
+    with watch.only(f"{percent} % of loss on link {link}", allowed):
         lose(watch.cluster, cut(victim, others, [link], percent))
         watch.expect("packet-loss", victim, *others)
         lose(watch.cluster, [])
+        time.sleep(2)
+        # Now and then the loss hits several copies of one token, and then that warning is true too.
+        if any("Token has not been received" in watch.cluster.log(n)[since[n] :] for n in NODES):
+            allowed.add("token-late")
+            watch.near_miss_until = time.monotonic() + NEAR_MISS_SECONDS + 20
     texts = {n: text for (n, name), text in watch.said.items() if name == "packet-loss" and text != "an alert"}
     right = all(text.startswith(f"link {link} to node {'' if n == victim else victim}") for n, text in texts.items())
     logged = all(f"% on link {link}" in watch.cluster.log(n) for n in texts)
