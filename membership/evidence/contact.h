@@ -30,7 +30,7 @@ public:
         const Look before = std::exchange(last_, look);
         const bool answered = look.answers != before.answers, same = look.session == before.session;
         if (!look.good) bad_at_ = now;
-        if (!same || now - bad_at_ > timeout / 2 || (look.good && now < kept_until_))
+        if (std::exchange(joined_, false) || !same || now - bad_at_ > timeout / 2 || (look.good && now < kept_until_))
             sound_ = look, sound_at_ = now, stray_answers_ = 0, longest_ = {}, kept_until_ = {};
         // The link to a new process needs a moment to prove good.
         if (answered && !before.good && look.has_lost && now - sound_at_ > timeout / 5) ++stray_answers_;
@@ -39,6 +39,9 @@ public:
         if (!answered || !same || before.awaited_since == kNever) return std::nullopt;
         return look.answered_at - std::max(before.answered_at, std::min(before.heard_at, before.awaited_since));
     }
+
+    // The peer is in the ring again, which can be before its link counts as good.
+    void on_joined() { joined_ = true; }
 
     State state() const { return state_; }
     // These two cover the time since the link was last sound.
@@ -67,6 +70,7 @@ private:
     }
 
     Look last_, sound_;
+    bool joined_ = false;
     State state_ = State::answering;
     std::int64_t stray_answers_ = 0;  // looks that found new answers over a bad link
     Duration longest_;

@@ -60,6 +60,9 @@ void Recorder::on_configuration() {
 }
 
 EventFields Recorder::on_ring(const std::vector<NodeId>& members) {
+    for (auto& [id, peer] : peers_)
+        if (std::ranges::count(members, id) > std::ranges::count(members_, id)) peer.contact.on_joined();
+    delays_.clear();  // they have cost nothing, or have been told
     members_ = members;
     told_ = {};
     told_at_ = asked_at_ = {};
@@ -134,9 +137,17 @@ void Recorder::look_at_interfaces(Instant now) {
     interfaces_.ask(settings_.self().addresses);
 }
 
+std::vector<NodeId> Recorder::unwatched() const {
+    std::vector<NodeId> nodes;
+    for (const auto& [id, peer] : node_.heartbeats().peers())
+        if (!peer.heartbeats && std::ranges::count(members_, id) != 0) nodes.push_back(id);
+    return nodes;
+}
+
 Recorder::Findings Recorder::findings(Instant now) const {
     Findings found;
-    bool troubled = false;
+    found.no_token = !unwatched().empty() && now - node_.totem().counters().token_received_at > settings_.token;
+    bool troubled = !unwatched().empty();
     for (const auto& [id, peer] : peers_) {
         if (peer.refused) found.refused.push_back(id);
         const Contact::State state = peer.contact.state();
@@ -161,7 +172,7 @@ Recorder::Findings Recorder::findings(Instant now) const {
 void Recorder::tell(const Findings& found, Instant now) {
     told_ = found;
     told_at_ = now;
-    EventFields fields = saw("network");
+    EventFields fields = saw("network").number("timeout_ms", timeout().ms());
     std::string text;
     const auto say = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
     const auto about = [&](const char* field, const std::vector<NodeId>& nodes, const std::string& words) {
@@ -188,11 +199,9 @@ void Recorder::tell(const Findings& found, Instant now) {
     if (!found.lossy.empty()) fields.number("loss_permille", loss).number("round_trip_ms", round_trip);
     about("lossy", found.lossy,
           std::to_string(loss / 10) + " % loss and round trips of up to " + std::to_string(round_trip) + " ms with ");
-    std::vector<NodeId> unwatched;
-    for (const auto& [id, peer] : node_.heartbeats().peers())
-        if (!peer.heartbeats && std::ranges::count(members_, id) != 0) unwatched.push_back(id);
-    about("unwatched", unwatched, "there are no heartbeats with ");
-    if (text.empty()) say("all members answer");
+    if (found.no_token) say("the token is lost");
+    about("unwatched", unwatched(), "there are no heartbeats with ");
+    if (text.empty()) say("no heartbeat is overdue");
     if (found.no_witness) fields.flag("no_witness", true), say("the witness does not answer");
     Duration late;
     for (const auto& delay : delays_) late = late + delay.second;
@@ -208,6 +217,7 @@ void Recorder::look(Instant now) {
     look_at_peers(now);
     look_at_interfaces(now);
     const Findings found = findings(now);
+    if (found.no_token && now - asked_at_ >= kAskEvery) asked_at_ = {};
     if (found == told_ || now - told_at_ < timeout() / 8) return;
     // The end of a trouble is always told, or it would seem to last.
     const bool ring_stands = members_.size() > 1 && node_.totem().state() != totem::State::operational;

@@ -51,6 +51,7 @@ private:
         std::vector<std::uint32_t> no_carrier, no_address;
         int send_errno = 0;
         bool no_witness = false;
+        bool no_token = false;  // among members without heartbeats, this is the only sign of trouble
         bool operator==(const Findings&) const = default;
     };
 
@@ -58,6 +59,7 @@ private:
     bool is_recent(Instant at, Instant now) const { return at != Instant{} && now - at < timeout() * 3 / 2; }
     void look_at_peers(Instant now);
     void look_at_interfaces(Instant now);
+    std::vector<NodeId> unwatched() const;
     Findings findings(Instant now) const;
     void tell(const Findings& found, Instant now);
 

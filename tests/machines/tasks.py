@@ -7,6 +7,7 @@ import multiprocessing
 import os
 import re
 import signal
+import subprocess
 import textwrap
 import time
 from collections.abc import Callable, Iterator
@@ -59,8 +60,10 @@ def lose_all_but_the_backup(cluster: ExampleCluster) -> None:
 
 
 def pull_cable(cluster: ExampleCluster) -> None:
-    run("gamma", "ip link set eth0 down")
+    port = ["ip", "-n", os.environ["MACHINES"], "link", "set", "dev", "gamma"]
+    subprocess.run([*port, "down"], check=True, timeout=30)
     until("alpha", "stonith_admin --history gamma | grep -q 'was able\\|succe'")
+    subprocess.run([*port, "up"], check=True, timeout=30)
     until("gamma", "motetctl health")
 
 

@@ -82,7 +82,7 @@ TEST_F(Incidents, OneLinkOfTwoWithoutItsCarrierIsNotTheWholeCause) {
     EXPECT_EQ(only().causes, (Causes{carrier_lost, switch_down, firewall}));
 }
 
-TEST_F(Incidents, AFencingBeforeTheLossIsItsCauseAndALaterOneIsNot) {
+TEST_F(Incidents, AFencingThatEndsWithTheLossMayBeItsCause) {
     others_miss_the_third();
     third_boots();
     const auto fenced_at = [&](const std::string& time) {
@@ -90,10 +90,11 @@ TEST_F(Incidents, AFencingBeforeTheLossIsItsCauseAndALaterOneIsNot) {
             fencings_of(R"(<fence_event action="off" target="gamma" status="success" completed=")" + time + "\"/>");
         return only();
     };
-    EXPECT_EQ(fenced_at("1970-01-01 01:16:33.250 +01:00").causes, Causes{fenced_as_member});
-    const Incident later = fenced_at("1970-01-01 00:16:42Z");
+    EXPECT_EQ(fenced_at("1970-01-01 01:16:40.250 +01:00").causes,
+              (Causes{machine_down, machine_paused, engine_killed, fenced_as_member}));
+    const Incident later = fenced_at("1970-01-01 00:18:22Z");
     EXPECT_FALSE(later.causes.contains(fenced_as_member));
-    EXPECT_EQ(std::ranges::count(later.timeline, 1'002'000, &Moment::time_ms), 1);
+    EXPECT_EQ(std::ranges::count(later.timeline, 1'102'000, &Moment::time_ms), 1);
 }
 
 TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
@@ -107,6 +108,31 @@ TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
     EXPECT_EQ(incidents_in(all, {}).size(), 2U);
     all[0].fencings = {{{"time_ms", 1'004'000}, {"target", "gamma"}, {"done", true}}};
     EXPECT_EQ(only().causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, ThePauseOfAnotherNodeHidesNoPowerCut) {
+    saw({3}, 991, R"("silent":[1])");
+    add({1}, 992, "evidence", R"("saw":"pause","lasted_ms":6500)");
+    others_miss_the_third();
+    third_boots();
+    EXPECT_EQ(only().causes, (Causes{machine_down, machine_paused, engine_killed}));
+}
+
+TEST_F(Incidents, AStopBesideAFailureIsStillAStop) {
+    all.resize(1);
+    saw({1}, 995, R"("silent":[2,3])");
+    add({1}, 1000, "evidence", R"("saw":"stop","peers":[2])");
+    add({1}, 1000, "view", R"("left":[2,3])");
+    EXPECT_EQ(incidents_in(all, {}).at(0).causes, Causes{orderly_stop});
+}
+
+TEST_F(Incidents, NeitherAnEarlierPauseNorTheSpareLinkOfAnotherNodeHidesALostCarrier) {
+    add({3}, 991, "evidence", R"("saw":"pause","lasted_ms":6500)");
+    saw({3}, 995, R"("silent":[1,2],"links":[0,1],"no_carrier":[0,1])");
+    saw({1}, 995, R"("silent":[3],"links":[0,1],"no_carrier":[1])");
+    add({1, 2}, 1000, "view", R"("left":[3])");
+    third_boots();
+    EXPECT_EQ(only().causes, (Causes{machine_paused, carrier_lost}));
 }
 
 TEST_F(Incidents, TwoNodesWithTwoCausesAreTwoIncidents) {

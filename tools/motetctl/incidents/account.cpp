@@ -50,13 +50,14 @@ void look_back(Account& account) {
         const bool recent = end_ms - ms_of(event) < 2 * timeout;
         account.settings = number_of(event, "settings", account.settings);
         account.reloaded |= recent && saw == "settings";
-        if (recent && saw == "pause") account.paused_ms += ms_of(event, "lasted_ms");
+        if (recent && saw == "pause")
+            account.paused_ms += ms_of(event, "lasted_ms"), account.awake_ms = end_ms - ms_of(event);
         if (recent && event.contains("outdated"))
             account.outdated.insert(number_of(event, "outdated") == 0 ? record.node() : number_of(event, "outdated"));
         // A network that returns at the last moment has still cost the ring.
-        const bool just_mended =
-            account.end == End::lost_peers && end_ms - ms_of(event) < timeout && troubled_in(event).empty();
-        if (saw == "network" && !(just_mended && !account.troubled().empty())) account.network = &event;
+        const bool just_mended = account.end == End::lost_peers && !account.announced && end_ms - ms_of(event) < timeout &&
+                                 troubled_in(event).empty();
+        if (saw == "network" && (!just_mended || account.troubled().empty())) account.network = &event;
         if (text_of(event, "kind") == "quorum") {
             const bool lapsed = text_of(event, "reason_name") == "leases-ended" && account.network == nullptr;
             lapsed_ms = lapsed && account.paused_ms == 0 ? ms_of(event) : -1;
@@ -67,7 +68,7 @@ void look_back(Account& account) {
             lapsed_ms = -1;
         }
     }
-    if (account.network != nullptr && !(account.end != End::lost_peers && account.troubled().empty()))
+    if (account.network != nullptr && (account.end == End::lost_peers || !account.troubled().empty()))
         account.paused_ms = std::max(account.paused_ms, ms_of(*account.network, "late_ms"));
 }
 
@@ -78,8 +79,8 @@ void look_ahead(Account& account) {
     const std::size_t next_end = &stay == &record.stays.back() ? record.size() : (&stay + 1)->end;
     for (std::size_t i = stay.begin; i < next_end; ++i) {
         const std::int64_t later = ms_of(record[i]) - end_ms;
-        account.announced |= text_of(record[i], "saw") == "stop" && later < kReasonLateMs &&
-                             std::ranges::includes(account.left, nodes_in(record[i], "peers"));
+        if (text_of(record[i], "saw") == "stop" && std::abs(later) < kReasonLateMs)
+            account.stopped.merge(nodes_in(record[i], "peers"));
         if (record[i].contains("stepped_aside") && later < kReasonLateMs && later > -4 * stay.timeout_ms)
             account.aside.emplace(number_of(record[i], "stepped_aside"), &record[i]);
     }

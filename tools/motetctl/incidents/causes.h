@@ -63,7 +63,7 @@ inline constexpr std::array<CauseText, 17> kCauses{{
     {"file-differs", "the nodes have different configurations",
      "Compare the files. To spread the right one, run motetctl apply on a node that has it."},
     {"fenced-as-member", "Pacemaker fenced the node while it was in the ring",
-     "Read journalctl -u pacemaker -p warning on the other nodes. Often a resource has failed to stop."},
+     "journalctl -u pacemaker -p warning on the other nodes says when and why the fencing was ordered."},
     {"orderly-stop", "Motet was stopped in order", "If nobody meant to stop it, motetctl events there shows who asked."},
 }};
 static_assert(kCauses.size() == static_cast<std::size_t>(Cause::orderly_stop) + 1);

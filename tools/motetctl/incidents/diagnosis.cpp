@@ -24,7 +24,8 @@ public:
         std::erase_if(lost, [&](std::int64_t node) { return kept.contains(node); });
         // Where nobody has missed anybody, a member without a record may have run on.
         const bool missed = any_account([&](const Account& one) {
-            return running_.contains(one.record->node()) && (meets(one.left, lost) || meets(one.troubled(), lost));
+            return running_.contains(one.record->node()) && (meets(one.left, lost) || meets(one.troubled(), lost) ||
+                                                             (one.is_unsure() && lost.contains(one.record->node())));
         });
         if (missed) add(diagnose_network(ring_, lost, running_, names_));
         const bool parted =
@@ -73,9 +74,15 @@ private:
             (account.stay->with_evidence ? "a silence of " + seconds_of(ring_.timeout_ms) + " costs a node its place"
                                          : "ran on afterwards");
         if (account.end == End::hung) return finding(node, {engine_hung}, said);
+        // A node that stays with most of the others was not lost, unless they have all slept through T together.
+        const bool overslept =
+            account.paused_ms >= ring_.timeout_ms * 9 / 10 && !account.announced && account.troubled().empty();
+        if (account.end == End::lost_peers && account.left.size() * 2 < ring_.members.size() && !overslept)
+            return std::nullopt;
         if (account.outrun_ms > kStarvedWakeMs && account.stay->with_evidence)
             return finding(node, {engine_hung}, "recorded the end of its quorum while its membership process stood still");
-        if (account.paused_ms >= ring_.timeout_ms * 3 / 4)
+        const bool later_trouble = account.awake_ms > ring_.timeout_ms / 4 && !account.troubled().empty();
+        if (account.paused_ms >= ring_.timeout_ms * 3 / 4 && !later_trouble)
             return finding(node, account.outrun_ms > kWakeMs ? Causes{machine_paused, engine_hung} : Causes{machine_paused},
                            stood);
         if (account.end == End::killed) {
@@ -109,7 +116,12 @@ private:
 
     // Whether it saw the others fall silent as they saw it, so that it ran then.
     bool was_cut_off(std::int64_t node, const Account& account, const Nodes& kept) const {
-        return std::ranges::any_of(account.troubled(), [&](std::int64_t peer) {
+        if (account.is_unsure() && account.end == End::broken_off) return true;
+        const bool unaware = any_account([&](const Account& one) {
+            return kept.contains(one.record->node()) && one.contact_with(node) == Contact::silent &&
+                   account.contact_with(one.record->node()) == Contact::answering;
+        });
+        return !unaware && std::ranges::any_of(account.troubled(), [&](std::int64_t peer) {
             const auto other = ring_.accounts.find(peer);
             if (!kept.empty()) return kept.contains(peer);
             return other == ring_.accounts.end() || other->second.troubled().contains(node);
@@ -135,9 +147,10 @@ private:
         if (account != nullptr && account->end == End::stopped) return stop_of(node, "recorded its stop");
         const bool heard = seen_as(node, Contact::lossy) || seen_as(node, Contact::unanswering);
         const bool announced = any_account([&](const Account& one) { return one.announced && one.left.contains(node); });
-        if (announced && !heard && !seen_as(node, Contact::silent)) return stop_of(node, "announced its leave");
-        if (ring_.fenced_before.contains(node))
-            return finding(node, {fenced_as_member}, "was fenced before the other nodes missed it");
+        const bool said_so =
+            any_account([&](const Account& one) { return one.stopped.contains(node) && one.left.contains(node); });
+        if (said_so || (announced && !heard && !seen_as(node, Contact::silent)))
+            return stop_of(node, "announced its leave");
         if (account == nullptr || !account->stay->with_evidence) return std::nullopt;
         if (account->same_boot)
             return finding(node, {engine_killed},

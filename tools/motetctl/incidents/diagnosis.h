@@ -17,7 +17,6 @@ struct BrokenRing {
     Nodes members;
     std::int64_t timeout_ms = 0;
     std::map<std::int64_t, Account> accounts = {};  // of the members whose record covers it
-    Nodes fenced_before = {};                       // Pacemaker had fenced these when the others missed them
 };
 
 // No node is in two of them.

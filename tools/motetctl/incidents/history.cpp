@@ -76,7 +76,10 @@ Record record_of(const History& history) {
             within = true;
         }
         record.times.push_back(ms_of(event));
-        if (within) record.stays.back().end = record.size();
+        if (!within) continue;
+        record.stays.back().end = record.size();
+        // A reload changes T without a new ring.
+        if (const std::int64_t timeout = ms_of(event, "timeout_ms"); timeout > 0) record.stays.back().timeout_ms = timeout;
     }
     return record;
 }

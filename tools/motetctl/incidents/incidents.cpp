@@ -5,8 +5,7 @@
 namespace motet::ctl::incidents {
 namespace {
 
-constexpr std::int64_t kRelapseMs = 60'000;     // a node that is lost again so soon after its return has the same incident
-constexpr std::int64_t kFencingEarlyMs = 1000;  // Pacemaker's history may be cut to whole seconds
+constexpr std::int64_t kRelapseMs = 60'000;  // a node that is lost again so soon after its return has the same incident
 
 struct Break {
     BrokenRing ring;
@@ -53,7 +52,7 @@ std::vector<Break> breaks_in(std::span<const Record> records) {
                 if (&other == &record || !stay.members.contains(other.node())) continue;
                 if (Account account = account_near(other, first); account.end != Account::End::none) {
                     if (account.stay->members == stay.members) used.insert(account.stay);
-                    if (account.stay->with_evidence) broken.ring.timeout_ms = account.stay->timeout_ms;
+                    if (account.network != nullptr) broken.ring.timeout_ms = account.stay->timeout_ms;
                     broken.ring.accounts.emplace(other.node(), std::move(account));
                 }
             }
@@ -132,7 +131,8 @@ bool absorb(Incident& earlier, const Incident& later) {
     const bool soon = later.time_ms - earlier.last_ms <= 2 * earlier.timeout_ms;
     const bool same = later.causes == earlier.causes, orderly = earlier.causes == Causes{Cause::orderly_stop};
     const bool known = std::ranges::includes(earlier.nodes, later.nodes);
-    const bool relapse = known && !lasts && !orderly && later.time_ms - earlier.until_ms < kRelapseMs;
+    const bool relapse =
+        known && !lasts && earlier.causes.size() == 1 && !orderly && later.time_ms - earlier.until_ms < kRelapseMs;
     if (later.secondary && soon && !orderly && !known && !same && later.until_ms >= 0) {
         if (std::ranges::count(earlier.evidence, kPartedToo) == 0) earlier.evidence.emplace_back(kPartedToo);
         return true;
@@ -147,21 +147,22 @@ bool absorb(Incident& earlier, const Incident& later) {
     return true;
 }
 
+bool was_fenced(const Nodes& nodes, std::span<const Fencing> fencings, std::int64_t from, std::int64_t until) {
+    return std::ranges::any_of(fencings, [&](const Fencing& one) {
+        return one.done && nodes.contains(one.node) && one.time_ms >= from && one.time_ms <= until;
+    });
+}
+
 // A fencing is carried out even if its node has come back meanwhile. Returns whether that is known to have happened.
 bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing> fencings, const Names& names) {
     const std::int64_t back_ms = later.time_ms - earlier.until_ms;
-    const bool mute = later.causes.contains(Cause::machine_down) || later.causes.contains(Cause::fenced_as_member);
+    const bool mute = later.causes.contains(Cause::machine_down);
     if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
         earlier.causes.contains(Cause::orderly_stop) || !std::ranges::includes(earlier.nodes, later.nodes))
         return false;
-    const auto fenced = [&](std::int64_t from, std::int64_t until) {
-        return std::ranges::any_of(fencings, [&](const Fencing& one) {
-            return one.done && later.nodes.contains(one.node) && one.time_ms >= from && one.time_ms <= until;
-        });
-    };
-    if (fenced(earlier.time_ms, earlier.until_ms)) return false;
+    if (was_fenced(later.nodes, fencings, earlier.time_ms, earlier.until_ms)) return false;
     const std::string who = called(later.nodes, names);
-    if (!fenced(earlier.until_ms, later.time_ms + kRelapseMs)) {
+    if (!was_fenced(later.nodes, fencings, earlier.until_ms, later.time_ms + kRelapseMs)) {
         later.evidence.push_back(sentence(who + " had just been away, so this may be the fencing for that"));
         return false;
     }
@@ -179,12 +180,13 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
     const std::vector<Record> records = records_of(histories);
     const std::vector<Fencing> fencings = fencings_in(records, names);
     std::vector<Incident> all;
-    for (Break& broken : breaks_in(records)) {
-        for (const Fencing& one : fencings)
-            if (const std::int64_t early = broken.time_ms - one.time_ms;
-                one.done && broken.seen && early > kFencingEarlyMs && early < 2 * broken.ring.timeout_ms)
-                broken.ring.fenced_before.insert(one.node);
-        for (const Finding& finding : diagnose(broken.ring, names)) {
+    for (const Break& broken : breaks_in(records)) {
+        for (Finding& finding : diagnose(broken.ring, names)) {
+            // Pacemaker tells only when a fencing has ended, and learns that through the next ring. So it may have come
+            // first.
+            if (finding.causes.contains(Cause::machine_down) &&
+                was_fenced(finding.nodes, fencings, broken.time_ms - broken.ring.timeout_ms, broken.time_ms + kRelapseMs))
+                finding.causes.insert(Cause::fenced_as_member);
             const std::int64_t back = return_of(finding.nodes, broken.ring);
             Incident incident{finding,
                               broken.time_ms,

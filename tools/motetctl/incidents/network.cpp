@@ -67,9 +67,9 @@ private:
 
     // These three add what they find, and return whether that explains everything.
     bool by_interfaces() {
-        const Nodes no_carrier = those_with("no_carrier");
+        Nodes no_carrier = those_with("no_carrier");
         const auto no_route = [](const Json& saw) { return number_of(saw, "send_errno") == ENETUNREACH; };
-        const Nodes no_address = those_who_saw([&](const Json& saw) {
+        Nodes no_address = those_who_saw([&](const Json& saw) {
             return !nodes_in(saw, "no_address").empty() || (no_route(saw) && nodes_in(saw, "no_carrier").empty());
         });
         const Nodes cut_off = those_who_saw([&](const Json& saw) {
@@ -77,6 +77,10 @@ private:
             return std::max<std::size_t>(down, no_route(saw) ? 1 : 0) >=
                    std::max<std::size_t>(nodes_in(saw, "links").size(), 1);
         });
+        // A node that has kept a link has no part in it then.
+        if (explained_by(cut_off))
+            for (Nodes* nodes : {&no_carrier, &no_address})
+                std::erase_if(*nodes, [&](std::int64_t n) { return !cut_off.contains(n); });
         if (!no_address.empty()) found_.causes.insert(address_lost);
         // A pair can have a cable of its own, both of whose ends lose the carrier, also when one machine goes down.
         const bool pair = ring_.members.size() == 2;

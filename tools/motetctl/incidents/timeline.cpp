@@ -91,14 +91,15 @@ std::vector<Moment> timeline_of(const Incident& incident, std::span<const Record
                 !nodes_in(record[stay.begin], "joined").empty())
                 first = stay.begin + 1;
         bool restarted = false;
-        std::size_t most_fields = 0;
+        std::size_t most_facts = 0;
         for (std::size_t i = first; i < record.size(); ++i) {
             const Json& event = record[i];
             const Moment moment{record.times[i], {record.node()}, ""};
             if (moment.time_ms < from || moment.time_ms > until) continue;
             // What a node sees of the network is shown again only if it has more to say.
+            const std::size_t facts = event.size() + nodes_in(event, "silent").size();
             if (text_of(event, "saw") == "network" && !event.contains("refused") &&
-                std::exchange(most_fields, std::max(most_fields, event.size())) >= event.size())
+                std::exchange(most_facts, std::max(most_facts, facts)) >= facts)
                 continue;
             const bool start = lost && is(event, "motet", "start");
             const bool back = event.contains("ring") && moment.time_ms == incident.until_ms;

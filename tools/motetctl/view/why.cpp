@@ -169,13 +169,13 @@ std::vector<std::string> advice_for(const Incident& incident, const std::vector<
 
 std::string headline(const Incident& one, const Names& names) {
     const std::string start = (one.seen ? "" : "After ") + when(one.time_ms) + "  ";
-    const std::string who = one.nodes == one.members ? "all nodes" : incidents::called(one.nodes, names);
+    const std::string who = one.nodes == one.members ? "the ring of all nodes" : incidents::called(one.nodes, names);
     if (one.nodes.size() == 1 && one.until_ms < 0 && is_removed(*one.nodes.begin(), names))
         return start + who + " left, and is no longer in the nodelist.\n";
     const std::string span = one.times > 1 ? " within " : one.seen ? " for " : " for at most ";
     return start + who +
            (one.nodes.size() == 1      ? " was away"
-            : one.nodes == one.members ? " were without their ring"
+            : one.nodes == one.members ? " was broken"
                                        : " were away") +
            (one.times > 1 ? " " + counted(one.times, "time") : "") +
            (one.until_ms < 0 ? ", with no end recorded" : span + duration(one.until_ms - one.time_ms)) + ".\n";
