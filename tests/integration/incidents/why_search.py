@@ -98,7 +98,9 @@ def judge(seed, folder):
     print(f"# {case}: {said}")
     true = {cause} | (set() if truth["can_tell"] else also_true)
     checks.that(f"{case}: the cause is among those named", said and true & set(said[0][1]), said)
-    checks.that(f"{case}: the node is named", said and (truth["victim"] in said[0][0] or "2 nodes" in case), said)
+    # A witness may choose the victim, and nobody has missed a node that went down for good together with all others.
+    unknown = "2 nodes" in case or ("power-of-all" in case and "gone" in case)
+    checks.that(f"{case}: the node is named", said and (truth["victim"] in said[0][0] or unknown), said)
     later = {cause} | (set() if "returns" in case else {"machine-down"})
     checks.that(f"{case}: no later incident has a false cause", all(later & set(causes) for _, causes in said[1:]), said)
     for file in files:
