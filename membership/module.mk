@@ -7,8 +7,8 @@ noinst_LTLIBRARIES += membership/transport/knet/libmotetknet.la
 membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/handle.cpp membership/transport/knet/handle.h \
 	membership/transport/knet/knet.cpp membership/transport/knet/knet.h membership/transport/knet/notes.cpp membership/transport/knet/notes.h \
 	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h \
-	membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h membership/transport/knet/detour.h \
-	membership/transport/knet/timer_setter.cpp membership/transport/knet/timer_setter.h \
+	membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h membership/transport/knet/detour.h membership/transport/knet/router.h \
+	membership/transport/knet/link_setter.cpp membership/transport/knet/link_setter.h \
 	membership/transport/knet/ping_pace.h membership/transport/knet/stale_numbers.h
 knet_objects = membership/transport/knet/libmotetknet.la $(KNET_LIBS)
 endif

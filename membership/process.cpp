@@ -161,6 +161,7 @@ bool Process::round() {
             socket_ready_ = true;
         }
     }
+    if (standstill_.due(node_->totem().counters(), now_)) transport_->stands_still(now_);
     if (transport_->take_rerouted()) node_->repeat_token(now_);
     const bool nobody_waited = node_->totem().token_rests_here();
     if (node_->deadline() <= now_) {
@@ -256,7 +257,7 @@ void Process::sleep() {
         if (spin_.look_around(kAwaited, found, [&] { return !(ready = poller_->look()).empty(); })) return handle(ready);
     }
     if (!links_->arm(!token_will_come) && !throttling_) return;
-    Instant until = std::min({node_->deadline(), lifecycle_->deadline(), tick_due_, trial_deadline(), outbox_.deadline()});
+    Instant until = std::min({node_->deadline(), lifecycle_->deadline(), tick_due_, trial_deadline(), outbox_.deadline(), standstill_.deadline()});
     if (throttling_) until = std::min(until, now_ + milliseconds(2));
     if (links_->needs_polling()) until = std::min(until, now_ + Outbox::kRetry);
     // Frames that are left waiting must not keep us awake: with real-time priority that could cost the slow worker its CPU.

@@ -19,6 +19,7 @@
 #include "membership/reporting.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
+#include "membership/standstill.h"
 #include "membership/trial/sockets.h"
 #include "membership/witness_contact.h"
 #include "membership/worker_links.h"
@@ -100,6 +101,7 @@ private:
     config::TotemSettings settings_;
     std::unique_ptr<transport::Transport> transport_;
     std::uint64_t stalls_told_ = 0;
+    Standstill standstill_;
     std::unique_ptr<RingFile> ring_file_;
     std::optional<GrantFile> grant_file_;
     std::unique_ptr<node::Node> node_;

@@ -17,10 +17,11 @@ enum Operation : std::uint8_t { kStop = 1, kDie, kReopenLogs, kPrepare, kCommit,
 void enlarge_buffers(const std::vector<int>& sockets) {
     for (const int fd : sockets)
         for (const auto& [forced, plain] : {std::pair{SO_RCVBUFFORCE, SO_RCVBUF}, std::pair{SO_SNDBUFFORCE, SO_SNDBUF}}) {
+            const int wanted = plain == SO_SNDBUF ? control::kSendBuffer : control::kSocketBuffer;
+            if (setsockopt(fd, SOL_SOCKET, forced, &wanted, sizeof wanted) == 0) continue;
             int doubled = 0;  // the kernel counts its own overhead too
             socklen_t size = sizeof doubled;
             if (getsockopt(fd, SOL_SOCKET, plain, &doubled, &size) != 0 || doubled / 2 >= control::kSocketBuffer) continue;
-            if (setsockopt(fd, SOL_SOCKET, forced, &control::kSocketBuffer, sizeof(int)) == 0) continue;
             MOTET_LOG(
                 warning,
                 "a link has a socket buffer of only %d KiB and may lose datagrams under load; start as root, or raise "

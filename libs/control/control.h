@@ -17,6 +17,8 @@ inline constexpr int kChildFd = 3;                // where a child finds its con
 inline constexpr std::size_t kBodyMax = 32 * 1024;
 inline constexpr std::size_t kLineMax = 448;      // bytes of text in `log`, `event` and `fatal`
 inline constexpr int kSocketBuffer = 8 << 20;     // bytes, in each direction
+// More than the queue of a hung adapter holds, so that the queue drops packets first: libknet waits for ever at a full socket.
+inline constexpr int kSendBuffer = 512 << 20;
 inline constexpr std::size_t kFdsMax = 240;       // descriptors of one message
 
 enum class Type : std::uint32_t {

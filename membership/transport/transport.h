@@ -116,6 +116,8 @@ public:
     virtual std::uint64_t ping(NodeId, unsigned /*link*/) { return 0; }
     // Some frame is sent again and again, and does not arrive.
     virtual void stalled() {}
+    // The token has been repeated, and does not come.
+    virtual void stands_still(Instant) {}
     // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.
     virtual void doubt(NodeId, Instant /*now*/, Instant /*session_since*/) {}
     // When this peer last answered a heartbeat; zero if some were lost lately. Said before each on_time().

@@ -34,9 +34,9 @@ void RealTime::look(const Node& node, pid_t membership) {
     if (changed && urgency_.realtime())
         MOTET_LOG(notice,
                   "motet-membership %s in the last second and is real-time now, for %lld s. "
-                  "If this comes often, the machine is overloaded: add processors or reduce its load",
+                  "If it often waits for a processor, the machine is overloaded: add processors or reduce its load",
                   urgency_.mean().ns == 0
-                      ? "did not get a processor"
+                      ? "was blocked or did not get a processor"
                       : ("waited " + std::to_string(urgency_.mean().ns / 1000) + " us for a processor on average").c_str(),
                   static_cast<long long>(urgency_.span().ms() / 1000));
     else if (changed)

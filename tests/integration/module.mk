@@ -135,6 +135,7 @@ EXTRA_DIST += tests/bench/sam.py
 # The harness.
 EXTRA_DIST += \
 	tests/integration/harness/__init__.py \
+	tests/integration/harness/adapters.py \
 	tests/integration/harness/build.py \
 	tests/integration/harness/cases.py \
 	tests/integration/harness/cluster.py \

@@ -5,7 +5,8 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-from history import Both, Crash, Cut, File, Heal, History, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
+from harness.adapters import FAULTS
+from history import BadAdapter, Both, Crash, Cut, File, Heal, History, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
 
 NODES_MAX = 7
 STEPS_MIN = 9  # the episode that reaches this many is the last
@@ -72,6 +73,9 @@ class _Author:
             lame = self.file.surplus(self.running(), device=True) < 0 and self.rng.random() < 0.7
             (episode,) = self.rng.choices(list(episodes), list(episodes.values()))
             (self.comeback if lame or not self.running() else episode)()
+        # The server of a quorum device is reached over the first link alone.
+        if self.history.links == 2 and len(self.running()) > 1 and not self.file.device:
+            self.add(BadAdapter(self.one(self.running()), self.one(FAULTS)))
         return _without_spare_machine(self.history)
 
     def add(self, *steps):

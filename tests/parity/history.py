@@ -253,6 +253,17 @@ class Jitter(Step):
 
 
 @dataclass(frozen=True)
+class BadAdapter(Step):
+    """For a while the first of a node's two adapters has one of the faults of harness.adapters."""
+
+    node: int
+    fault: str
+
+    def __str__(self):
+        return f"the first adapter of {self.node} {self.fault}"
+
+
+@dataclass(frozen=True)
 class Both(Step):
     """Two events, without a wait in between."""
 

@@ -8,6 +8,7 @@ import sys
 import time
 
 from harness import Cluster, jitter, stalls, tree
+from harness.adapters import set_fault
 from harness.cluster import crashes
 from harness.losses import lose, single_packets
 from harness.namespaces import address
@@ -15,7 +16,7 @@ from harness.processes import signal_all
 from harness.qdevice import start_arbiter, start_device
 from harness.witness import Witness
 from history import DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT, IDLE_T, LAST_MAN_WINDOW, LONG_BYTES, TOKEN, T
-from history import Both, Crash, Cut, Heal, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
+from history import BadAdapter, Both, Crash, Cut, Heal, Jitter, Kill, LoseLong, Pause, Reload, Spoil, Start, Stop
 from seen import Run, Scene, view
 
 CFGTOOL = "/usr/sbin/corosync-cfgtool"  # the distribution's, which on Motet's nodes loads Motet's library
@@ -101,6 +102,11 @@ class _Player:
             self.lose_long(step, after)
         elif isinstance(step, Jitter):
             self.cluster.network.on_bridge(sys.executable, "-I", jitter.__file__, f"h{step.node}", step.ms, 3 * T)
+        elif isinstance(step, BadAdapter):
+            set_fault(self.cluster, step.node, step.fault, True)
+            self.probe()
+            time.sleep(2 * T)
+            set_fault(self.cluster, step.node, step.fault, False)
         elif isinstance(step, Both):
             self.act(step.first, before, between := before.after(step.first))
             self.act(step.second, between, after)

@@ -109,11 +109,15 @@ bool same_port(const Address& a, const Address& b) {
     return reinterpret_cast<const sockaddr_in&>(a.storage).sin_port == reinterpret_cast<const sockaddr_in&>(b.storage).sin_port;
 }
 
-int enlarge(int fd, int forced, int plain, int bytes) {
+// As the supervisor gives it to later sockets. The queue of a hung adapter has to fill first: libknet waits for ever at a full socket.
+constexpr int kLinkSendBuffer = 512 << 20;
+
+int enlarge(int fd, int forced, int plain, int least, int bytes) {
     int now = 0;
     socklen_t size = sizeof now;
     getsockopt(fd, SOL_SOCKET, plain, &now, &size);
-    if (now / 2 < bytes && setsockopt(fd, SOL_SOCKET, forced, &bytes, sizeof bytes) != 0) setsockopt(fd, SOL_SOCKET, plain, &bytes, sizeof bytes);
+    // Without the right to force it, a request would cut a buffer that the supervisor has enlarged down to the kernel's limit.
+    if (now / 2 < bytes && setsockopt(fd, SOL_SOCKET, forced, &bytes, sizeof bytes) != 0 && now / 2 < least) setsockopt(fd, SOL_SOCKET, plain, &bytes, sizeof bytes);
     getsockopt(fd, SOL_SOCKET, plain, &now, &size);
     return now / 2;      // the kernel counts its own overhead too
 }
@@ -162,8 +166,8 @@ Guard guard_sockets(std::span<const GuardedLink> links, const GuardRules& rules)
         }
         if (peers.empty()) continue;
         guard.sockets.push_back(fd);
-        guard.smallest_buffer = std::min({guard.smallest_buffer, enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF, rules.buffer_bytes),
-                                          enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF, rules.buffer_bytes)});
+        guard.smallest_buffer = std::min({guard.smallest_buffer, enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF, rules.buffer_bytes, rules.buffer_bytes),
+                                          enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF, rules.buffer_bytes, kLinkSendBuffer)});
         mark(fd, own.family(), rules.dscp);
         Program program;
         if (rules.only_listed) program.only_from(peers);

@@ -149,7 +149,7 @@ bool nss_hashes_slowly() {
 }
 
 // libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
-TimerSetter::Timers timers_of(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
+LinkSetter::Timers timers_of(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
     const KnetLink& link = config.links[n];
     const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
     return {pings.interval, timeout + pings.grace, link.ping_precision};
@@ -189,7 +189,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
         notes_.start(log_[0]);
         handle_ = knet_handle_new_ex(static_cast<knet_node_id_t>(config.self), log_[1], KNET_LOG_WARN, 0);
         why = errno;
-        if (handle_ != nullptr) timers_.start(handle_);
+        if (handle_ != nullptr) setter_.start(handle_);
     };
     if (config.start_threads) {
         if (const Status started = config.start_threads(make); !started) return started;
@@ -331,7 +331,7 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
 Status Handle::tune_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
     const auto id = static_cast<knet_node_id_t>(node);
     const KnetLink& link = config.links[n];
-    if (!timers_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval, grace(node, n)}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (!setter_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval, grace(node, n)}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
     if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
     return Done{};
@@ -349,8 +349,13 @@ Status Handle::renew_link(const KnetConfig& config, NodeId node, std::uint8_t n)
     return enable_link(node, n);
 }
 
-void Handle::set_mode(NodeId node, KnetConfig::Mode mode) {
-    (void)knet_host_set_policy(handle_, static_cast<knet_node_id_t>(node), kPolicies[static_cast<std::size_t>(mode)]);
+void Handle::set_route(const KnetConfig& config, NodeId node, Route route) {
+    const bool one = route.over == Route::Over::one_link;
+    const KnetConfig::Mode mode = one ? KnetConfig::Mode::passive : route.over == Route::Over::all_links ? KnetConfig::Mode::active : config.mode;
+    LinkSetter::Policy policy{kPolicies[static_cast<std::size_t>(mode)], {}};
+    for (std::uint8_t n = 0; n < kKnetLinksMax; ++n)
+        if (!config.find(node)->addresses[n].empty()) policy.priorities[n] = !one ? config.links[n].priority : n == route.link ? UINT8_MAX : 0;
+    setter_.set_soon(node, std::move(policy));
 }
 
 Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
@@ -399,7 +404,7 @@ Status Handle::set_parameters(const KnetConfig& config) {
 
 void Handle::set_pings(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
     graces_[{node, n}] = pings.grace;
-    timers_.set_soon({node, n}, timers_of(config, node, n, pings));
+    setter_.set_soon({node, n}, timers_of(config, node, n, pings));
 }
 
 std::uint64_t Handle::taken() const { return routing_->taken; }
@@ -438,7 +443,7 @@ void Handle::close() {
     if (handle_ != nullptr) {
         // Without this the last frames, a leave among them, would be lost.
         (void)knet_handle_setfwd(handle_, 0);
-        timers_.stop();
+        setter_.stop();
         for (const NodeId host : std::vector<NodeId>(hosts_)) remove_node(host);
         if (data_ >= 0) (void)knet_handle_remove_datafd(handle_, std::exchange(data_, -1));     // closes both ends
         const WipingAllocator wiping;

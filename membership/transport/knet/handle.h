@@ -10,7 +10,8 @@
 #include "membership/transport/knet/knet.h"
 #include "membership/transport/knet/note_reader.h"
 #include "membership/transport/knet/ping_pace.h"
-#include "membership/transport/knet/timer_setter.h"
+#include "membership/transport/knet/link_setter.h"
+#include "membership/transport/knet/router.h"
 
 struct knet_handle;
 
@@ -30,8 +31,8 @@ public:
     Status set_parameters(const KnetConfig& config);
     // Takes a configured link away and makes it again.
     Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
-    void set_mode(NodeId node, KnetConfig::Mode mode);
-    // Takes effect a moment later.
+    // These two take effect a moment later.
+    void set_route(const KnetConfig& config, NodeId node, Route route);
     void set_pings(const KnetConfig& config, NodeId node, std::uint8_t link, PingTimers pings);
     // It outlasts set_nodes(), as the last ping may be long ago.
     Duration grace(NodeId node, std::uint8_t link) { return graces_[{node, link}]; }
@@ -72,8 +73,8 @@ private:
 
     knet_handle* handle_ = nullptr;
     NoteReader notes_;
-    TimerSetter timers_;
-    std::map<TimerSetter::Link, Duration> graces_;
+    LinkSetter setter_;
+    std::map<LinkSetter::Link, Duration> graces_;
     bool prefers_openssl_ = false;
     int data_ = -1, log_[2] = {-1, -1};
     struct Changes {

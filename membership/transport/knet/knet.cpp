@@ -21,7 +21,6 @@ extern "C" {
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
 #include "membership/transport/configs.h"
-#include "membership/transport/knet/detour.h"
 #include "membership/transport/knet/handle.h"
 #include "membership/transport/knet/note_reader.h"
 #include "membership/transport/knet/path_search.h"
@@ -91,6 +90,7 @@ public:
     std::uint64_t ping(NodeId peer, unsigned link) override;
     void stalled() override { stalled_ = true; }
     void doubt(NodeId peer, Instant now, Instant session_since) override;
+    void stands_still(Instant now) override;
     void vouch(NodeId peer, Instant answered) override { answered_[peer] = answered; }
     bool take_rerouted() override { return std::exchange(rerouted_, false); }
     bool take_reopened() override { return std::exchange(reopened_, false); }
@@ -101,7 +101,8 @@ public:
         for (const std::string& line : seen_.others) tell_other(line, now);
         look_at_links(changed ? watches_.size() : kSamplesMax, now);
         deserted_ = std::none_of(links_.begin(), links_.end(), [](const LinkState& l) { return l.carries; });
-        end_detours(now);
+        if (stalled_) stands_still(now);    // the link in use may lose only long packets
+        follow_routes(now);
         search_paths(now);
         renew_unused_links(now);
         renew_stale_links(now);
@@ -153,7 +154,7 @@ private:
     void sample(std::size_t index, Instant now);
     void set_pings(std::size_t index, PingTimers pings);
     void tell_intruders(Instant now);
-    void end_detours(Instant now);
+    void follow_routes(Instant now);
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
     void renew_stale_links(Instant now);
@@ -194,10 +195,10 @@ private:
     Instant unused_since_ = kNever;     // some link is up and gets no frames
     Instant renewed_{};
     struct Way {
-        Detour detour;
-        bool all_links = false;         // as libknet has it
+        Router router;
+        std::optional<Route> route = Route();   // as libknet has it; none: not known
     };
-    std::map<NodeId, Way> ways_;
+    std::map<NodeId, Way> ways_;        // of listed peers
     std::map<NodeId, StaleNumbers> stale_;
     std::uint64_t duplicates_ = 0;      // at the last look
     std::size_t next_sample_ = 0;
@@ -213,9 +214,11 @@ void Knet::watch_links() {
     std::vector<LinkWatch> watches;
     std::vector<Sampled> sampled;
     std::vector<std::string> addresses;
+    std::erase_if(ways_, [this](const auto& way) { return config_.find(way.first) == nullptr; });
     for (const KnetNode& node : config_.nodes) {
         if (node.id == config_.self) continue;
         for (unsigned n = 0; n < kKnetLinksMax; ++n) {
+            if (node.addresses[n].empty()) ways_[node.id].router.forget(n);
             if (node.addresses[n].empty()) continue;
             std::size_t old = 0;
             while (old < watches_.size() && !(watches_[old].state().peer == node.id && watches_[old].state().link == n &&
@@ -248,7 +251,8 @@ Status Knet::reconfigure(const Configs& all, int key) {
     if (rekey)
         if (const Status installed = install_key(wanted.crypto, key); !installed) return installed;
     const KnetConfig before = config_;
-    ways_.clear();  // libknet gets the configured mode again
+    for (auto& [peer, way] : ways_)     // libknet gets the configured choice again, or one that still waits
+        if (!config_.keeps_link(peer)) way.route.reset();
     Status set = handle_.set_nodes(wanted, &before);
     if (set) set = handle_.set_parameters(wanted);
     if (!set) {
@@ -385,6 +389,7 @@ void Knet::sample(std::size_t index, Instant now) {
     else if (s.tx_ping_packets != sampled.pings && now - sampled.heard + kSilenceUnseen >= config_.links[state.link].ping_timeout)
         stale_[state.peer].silent(now);
     const KnetLink& link = config_.links[state.link];
+    ways_[state.peer].router.on_look(state.link, {status.connected != 0, s.rx_pong_packets, errors, link.priority, link.ping_interval}, now);
     // With more links than are looked at in one go, the pings could come back too late.
     const bool vouched = config_.keeps_link(state.peer) && state.carries && watches_.size() <= kSamplesMax;
     const PingTimers pings = sampled.pace.on_look({link.ping_interval, link.ping_timeout, vouched ? answered_[state.peer] : Instant{}, s.rx_pong_packets}, now);
@@ -442,16 +447,24 @@ std::uint64_t Knet::ping(NodeId peer, unsigned link) {
 void Knet::doubt(NodeId peer, Instant now, Instant session_since) {
     stale_[peer].trouble(now);
     if (config_.mode == KnetConfig::Mode::active || std::ranges::count(links_, peer, &LinkState::peer) < 2) return;
-    Way& way = ways_[peer];
+    Router& way = ways_[peer].router;
     if (way.detour.doubt(now, session_since))
         MOTET_LOG(warning, "packets to or from node %u get lost again and again, so all links to that node are used for %lld s. \"motetctl links\" shows which link loses packets",
                   peer, static_cast<long long>(way.detour.lasts().ms() / 1000));
-    if (!std::exchange(way.all_links, true)) handle_.set_mode(peer, KnetConfig::Mode::active);
 }
 
-void Knet::end_detours(Instant now) {
+// Nobody knows on which hop the token was lost.
+void Knet::stands_still(Instant now) {
+    if (std::ranges::adjacent_find(links_, {}, &LinkState::peer) == links_.end()) return;   // there is no second link
+    look_at_links(watches_.size(), now);
+    for (auto& [peer, way] : ways_) way.router.on_standstill();
+    follow_routes(now);
+    rerouted_ = true;
+}
+
+void Knet::follow_routes(Instant now) {
     for (auto& [peer, way] : ways_)
-        if (!way.detour.taken(now) && std::exchange(way.all_links, false)) handle_.set_mode(peer, config_.mode);
+        if (const Route route = way.router.route(now); std::exchange(way.route, route) != route) handle_.set_route(config_, peer, route);
 }
 
 void Knet::search_paths(Instant now) {
@@ -497,6 +510,7 @@ void Knet::renew_link(std::size_t index, const char* why, Instant now) {
     const LinkState& link = links_[index];
     MOTET_LOG(notice, "link %u to node %u is set up anew: %s", link.link, link.peer, why);
     sampled_[index] = {};
+    if (Way& way = ways_[link.peer]; way.route != Route()) way.route.reset();
     if (const Status renewed = handle_.renew_link(config_, link.peer, static_cast<std::uint8_t>(link.link)); !renewed)
         MOTET_LOG(error, "%s", renewed.error().text.c_str());
     (void)put_guard();      // the socket of a link to the only peer is a new one

@@ -73,7 +73,8 @@ public:
     std::uint64_t ping(NodeId peer, unsigned link) override { return before_->ping(peer, link) + next_->ping(peer, link); }
     void stalled() override { before_->stalled(); }
     void doubt(NodeId peer, Instant now, Instant session_since) override { before_->doubt(peer, now, session_since); }
-    bool take_rerouted() override { return next_->take_rerouted(); }
+    void stands_still(Instant now) override { before_->stands_still(now); }
+    bool take_rerouted() override { return next_->take_rerouted() || before_->take_rerouted(); }
     bool take_reopened() override { return before_->take_reopened(); }
     void on_time(Instant now) override {
         before_->on_time(now);

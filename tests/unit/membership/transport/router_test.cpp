@@ -1,0 +1,70 @@
+// Which links carry a peer's frames over knet, and when the ring counts as standing still.
+#include "membership/transport/knet/router.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+
+#include "membership/standstill.h"
+
+namespace motet::transport {
+namespace {
+
+class ThreeLinks : public testing::Test {
+protected:
+    ThreeLinks() {
+        links_.fill({true, 0, 0, 1, seconds(1)});
+        look({0, 1, 2});
+    }
+    Route look(std::initializer_list<unsigned> answering, Duration later = milliseconds(250)) {
+        now_ = now_ + later;
+        for (const unsigned link : answering) ++links_.at(link).pongs;
+        for (unsigned link = 0; link < links_.size(); ++link) router_.on_look(link, links_.at(link), now_);
+        return router_.route(now_);
+    }
+
+    Router router_;
+    std::array<Router::Look, 3> links_;
+    Instant now_ = Instant{} + seconds(100);
+};
+
+TEST_F(ThreeLinks, AreAllUsedUntilEachHasAnsweredOrIsDown) {
+    EXPECT_EQ(look({}, seconds(60)), Route());
+    router_.on_standstill();
+    EXPECT_EQ(look({1, 2}, seconds(60)).over, Route::Over::all_links);
+    links_[0].connected = false;
+    EXPECT_EQ(look({}), Route());
+    router_.on_standstill();
+    EXPECT_EQ(look({1, 2}), Route());
+}
+
+TEST_F(ThreeLinks, OneWhoseSendsFailIsLeftOnlyForTheBestThatHasJustAnswered) {
+    links_[2].priority = 5;
+    ++links_[0].errors;
+    EXPECT_EQ(look({}), (Route{Route::Over::one_link, 2}));
+    EXPECT_EQ(look({1}, seconds(2)), (Route{Route::Over::one_link, 1}));
+    EXPECT_EQ(look({}, seconds(2)), Route());
+    EXPECT_EQ(look({0, 1, 2}), Route());
+}
+
+TEST(Standstill, NeedsARepeatAndSomeTimeAndIsToldABoundedNumberOfTimes) {
+    Standstill standstill;
+    totem::Counters totem;
+    int ms = 0;
+    const auto run = [&](int more, bool repeats) {
+        ++totem.tokens_received;
+        totem.token_received_at = Instant{} + milliseconds(ms);
+        int told = 0;
+        for (; more > 0; --more, totem.tokens_retransmitted += repeats ? 1 : 0)
+            told += standstill.due(totem, Instant{} + milliseconds(ms++)) ? 1 : 0;
+        return told;
+    };
+    EXPECT_EQ(run(5000, false), 0);
+    EXPECT_EQ(standstill.deadline(), kNever);
+    EXPECT_EQ(run(99, true), 0);
+    EXPECT_EQ(run(101, true), 1);
+    EXPECT_EQ(run(5000, true), 6);
+}
+
+}  // namespace
+}  // namespace motet::transport
