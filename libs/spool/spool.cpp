@@ -52,6 +52,7 @@ void Spool::drop_before(std::uint64_t position) {
     for (Stored oldest; kept < std::min(position, head());)
         kept = copy(kept, &oldest, sizeof oldest, false) ? kept + oldest.size() : head();
     ends().tail = kept;
+    std::atomic_thread_fence(std::memory_order_release);
 }
 
 void Spool::append(Record record) {
@@ -88,6 +89,7 @@ std::optional<Spool::Read> Spool::read(std::uint64_t position) const {
         if (!copy(position, &stored, sizeof stored, false)) break;
         std::string bytes(stored.size() - sizeof stored, '\0');
         if (!copy(position + sizeof stored, bytes.data(), bytes.size(), false)) break;
+        std::atomic_thread_fence(std::memory_order_acquire);
         if (tail() > position) continue;
         Read found{{stored.is}, position, position + stored.size()};
         for (std::size_t i = 0, at = 0; i < kTexts.size(); at += stored.lengths.at(i++))
