@@ -125,6 +125,7 @@ void Reload::on_vote(NodeId from, const wire::cfg::ReloadMessage& message, Outpu
 void Reload::interrupt(Output& out) {
     out.say(Say::notice, "reload: the ring has changed before all nodes had answered; the reload changes nothing");
     if (question_->has_new_key()) return keep_key(out);
+    note_refusal("the ring has changed during the reload");
     const bool ours = question_->asker == self_ || wants_outcome();
     discard(out);
     if (!ours) return;
@@ -145,6 +146,7 @@ void Reload::withdraw(Output& out) {
 
 void Reload::repeat_later(const std::string& why, Output& out) {
     const Question& q = *question_;
+    note_refusal(why);
     if (retry_.tells(why)) tell_refusal(why, out);
     if (!callers_.empty()) retry_.on_callers_wait(q.own, q.agreement->members());
     const Retry::AfterDisagreement next = retry_.on_disagreement(wants_outcome(), q.agreement->is_newest(q.own.text));
@@ -161,6 +163,7 @@ void Reload::repeat_later(const std::string& why, Output& out) {
 void Reload::refuse(const std::string& why, Output& out) {
     // The late file may be half written at this moment.
     if (retry_.goes_on_alone() && question_->of_all && !question_->has_new_key()) return repeat_later(why, out);
+    note_refusal(why);
     tell_refusal(why, out);
     retry_.on_decided();
     if (question_->has_new_key()) {

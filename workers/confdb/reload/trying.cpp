@@ -96,6 +96,11 @@ bool Reload::skips_trial() const {
     return std::ranges::any_of(callers_, [](const Caller& caller) { return caller.served && caller.skips_trial; });
 }
 
+// Whatever the reason, a node that restarts with this file leaves links that the others keep.
+void Reload::note_refusal(const std::string& why) {
+    if (question_->own.loses_link) cut_off_ = {question_->own.file, why};
+}
+
 // A node that has lost the others since the request would pass its trial alone, and move away from them.
 std::string Reload::objection_to_links() const {
     const Question& q = *question_;

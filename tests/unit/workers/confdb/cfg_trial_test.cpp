@@ -78,6 +78,7 @@ TEST_F(ReloadTrial, ANodeThatIsLeftAloneDoesNotMoveAway) {
     EXPECT_EQ(count(Operation::commit), 0);
     EXPECT_EQ(ring_[1].code(1), Code::invalid_param);
     EXPECT_TRUE(ring_[1].said("node 2, 3 has left the ring since the request"));
+    EXPECT_NE(ring_[1].core.reload().cut_off().why.find("has left the ring"), std::string::npos);
 }
 
 TEST_F(ReloadTrial, ASuccessorGoesOnWithIt) {
