@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bitset>
+#include <ctime>
 #include <utility>
 
 #include "libs/base/log.h"
@@ -13,6 +14,12 @@ namespace {
 constexpr Duration kSettle = seconds(5);
 constexpr Duration kLossLineEvery = seconds(60);
 constexpr std::size_t kLossesShown = 8, kLinkNumbers = 64;
+
+Instant time_by(clockid_t clock) {
+    timespec now{};
+    clock_gettime(clock, &now);
+    return Instant{now.tv_nsec} + seconds(now.tv_sec);
+}
 
 bool blames_links(wire::Departure reason) {
     return reason == wire::Departure::bad_links || reason == wire::Departure::missing_frames;
@@ -68,6 +75,18 @@ void EarlyWarnings::look(const node::Node& node, std::span<const transport::Link
         watched.lacks_quorum = inquorate && peer.report.at - watched.inquorate_since > kSettle;
     }
     if (now >= line_due_) log_losses(now);
+    if (!peers.empty()) look_at_clock();
+}
+
+// CLOCK_MONOTONIC is steered like the clock of the leases, and stands still in a suspend like the raw one.
+void EarlyWarnings::look_at_clock() {
+    const bool known = slew_.lasting_ppm() != 0;
+    slew_.on_clocks(time_by(CLOCK_MONOTONIC), time_by(CLOCK_MONOTONIC_RAW));
+    if (!known && slew_.lasting_ppm() != 0)
+        MOTET_LOG(
+            warning,
+            "the clock is slewed by %lld ppm, which is more than the leases allow for; set maxslewrate 1000 in chrony.conf",
+            static_cast<long long>(slew_.lasting_ppm()));
 }
 
 std::uint32_t EarlyWarnings::loss_permille(NodeId peer, unsigned link) const {
@@ -100,6 +119,7 @@ void EarlyWarnings::log_losses(Instant now) {
 
 void EarlyWarnings::write(JsonWriter& out, Instant now) const {
     out.field("timeout_ms", timeout_.ms()).field("syncing_ms", syncing_since_ == kNever ? 0 : (now - syncing_since_).ms());
+    if (slew_.lasting_ppm() != 0 && !peers_.empty()) out.field("slew_ppm", slew_.lasting_ppm());
     out.open("losses", '[');
     for (const Loss& loss : lasting_losses())
         out.open('{').field("node", loss.node).field("link", loss.link).field("loss_permille", loss.permille).close();

@@ -7,6 +7,7 @@
 #include "membership/loss_meter.h"
 #include "membership/near_misses.h"
 #include "membership/node/node.h"
+#include "membership/slew_meter.h"
 #include "membership/transport/transport.h"
 
 namespace motet {
@@ -41,8 +42,10 @@ private:
                  Instant now) const;
     std::vector<Loss> lasting_losses() const;
     void log_losses(Instant now);
+    void look_at_clock();
 
     std::map<NodeId, Watched> peers_;  // those of the heartbeats
+    SlewMeter slew_;
     Duration timeout_;
     Instant syncing_since_ = kNever, line_due_;
 };

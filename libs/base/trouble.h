@@ -23,7 +23,8 @@ inline constexpr auto kTroubleNames = std::to_array<std::string_view>(
      "witness-lacks-key", "witness-old-key",    "witness-disk",       "witness-on-node",      "witness-not-stored",
      "device-silent",     "device-no-vote",     "device-outdated",    "node-unclean",         "no-fence-device",
      "pacemaker-offline", "pacemaker-stalled",  "pacemaker-loops",    "pacemaker-other-name", "packet-loss",
-     "node-paused",       "token-late",         "member-not-quorate", "timeout-too-long",     "file-missing"});
+     "node-paused",       "token-late",         "member-not-quorate", "timeout-too-long",     "file-missing",
+     "clock-slewed"});
 
 class TroubleName {
 public:

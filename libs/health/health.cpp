@@ -119,6 +119,10 @@ void add_early_warnings(const Json& supervisor, const Json& membership, bool quo
                        "token and consensus add up to " + timeout +
                            ", so after one failure the watchdog of Proxmox VE may reset all nodes; bring the sum below " +
                            duration(kPmxcfsTimeoutMs)});
+    if (const std::int64_t slew = number_of(membership, "slew_ppm") / 1000; slew != 0)
+        out.push_back({"clock-slewed", "the clock runs " + tenths(std::abs(slew)) + " % " + (slew < 0 ? "slow" : "fast") +
+                                           ", so a node that is cut off may keep quorum for too long; "
+                                           "set maxslewrate 1000 in chrony.conf"});
     const auto add_miss = [&](const char* field, TroubleName name, const char* what) {
         if (const Json miss = membership.value(field, Json()); miss.is_object())
             out.push_back({name, what + tenths(number_of(miss, "ms") / 100) + " s, " + duration(number_of(miss, "ms_ago")) +

@@ -50,6 +50,19 @@ def suspended(checks: Checks) -> None:
         wait_together(witnesses, 60)
 
 
+def slewed(checks: Checks) -> None:
+    with Cluster(2, start=False, extra=QUORUM) as cluster:
+        slow, other = cluster.nodes
+        slept = cluster.write("slept", "\0" * 8)
+        slow.before = ["env", f"LD_PRELOAD={binary('slept')}", f"MOTET_TEST_SLEPT={slept}", "MOTET_TEST_SLEWED=1"]
+        for node in (other, slow):
+            node.start()
+        slow.before = []
+        cluster.wait_members(2)
+        wait_for("the warning", lambda: "clock-slewed" in troubles(slow), 40)
+        checks.that("Health names a slewed clock, and only there", "clock-slewed" not in troubles(other), troubles(other))
+
+
 def install(tree: str, folder: str) -> None:
     """As a package does: running programs keep their old files."""
     for name in PROGRAMS:
@@ -118,6 +131,7 @@ def going_back(checks: Checks, older: str) -> None:
 def main() -> None:
     checks = Checks()
     suspended(checks)
+    slewed(checks)
     if subprocess.run([*ONCE_SUSPENDED, "true"], capture_output=True, check=False).returncode != 0:
         print("skip - upgrades: no time namespace can be made here")
     else:

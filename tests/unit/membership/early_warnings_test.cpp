@@ -6,6 +6,7 @@
 
 #include "membership/loss_meter.h"
 #include "membership/near_misses.h"
+#include "membership/slew_meter.h"
 
 namespace motet {
 namespace {
@@ -121,6 +122,21 @@ TEST(NearMisses, NeitherASlowJoinNorAShorterTokenIsOne) {
     misses.look_at_token(false, second(15), seconds(3), second(20));
     misses.look_at_token(true, second(21), seconds(3), second(21));
     EXPECT_FALSE(misses.wait(second(21)));
+}
+
+TEST(SlewMeter, TellsOnlyOfALastingSlewBeyondTheMargin) {
+    SlewMeter meter;
+    Instant steered, raw;
+    const auto after = [&](std::int64_t ppm, int windows) {
+        for (; windows > 0; --windows)
+            meter.on_clocks(steered = steered + microseconds(4 * (1'000'000 + ppm)), raw = raw + seconds(4));
+        return meter.lasting_ppm();
+    };
+    EXPECT_EQ(after(1500, 10), 0);
+    EXPECT_EQ(after(-83'333, 1), 0);
+    EXPECT_EQ(after(83'333, 1), 0);
+    EXPECT_EQ(after(-83'333, 2), -83'333);
+    EXPECT_EQ(after(0, 1), 0);
 }
 
 }  // namespace

@@ -35,8 +35,8 @@ std::string line_of(const Words& words) {
 
 // Such a message of Health outlasts a command's waits, and does not say why one has failed.
 bool is_forewarning(const std::string& name) {
-    constexpr auto kNames = std::to_array<TroubleName>(
-        {"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long", "member-not-quorate"});
+    constexpr auto kNames = std::to_array<TroubleName>({"restart-needed", "packet-loss", "node-paused", "token-late",
+                                                        "timeout-too-long", "clock-slewed", "member-not-quorate"});
     return std::ranges::count(kNames, TroubleName::read(name)) != 0;
 }
 
