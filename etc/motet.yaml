@@ -166,7 +166,7 @@ nodelist:
     # Address or host name of the node on link 0 to 7. All nodes have the same links; more than one needs
     # knet, udps or rdma (two links at most), and a list without link 0 needs knet or udps. A peer whose name
     # does not resolve counts as down, but needs a nodeid. While a link is down its name is looked up again,
-    # at least every 30 s; an address stays until the name gives another.
+    # at least every 30 s; another address is then used in turn with the last one that worked.
     ring0_addr: 127.0.0.1
     # Votes of the node. [0 to 65535 votes]
     #quorum_votes: 1

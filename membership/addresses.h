@@ -1,6 +1,7 @@
 // Has the supervisor look host names up again: those of links that are down, and those that peers use in another family.
-// A new address comes as a new configuration.
+// What is found comes as a new configuration, and so does each address that this asks for.
 #pragma once
+#include "membership/address_choice.h"
 #include "membership/lookups.h"
 #include "membership/other_family.h"
 #include "membership/status.h"
@@ -19,10 +20,23 @@ public:
     void close() { other_family_.close(); }
 
 private:
+    using Link = Lookups::Links::value_type;
+
+    std::set<Link> carrying(const MemberLog& members) const;
+    bool is_needed(NodeId node, const std::set<Link>& up, bool moved, Instant now) const;
+    Bytes choose(std::size_t link, const std::set<Link>& up, Lookups::Links& down, Instant now);
+
     const config::TotemSettings& settings_;
     const node::Node& node_;
     const transport::Transport& transport_;
     Lookups lookups_;
+    struct Named {
+        AddressChoice choice;
+        Instant down_since = kNever;
+    };
+    std::map<Link, Named> named_;  // of listed nodes, this one too
+    std::size_t links_down_ = 0;
+    std::uint64_t refused_ = 0;  // packets, when the last of them went down
     OtherFamily other_family_;
 };
 

@@ -51,13 +51,37 @@ std::map<std::string, std::string> addresses_in(const config::Snapshot& snapshot
     return out;
 }
 
-std::set<std::pair<NodeId, std::size_t>> links_in(ByteView down) {
-    std::set<std::pair<NodeId, std::size_t>> links;
+struct Request {
+    bool only_note = false;
+    std::string address;  // empty: the name is looked up
+};
+
+std::map<std::pair<NodeId, std::size_t>, Request> links_in(ByteView down) {
+    std::map<std::pair<NodeId, std::size_t>, Request> links;
     for (Reader in(down); in.ok() && in.remaining() != 0;) {
         const NodeId id = in.u32();
-        links.emplace(id, in.u8());
+        const std::uint8_t link = in.u8();
+        Request& request = links[{id, link & ~(config::kOnlyNote | config::kToAddress)}];
+        request.only_note = (link & config::kOnlyNote) != 0;
+        if ((link & config::kToAddress) != 0) request.address = as_text(in.bytes(in.u8()));
     }
     return links;
+}
+
+// A name keeps its address if the wanted one is not to be had. This node takes only one that the machine has.
+void move_names(config::Snapshot& running, const std::vector<std::pair<HostName, std::string>>& wanted,
+                const config::Host& machine) {
+    const auto is_own = [&](const HostName& host) { return host.node == running.number(config::kLocalPosition); };
+    // Two names may have exchanged their addresses.
+    for (const auto& [host, address] : wanted)
+        if (!is_own(host)) running.erase(config::address_key(host.node, host.link));
+    Giver giver(running);
+    for (const auto& [host, address] : wanted)
+        if (is_own(host) && is_here(address, machine)) giver.give(host, address);
+    std::vector<HostName> without;
+    for (const auto& [host, address] : wanted)
+        if (!is_own(host) && !giver.give(host, address)) without.push_back(host);
+    for (const HostName& host : without) giver.give(host, host.address);
 }
 
 // A name that does not resolve keeps its addresses. `ipv6`: the family that a membership process of release 0.5 prefers.
@@ -153,30 +177,37 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
     const std::uint64_t local = running.number_or(config::kLocalPosition, UINT64_MAX);
     if (local >= nodes.size()) return running;
     const std::vector<std::string>& own = nodes[static_cast<std::size_t>(local)].addresses;
-    const std::vector<HostName> hosts = asked_for(running, down);
+    const auto links = links_in(down);
+    std::vector<HostName> hosts;
+    std::vector<std::pair<HostName, std::string>> wanted;
+    for (const HostName& host : asked_for(running, down)) {
+        if (const std::string& address = links.at({host.id, host.link}).address; address.empty())
+            hosts.push_back(host);
+        else
+            wanted.emplace_back(host, address);
+    }
     const std::vector<HostName> others = with_choice_of_family(running, hosts);
     const auto over_ipv6 = [&own](const HostName& host) { return host.link < own.size() && is_ipv6(own[host.link]); };
     std::vector<Host> questions;
-    for (const HostName& host : hosts) {
-        questions.push_back({host.name, only(over_ipv6(host))});
-        if (host.node != local) running.erase(config::address_key(host.node, host.link));
-    }
+    questions.reserve(hosts.size() + others.size() + 1);
+    for (const HostName& host : hosts) questions.push_back({host.name, only(over_ipv6(host))});
     for (const HostName& host : others) questions.push_back({host.name, only(!over_ipv6(host))});
     // Only on request, as node 0, so that neither a start nor a reload waits for this name.
-    const auto links = links_in(down);
-    const bool witness = !links.empty() && links.begin()->first == 0;
+    const bool witness = !links.empty() && links.begin()->first.first == 0;
     if (witness) questions.push_back({.name = config::derive(running).witness.host, .all = true});
     const std::vector<std::string> found = names.addresses(questions);
-    if (witness) note_witness(running, found.back(), links.begin()->second != 0);
+    if (witness) note_witness(running, found.back(), links.begin()->first.second != 0);
     note_other_family(running, others, std::span(found).subspan(hosts.size()), machine);
-    // What names say now comes first: two of them may have exchanged their addresses.
-    Giver giver(running);
-    for (std::size_t i = 0; i < hosts.size(); ++i)
-        if (hosts[i].node == local && is_here(found[i], machine)) giver.give(hosts[i], found[i]);
-    std::vector<HostName> without;
-    for (std::size_t i = 0; i < hosts.size(); ++i)
-        if (hosts[i].node != local && !giver.give(hosts[i], found[i])) without.push_back(hosts[i]);
-    for (const HostName& host : without) giver.give(host, host.address);
+    for (std::size_t i = 0; i < hosts.size(); ++i) {
+        const std::string key = config::found_address_key(hosts[i].node, hosts[i].link);
+        if (!links.at({hosts[i].id, hosts[i].link}).only_note) {
+            running.erase(key);
+            wanted.emplace_back(hosts[i], found[i]);
+        } else if (config::parse_address(found[i])) {
+            running.set(key, found[i]);
+        }
+    }
+    move_names(running, wanted, machine);
     revise_families(running, down, static_cast<std::size_t>(local));
     return running;
 }
@@ -194,6 +225,11 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
             after.get(key) && after.get(key) != before.get(key))
             out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
                           "): " + std::string(after.get_or(key, "")) + " in the other family, which is not in use");
+    for (const HostName& host : host_names(after))
+        if (const std::string key = config::found_address_key(host.node, host.link);
+            after.get(key) && after.get(key) != before.get_or(key, host.address))
+            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
+                          "): " + std::string(after.get_or(key, "")) + ", to be tried while the link is down");
     const auto differs = [&](std::string_view key) { return after.get(key) != before.get(key); };
     if (differs(config::kWitnessAddresses) || differs(config::kWitnessAddress))
         out.push_back("the witness: " + std::string(after.get_or(config::kWitnessAddresses, "")));

@@ -121,7 +121,7 @@ constexpr Key kKeys[] = {
 
     {kNode, "nodeid", u32, "", 0, kU32, "", R, kZeroUnset, "Id of the node, unique; at most 65535 with knet. udp, udpu and rdma derive it from an IPv4 address when it is absent."},
     {kNode, "name", text, "", 0, 0, "", R, 0, "Name of the node, unique; a node finds itself by its host name, else by its address."},
-    {kNode, "ring<n>_addr", text, "", 0, 0, "", R, 0, "Address or host name of the node on link 0 to 7. All nodes have the same links; more than one needs knet, udps or rdma (two links at most), and a list without link 0 needs knet or udps. A peer whose name does not resolve counts as down, but needs a nodeid. While a link is down its name is looked up again, at least every 30 s; an address stays until the name gives another."},
+    {kNode, "ring<n>_addr", text, "", 0, 0, "", R, 0, "Address or host name of the node on link 0 to 7. All nodes have the same links; more than one needs knet, udps or rdma (two links at most), and a list without link 0 needs knet or udps. A peer whose name does not resolve counts as down, but needs a nodeid. While a link is down its name is looked up again, at least every 30 s; another address is then used in turn with the last one that worked."},
     {kNode, "quorum_votes", u32, "votes", 0, 65535, "1", R, 0, "Votes of the node."},
     {kNode, "datacenterid", u32, "", 0, kU32, "", R, kInert, "Data centre of the node, for quorum devices."},
 

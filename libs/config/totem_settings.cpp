@@ -142,6 +142,10 @@ void derive_nodes(const Snapshot& in, TotemSettings& out) {
                 node.others.resize(link + 1);
                 node.others[link] = *other;
             }
+            if (const auto found = node.by_name(link) ? in.get(found_address_key(i, link)) : std::nullopt) {
+                node.found.resize(link + 1);
+                node.found[link] = *found;
+            }
         }
         node.id = set_or32(in, prefix + "nodeid", 0);
         if (node.id == 0 && out.transport != Transport::knet && !node.addresses.empty()) node.id = id_from(node.addresses[0], clear_high_bit);
@@ -255,6 +259,10 @@ std::string address_key(std::size_t node, std::size_t link) {
 
 std::string other_address_key(std::size_t node, std::size_t link) {
     return "motet.other_address." + std::to_string(node) + "." + std::to_string(link);
+}
+
+std::string found_address_key(std::size_t node, std::size_t link) {
+    return "motet.found_address." + std::to_string(node) + "." + std::to_string(link);
 }
 
 std::string family_key(std::size_t link) { return "motet.family." + std::to_string(link); }

@@ -30,6 +30,7 @@ struct NodeSettings {
     std::uint32_t votes = 1;
     std::uint8_t named = 0;               // bit n: the file has a host name for link n
     std::vector<std::string> others = {}; // by link number: what that name has in the other family, as far as it was looked up
+    std::vector<std::string> found = {};  // by link number: what the last lookup has found, where it has not moved the link
 
     std::string in_other_family(std::size_t link) const { return link < others.size() ? others[link] : ""; }
     bool by_name(std::size_t link) const { return (named >> link & 1U) != 0; }
@@ -163,10 +164,14 @@ TotemSettings derive(const Snapshot& snapshot);
 std::string address_key(std::size_t node, std::size_t link);
 // "motet.other_address.<node>.<link>": what the name has in the other family; looked up while a peer is missing on that link.
 std::string other_address_key(std::size_t node, std::size_t link);
+// "motet.found_address.<node>.<link>": as NodeSettings::found.
+std::string found_address_key(std::size_t node, std::size_t link);
 // "motet.family.<link>": "ipv4" or "ipv6", where the link has another family than its names alone would give it.
 std::string family_key(std::size_t link);
 // Beside a link's number in a request to look names up: the link is to change to this family.
 inline constexpr std::uint8_t kToIpv4 = 0x40, kToIpv6 = 0x80;
+// Or: what is found is only noted; or nothing is looked up, and the link takes the address that follows, as u8 length and text.
+inline constexpr std::uint8_t kOnlyNote = 0x10, kToAddress = 0x20;
 // "motet.nodeid.<node>": there when the node's id is not in the file but follows from its address.
 std::string derived_id_key(std::size_t node);
 inline constexpr std::string_view kLocalPosition = "nodelist.local_node_pos";
