@@ -58,6 +58,7 @@ private:
     bool disk_answers(sync::Round round) override { return ring_file_->answers(round); }
     void store_grant(NodeId to, Instant until) override;
     void to_witness(ByteView request) override { witness_.send(request); }
+    std::uint64_t sign(std::uint64_t session, std::uint64_t number) override { return witness_.sign(session, number); }
 
     Ended start(control::Message& message);
     Status prepare_devices();

@@ -34,6 +34,7 @@ const char* name_of(wire::Departure departure) {
         case wire::Departure::stalled: return "stalled";
         case wire::Departure::disk: return "disk";
         case wire::Departure::late_worker: return "late-worker";
+        case wire::Departure::rolled_back: return "rolled-back";
         default: return "unknown";
     }
 }

@@ -61,6 +61,19 @@ void WitnessContact::send(ByteView request) {
     if (caller_) caller_->send(request);
 }
 
+// The text has a fixed length and the hash is cut short, so a key in front of it is enough.
+std::uint64_t WitnessContact::sign(std::uint64_t session, std::uint64_t number) {
+    if (signing_key_.empty()) {
+        signing_key_.resize(32);
+        transport::sealed::fill_randomly(signing_key_);
+    }
+    Bytes text = signing_key_;
+    Writer out(text);
+    out.u64(session);
+    out.u64(number);
+    return transport::sealed::hash_of(as_text(text));
+}
+
 void WitnessContact::read(node::Node* node, Instant now) {
     if (!caller_) return;
     for (const witness::Caller::Received& one : caller_->receive())

@@ -27,6 +27,8 @@ public:
     void configure(const config::TotemSettings& settings, loop::Poller& poller, std::uint64_t tag, Instant now);
 
     void send(ByteView request);
+    // As node::Transport::sign().
+    std::uint64_t sign(std::uint64_t session, std::uint64_t number);
     // `node`: null if it hears nothing any more.
     void read(node::Node* node, Instant now);
 
@@ -52,6 +54,7 @@ private:
     Instant named_at_, looked_up_at_, other_since_ = kNever;
     bool heard_ = false;
     Troubles troubles_;
+    Bytes signing_key_;  // drawn at the first use
 };
 
 }  // namespace motet

@@ -5,7 +5,17 @@
 
 namespace motet::wire {
 
-enum class Departure : std::uint8_t { none, unknown, stop, bad_links, missing_frames, stalled, disk, late_worker };
+enum class Departure : std::uint8_t {
+    none,
+    unknown,
+    stop,
+    bad_links,
+    missing_frames,
+    stalled,
+    disk,
+    late_worker,
+    rolled_back
+};
 
 // To follow "because", said of that node.
 inline const char* reason_of(Departure departure) {
@@ -17,6 +27,7 @@ inline const char* reason_of(Departure departure) {
         case Departure::stalled: return "its membership process stood still for token + consensus";
         case Departure::disk: return "it cannot write its state directory";
         case Departure::late_worker: return "one of its workers and its supervisor stood still while the ring changed";
+        case Departure::rolled_back: return "its memory was put back to an earlier state, as from a snapshot";
         case Departure::none:
         case Departure::unknown: break;
     }

@@ -37,7 +37,8 @@ void write_nodes(Writer& out, std::span<const NodeId> nodes) {
 }
 
 bool tells_of_waits(const Heartbeat& beat) {
-    return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty() || beat.witness;
+    return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty() || beat.witness ||
+           beat.highest_probe != 0;
 }
 
 Malformed read_waits(Reader& in, Heartbeat& beat) {
@@ -138,6 +139,8 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
         if (in.remaining() >= kLeastOfWitness && tells_more)
             if (const Malformed report = read_witness(in, beat.witness.emplace()); report != Malformed::none)
                 return {{}, report};
+        // It is shorter than any report of witnesses, and so cannot be taken for one.
+        if (in.remaining() >= sizeof(std::uint64_t) && tells_more) beat.highest_probe = in.u64();
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0) return {{}, Malformed::value};
@@ -166,6 +169,7 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     if (beat.probes_sent != 0 || waits) w.u64(beat.probes_sent);
     if (waits) write_waits(w, beat);
     if (beat.witness) write_witness(w, *beat.witness);
+    if (beat.highest_probe != 0) w.u64(beat.highest_probe);
 }
 
 }  // namespace motet::wire

@@ -79,6 +79,8 @@ struct Heartbeat {
     std::vector<Ended> ended_sessions;
     std::vector<NodeId> may_be_quorate;
     std::optional<WitnessReport> witness;
+    // Of the answer to a probe that was overtaken: the highest number of that session that has come. 0 up to release 0.6.
+    std::uint64_t highest_probe = 0;
 };
 
 // Never 0, and the same on every machine.

@@ -12,8 +12,8 @@ constexpr std::uint32_t kRecordFormat = 0x4D545701;
 constexpr std::uint64_t kTimeMax = std::uint64_t{1} << 62;
 constexpr std::array kFlags{&Request::released,  &Request::quorate, &Request::renews,  &Request::majority, &Request::half,
                             &Request::preferred, &Request::asks,    &Request::counted, &Request::whole};
-constexpr std::array kAnswerFlags{&Answer::storing,      &Answer::slow_disk,   &Answer::failing_disk,
-                                  &Answer::several_keys, &Answer::earlier_key, &Answer::cluster_copy};
+constexpr std::array kAnswerFlags{&Answer::storing,     &Answer::slow_disk,    &Answer::failing_disk, &Answer::several_keys,
+                                  &Answer::earlier_key, &Answer::cluster_copy, &Answer::longer_lease};
 
 template <class Message, std::size_t N>
 std::uint32_t packed(const Message& message, const std::array<bool Message::*, N>& flags) {
@@ -70,7 +70,8 @@ struct In {
 }  // namespace
 
 Bytes encode(const Request& r) {
-    return Out().all(r.node, packed(r, kFlags), r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached);
+    return Out().all(r.node, packed(r, kFlags), r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached,
+                     r.signature);
 }
 
 Bytes probe() {
@@ -82,16 +83,19 @@ Bytes probe() {
 std::optional<Request> decode_request(ByteView bytes) {
     Request r;
     std::uint32_t flags = 0;
-    if (!In(bytes).all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached))
-        return std::nullopt;
+    In in(bytes);
+    if (!in.all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached)) return std::nullopt;
+    if (in.reader.remaining() >= sizeof r.signature) in.take(r.signature);
     unpack(flags, r, kFlags);
     if (!std::ranges::binary_search(r.ring, r.node) || !std::ranges::binary_search(r.reached, r.node)) return std::nullopt;
     return r;
 }
 
 Bytes encode(const Answer& a) {
-    return Out().all(static_cast<std::uint32_t>(a.verdict), a.sent, a.echo, a.number, a.lease, a.ring_seq, a.identity,
-                     packed(a, kAnswerFlags));
+    Out out;
+    out.all(static_cast<std::uint32_t>(a.verdict), a.sent, a.echo, a.number, a.lease, a.ring_seq, a.identity,
+            packed(a, kAnswerFlags));
+    return a.highest != 0 ? out.all(a.highest, a.signature) : out.bytes;
 }
 
 std::optional<Answer> decode_answer(ByteView bytes) {
@@ -100,6 +104,7 @@ std::optional<Answer> decode_answer(ByteView bytes) {
     std::uint32_t verdict = 0, flags = 0;
     if (!in.all(verdict, a.sent, a.echo, a.number, a.lease, a.ring_seq)) return std::nullopt;
     if (in.reader.remaining() != 0 && (!in.all(a.identity, flags) || a.identity == 0)) return std::nullopt;
+    if (in.reader.remaining() >= sizeof a.highest + sizeof a.signature) in.all(a.highest, a.signature);
     unpack(flags, a, kAnswerFlags);
     a.verdict =
         verdict <= static_cast<std::uint32_t>(Verdict::confirmed) ? static_cast<Verdict>(verdict) : Verdict::refused;

@@ -42,6 +42,9 @@ struct Request {
     bool asks = false;       // the ring has half of the votes, and no node outside holds a lease of this one
     bool counted = false;    // `quorate` is about this ring
     bool whole = false;      // the ring has all nodes
+
+    // Of the session and the number; only the sender's process can make it. Release 0.6 has none.
+    std::uint64_t signature = 0;
 };
 
 enum class Verdict : std::uint8_t {
@@ -66,6 +69,11 @@ struct Answer {
     bool several_keys = false;  // more than the newest key of this cluster has access
     bool earlier_key = false;   // the request was not sealed with the newest
     bool cluster_copy = false;  // two processes call as the same node
+
+    // Release 0.6 has none of these.
+    bool longer_lease = false;  // a node outside of the ring may hold a lease that outlasts one of the requested length
+    // Of the last request that was accepted in that session, if this one is behind it.
+    std::uint64_t highest = 0, signature = 0;
 };
 
 // What a witness keeps on its disk for one cluster. Order does not rest on it.

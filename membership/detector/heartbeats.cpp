@@ -18,6 +18,7 @@ Heartbeats::Heartbeats(const Config& config, std::uint64_t session, leases::Leas
 }
 
 void Heartbeats::reconfigure(const Config& config) {
+    if (config.timeout < config_.timeout) round_due_ = {};
     config_ = config;
     for (const auto& [node, votes] : config.nodes) {
         if (Peer* const listed = peer(node)) {
@@ -79,6 +80,23 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     return fresh;
 }
 
+bool Heartbeats::proves_rollback(const wire::Heartbeat& beat) const {
+    if (beat.highest_probe == 0 || !beat.answer || beat.probe.session != session_) return false;
+    const auto from = peers_.find(beat.header.nodeid);
+    return from != peers_.end() && beat.highest_probe > from->second.link.sent();
+}
+
+void Heartbeats::begin_session(std::uint64_t session) {
+    MOTET_ASSERT(session != 0 && session != session_);
+    session_ = session;
+    for (auto& [node, peer] : peers_) {
+        peer.session = 0;
+        peer.report = {};
+        peer.urgent = true;
+    }
+    schedule();
+}
+
 void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
     peer.report.has_ours = beat.has_reachable;
     if (!beat.reachable || (peer.report.digest != 0 && *beat.reachable == peer.report.reachable)) return;
@@ -116,7 +134,10 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
         send(from, peer, answer, now);
         return false;
     }
-    if (beat.probe.number < peer.last_probe) send(from, peer, answer, now);  // it was overtaken, and is not lost
+    if (beat.probe.number < peer.last_probe) {  // it was overtaken and is not lost, or its sender was rolled back
+        answer.highest_probe = peer.last_probe;
+        send(from, peer, answer, now);
+    }
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
     take_list(peer, beat);  // the answer says whether it is admitted

@@ -40,6 +40,10 @@ public:
 
     // False if it is old, repeated or of an unconfirmed session: then nothing in it may be believed.
     bool on_heartbeat(const wire::Heartbeat& beat, Instant now);
+    // Whether its sender has had a probe that this session has yet to send. No delay or replay can bring that about.
+    bool proves_rollback(const wire::Heartbeat& beat) const;
+    // What the peers have said so far is forgotten, and their sessions have to be confirmed again.
+    void begin_session(std::uint64_t session);
     void on_time(Instant now);
     Instant deadline() const { return deadline_; }
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
@@ -104,7 +108,7 @@ private:
     void schedule();
 
     Config config_;
-    const std::uint64_t session_;
+    std::uint64_t session_;
     leases::Leases& leases_;
     const Gossip& gossip_;
     Output& out_;

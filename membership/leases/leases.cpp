@@ -45,6 +45,16 @@ void Leases::inherit(NodeId node, Instant until) {
         revise(node, found->second, [until](GrantedLease& granted) { granted.inherit(until); });
 }
 
+void Leases::begin_session(std::uint64_t session, Instant now) {
+    MOTET_ASSERT(ringless_ && confirmed());
+    witness_ = WitnessLease(session);
+    const Instant until = now + quorum::binding(std::max(config_.timeout, stored_length_));
+    for (auto& [node, peer] : peers_) {
+        peer.session = 0;
+        inherit(node, std::max(until, peer.granted.until()));
+    }
+}
+
 Duration Leases::length() const {
     return stored_length_ == Duration{} ? config_.timeout : std::min(config_.timeout, stored_length_);
 }

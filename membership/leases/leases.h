@@ -64,6 +64,8 @@ public:
     void takes_part(NodeId node, bool does);
     // What an earlier process of this node has granted.
     void inherit(NodeId node, Instant until);
+    // After a rollback, when all leases are dropped: as after a boot, every peer may hold one that begins now.
+    void begin_session(std::uint64_t session, Instant now);
 
     // --- After a boot only the disk tells how long the leases from before can last. No longer ones are granted.
     Duration length_to_store(Instant now) const;

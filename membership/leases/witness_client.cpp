@@ -12,6 +12,8 @@ using witness::kRequestsPerLease;
 constexpr Duration kTelling = milliseconds(250);
 // A witness must not be able to use up the ring sequences.
 constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 40;
+// Nor must it be able to keep a node busy with requests.
+constexpr Duration kShortestFollowed = milliseconds(400);
 
 bool is_half(const quorum::Rule& rule, std::span<const NodeId> nodes) {
     return !rule.is_quorum(nodes, false) && rule.is_quorum(nodes, true);
@@ -29,7 +31,10 @@ Instant WitnessClient::awaited_until(const Ring& ring) const {
 witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reached, Instant now) {
     leases_.choose_witness(now);
     const bool ringless = leases_.ringless(), stands = !ringless && ring.operational, awaited = awaited_until(ring) > now;
-    const Duration usual = config_.timeout / kRequestsPerLease;
+    // After a longer token, the lease that has to be renewed is still the short one.
+    const WitnessLease& lease = leases_.witness();
+    const Duration granted = lease.until() > now ? std::max(lease.length(), kShortestFollowed) : config_.timeout;
+    const Duration usual = std::min(granted, config_.timeout) / kRequestsPerLease;
     due_ = now + (awaited ? std::min(config_.join, usual) : usual);
 
     witness::Request request;
@@ -40,9 +45,10 @@ witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reache
     request.reached = std::move(reached);
     request.released = ringless && leases_.confirmed();
     request.quorate = !ringless && leases_.quorate();
+    if (ring.granted_until > now) excused_at_ = now;
     // A ring that is never confirmed, as when a member does not reach the witness, has to give its quorum up.
-    const bool in_vain = awaited && now - std::max(ring.held_since, stores_at_) > config_.timeout * 2;
-    request.renews = request.quorate && (leases_.witness().counts(now) || leases_.holds_majority(now)) && !in_vain;
+    const bool in_vain = awaited && now - std::max(ring.held_since, excused_at_) > config_.timeout * 2;
+    request.renews = request.quorate && (lease.counts(now) || leases_.holds_majority(now)) && !in_vain;
     request.majority = config_.rule.is_quorum(request.reached, false);
     request.half = !ringless && is_half(config_.rule, request.reached);
     request.preferred = std::ranges::binary_search(request.reached, config_.preferred);
@@ -57,7 +63,7 @@ WitnessClient::Outcome WitnessClient::on_answer(const witness::Answer& answer, c
     const Leases::Heard heard = asks_ ? leases_.on_witness(answer, now) : Leases::Heard::nothing;
     if (heard != Leases::Heard::news) return {heard == Leases::Heard::again};
     last_ = answer;
-    if (answer.storing) stores_at_ = now;
+    if (answer.storing || answer.longer_lease) excused_at_ = now;
     if (answer.verdict == witness::Verdict::stale || answer.storing) due_ = std::min(due_, now + config_.join);
     const bool behind =
         answer.verdict == witness::Verdict::behind && answer.ring_seq < kSequenceMax && answer.ring_seq >= least_ring_seq_;

@@ -21,6 +21,7 @@ public:
         std::span<const NodeId> members;
         bool operational = false, synchronised = false;
         Instant held_since = kNever;  // the first step of its synchronisation is held
+        Instant granted_until{};      // the last lease that a member has granted to a node outside
     };
 
     explicit WitnessClient(Leases& leases) : leases_(leases) {}
@@ -47,7 +48,8 @@ private:
     Leases& leases_;
     Config config_;
     bool asks_ = false;
-    Instant due_ = kNever, stores_at_;  // the second: when the witness has last waited for its disk
+    Instant due_ = kNever;
+    Instant excused_at_;  // when a confirmation has last had to wait for a lease, or for the disk of the witness
     witness::Answer last_;
     std::uint64_t least_ring_seq_ = 0;
 };

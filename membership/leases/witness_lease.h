@@ -24,6 +24,9 @@ public:
         return answer.echo.session == session_ && answer.number <= sent_ && answer.echo.at <= now;
     }
 
+    // Whether the witness says that it has had a request that this session has yet to send.
+    bool is_ahead(const witness::Answer& answer) const { return answer.echo.session == session_ && answer.highest > sent_; }
+
     // False: it is old or repeated. `by_nodes`: the leases of nodes are a majority.
     bool on_answer(const witness::Answer& answer, Duration longest, bool by_nodes, Instant now) {
         if (!is_echoed(answer, now) || answer.number <= answered_) return false;
@@ -36,6 +39,7 @@ public:
         if (!confirmed && !(answer.verdict == witness::Verdict::renewed && continues)) return true;
         counts_ = continues;
         until_ = std::max(until_, answer.echo.at + std::min(answer.lease, longest));
+        length_ = std::min(answer.lease, longest);
         if (confirmed) confirmed_ = answer.ring_seq;
         return true;
     }
@@ -45,6 +49,8 @@ public:
     void drop() { until_ = heard_until_ = {}, answered_ = sent_; }
 
     Instant until() const { return until_; }
+    // Of the last one that was granted; zero: there was none.
+    Duration length() const { return length_; }
     bool counts(Instant now) const { return counts_ && until_ > now; }
     bool confirms(std::uint64_t ring_seq) const { return confirmed_ == ring_seq; }
     // So long the witness is taken for reachable.
@@ -54,6 +60,7 @@ private:
     std::uint64_t session_, sent_ = 0, answered_ = 0, confirmed_ = 0;
     witness::Stamp echo_;
     Instant until_, heard_until_;
+    Duration length_;
     bool counts_ = false;
 };
 

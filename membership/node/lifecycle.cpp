@@ -55,7 +55,7 @@ void Lifecycle::follow_workers(Instant now) {
     workers_.advance(now);
     const ServiceSet blocking = workers_.blocking();
     if (sbd_done_at_ <= now) sbd_done_at_ = kNever;
-    if ((blocking != 0 || sbd_done_at_ != kNever) == node_.isolated()) return;
+    if ((blocking != 0 || sbd_done_at_ != kNever || node_.rolled_back()) == node_.isolated()) return;
     if (blocking == 0) return node_.end_isolation(now);
     if (ends_for_fencer()) return;
     const std::string name = contains(blocking, sync::kCpg)      ? "cpg"

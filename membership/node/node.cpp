@@ -406,6 +406,7 @@ void Node::sync_complete(RingId ring, bool all_members_are_motet) {
 void Node::after_step(Instant now) {
     now_ = now;
     follow_totem();
+    if (rolled_back()) begin_session();
     release_step();
     // Carrying one out may add another (a done step sends its barrier). What finds no room stays in front, in order.
     while (!deferred_.empty()) {

@@ -66,6 +66,8 @@ public:
     virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
     // The answer comes through Node::on_witness(), if at all.
     virtual void to_witness(ByteView /*request*/) {}
+    // A value that nobody else can work out from these two, so that a witness cannot make a request up.
+    virtual std::uint64_t sign(std::uint64_t /*session*/, std::uint64_t /*number*/) { return 0; }
 };
 
 struct Config {
@@ -126,6 +128,9 @@ public:
     void isolate(std::string detail, Instant now);
     void end_isolation(Instant now);
     bool isolated() const { return isolated_; }
+    // A voter has proved that this node's memory is from an earlier time. It is isolated() then, and begins a new session as soon
+    // as it has withdrawn().
+    bool rolled_back() const { return next_session_ != 0; }
     // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
     void withdraw(Instant now);
     bool withdrawn() const { return leases_.confirmed(); }
@@ -206,7 +211,7 @@ private:
     void regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) override;
     bool store_ring_sequence(std::uint64_t seq) override;
     bool store_is_pending() override { return transport_.store_is_pending(); }
-    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max(least, witness_.least_ring_seq())); }
+    std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max({least, witness_.least_ring_seq(), least_ring_seq_})); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override;
@@ -237,6 +242,9 @@ private:
     void take_quorum_state(const wire::QuorumState& state);
     leases::WitnessClient::Ring ring_for_witness() const;
     void ask_witness();
+    // rollback.cpp
+    void on_rollback(std::uint64_t highest_seen);
+    void begin_session();
     // held_steps.cpp
     void hold_step(std::uint32_t service, sync::Round round);
     Wait held_for() const;
@@ -297,6 +305,7 @@ private:
     Awaited awaited_;
     totem::Verdict verdict_ = totem::Verdict::none;
     enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
+    std::uint64_t next_session_ = 0, least_ring_seq_ = 0;   // after a rollback
     bool first_ = true;                     // no ring with others yet
     bool had_peers_ = false;                // in the last ring that was synchronised
     bool started_ = false;

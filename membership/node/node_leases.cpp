@@ -52,7 +52,9 @@ bool Node::may_merge(NodeId node) {
 
 void Node::on_heartbeat(ByteView frame) {
     const auto beat = wire::decode_heartbeat(frame);
-    if (!beat || !started_ || !heartbeats_.on_heartbeat(*beat, now_)) return;
+    if (!beat || !started_) return;
+    if (heartbeats_.proves_rollback(*beat)) return on_rollback(beat->highest_probe);
+    if (!heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
     if (!heartbeats_.peers().at(from).considered()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
@@ -155,12 +157,21 @@ void Node::ask_witness() {
         const auto peer = heartbeats_.peers().find(node);
         return peer != heartbeats_.peers().end() && peer->second.heartbeats && !peer->second.link.usable();
     });
-    transport_.to_witness(witness::encode(witness_.ask(ring_for_witness(), std::move(reached), now_)));
+    leases::WitnessClient::Ring ring = ring_for_witness();
+    ring.granted_until = leases_.wait(true).until;
+    for (const auto& [node, peer] : heartbeats_.peers())
+        if (peer.member) ring.granted_until = std::max(ring.granted_until, peer.report.waits_until);
+    witness::Request request = witness_.ask(ring, std::move(reached), now_);
+    request.signature = transport_.sign(config_.session, request.number);
+    transport_.to_witness(witness::encode(request));
 }
 
 bool Node::on_witness(ByteView bytes, Instant now) {
     now_ = now;
     const std::optional<witness::Answer> answer = witness::decode_answer(bytes);
+    if (answer && leases_.witness().is_ahead(*answer) &&
+        answer->signature == transport_.sign(config_.session, answer->highest))
+        on_rollback(answer->highest);
     const auto outcome = answer ? witness_.on_answer(*answer, ring_for_witness(), now) : leases::WitnessClient::Outcome();
     if (outcome.new_ring) totem_.start(now, *this);
     after_step(now);

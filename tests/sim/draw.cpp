@@ -305,6 +305,7 @@ private:
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed) {
+    if (seed < kProcessSeeds && (seed % 32 == 26 || seed >= kRollbackSeeds)) return draw_rollbacks(seed);
     if (seed < kLeaseSeeds && (seed % 16 == 13 || seed >= kProcessSeeds)) return draw_processes(seed);
     if (seed < kReloadSeeds && (seed % 16 == 14 || seed >= kLeaseSeeds)) return draw_leases(seed);
     if (seed < kWitnessSeeds && (seed % 16 == 6 || seed >= kReloadSeeds)) return draw_reloads(seed);

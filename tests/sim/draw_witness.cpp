@@ -31,6 +31,7 @@ public:
             case 7: key_changes(); break;
             case 8:
             case 9: second_witness(); break;
+            case 10: token_changes(); break;
             default: history(); break;
         }
         return finish();
@@ -200,6 +201,32 @@ private:
         pass(chance_.between(0, 2 * timeout_us_));
         add(Act::partition).components = {winners_};
         pass(2 * timeout_us_);
+    }
+
+    void set_token(const Ids& nodes, std::uint32_t ms) {
+        for (const NodeId node : nodes) {
+            Step& step = add(Act::token, node);
+            step.a = ms;
+            step.b = static_cast<std::uint64_t>(TokenChange::reload);
+        }
+    }
+
+    // The token rises by a factor of up to 100 and falls again, and at some moment of that one half dies.
+    void token_changes() {
+        const std::uint32_t factor = chance_.percent(50) ? 100 : number(2, 100), death = number(0, 2);
+        const std::int64_t long_us = timeout_us_ * factor;
+        const Ids changed = chance_.percent(80) ? up_to(plan_.nodes) : chance_.percent(50) ? losers_ : winners_;
+        if (chance_.percent(30)) add(Act::witness_disk).a = number(100'000, 5'000'000);
+        keep(winners_, now_us_);
+        for (std::uint32_t moment = 0; moment < 3; ++moment) {
+            if (moment != 0) set_token(changed, plan_.token_ms * (moment == 1 ? factor : 1));
+            if (chance_.percent(20)) add(Act::witness_start);
+            pass(chance_.between(0, moment == 0 || chance_.percent(60) ? timeout_us_ : long_us));
+            for (const NodeId node : moment == death ? losers_ : Ids()) add(Act::crash, node);
+            pass(chance_.between(0, 2 * timeout_us_));
+        }
+        plan_.steady_from_us = now_us_ + long_us + 2 * timeout_us_ + 10'000'000;
+        now_us_ = plan_.steady_from_us;
     }
 
     void short_cut() {

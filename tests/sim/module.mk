@@ -8,7 +8,7 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/quorum_worker.cpp tests/sim/quorum_worker.h tests/sim/file.cpp tests/sim/file.h tests/sim/world_files.cpp tests/sim/draw_operation.cpp \
 	tests/sim/world_processors.cpp tests/sim/links.cpp tests/sim/links.h tests/sim/arbiter.h tests/sim/disk.h tests/sim/draw_sites.cpp tests/sim/story.h \
 	tests/sim/processes.cpp tests/sim/processes.h tests/sim/plain_worker.h tests/sim/world_processes.cpp tests/sim/draw_processes.cpp supervisor/children/state.cpp \
-	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h membership/transport/udps/path.cpp
+	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_rollbacks.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h membership/transport/udps/path.cpp
 tests_sim_libs = membership/trial/libtrial.la witness/libcore.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
 	$(WORKER_LIBS)
 

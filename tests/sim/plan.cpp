@@ -13,7 +13,7 @@ struct Word {
     const char* name;
     Act act;
 };
-constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang}, {"fault", Act::fault},
+constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang}, {"roll-back", Act::roll_back}, {"fault", Act::fault},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
@@ -111,7 +111,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
             for (std::uint64_t each = node; each <= last; ++each) s.components.back().push_back(static_cast<std::uint32_t>(each));
         }
         break;
-    case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: {
+    case Act::pause: case Act::hang: case Act::roll_back: case Act::slow: case Act::starve: case Act::replace_membership: {
         std::int64_t us = 0;
         if (!next(node) || i >= words.size() || !millis(words[i++], us)) return false;
         s.a = static_cast<std::uint64_t>(us);
@@ -289,7 +289,7 @@ std::string to_text(const Step& s) {
             for (const std::uint32_t n : s.components[i]) out << ' ' << n;
         }
         break;
-    case Act::pause: case Act::hang: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
+    case Act::pause: case Act::hang: case Act::roll_back: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
     case Act::fault: out << ' ' << s.node << ' ' << kProcessNames.at(s.other) << ' ' << kFaultNames.at(s.b) << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
@@ -361,7 +361,7 @@ Result<Plan> parse_plan(std::string_view text) {
     if (std::any_of(plan.keep.begin(), plan.keep.end(), [&](std::uint32_t n) { return n < 1 || n > plan.nodes; })) return error("keep names a node that is not there");
     if (std::ranges::any_of(plan.steps, [&](const Step& s) { return s.act == Act::give && s.a > plan.files.size(); })) return error("give names a file that is not there");
     const auto misplaced = [&](const Step& s) {
-        return plan.supervised == 0 ? s.act == Act::fault : s.act == Act::pause || s.act == Act::hang || s.act == Act::replace_worker || s.act == Act::replace_membership;
+        return plan.supervised == 0 ? s.act == Act::fault : s.act == Act::pause || s.act == Act::hang || s.act == Act::roll_back || s.act == Act::replace_worker || s.act == Act::replace_membership;
     };
     if (std::ranges::any_of(plan.steps, misplaced)) return error("with 'supervised 1', and only there, 'fault' takes the place of pause, hang and replace");
     if (plan.token_ms < 100) return error("a token timeout below 100 ms leaves no room for the other timers");

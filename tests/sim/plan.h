@@ -34,6 +34,7 @@ enum class Act : std::uint8_t {
     leave_ring,      // node: stop in order
     pause,           // node, a: for so many microseconds
     hang,            // node, a: only its membership process pauses
+    roll_back,       // node, a: as pause, and the voters have seen probes and requests that it no longer knows of
     partition,       // components
     heal,            // all links and partitions
     cut, mend,       // node -> other, one way
@@ -168,6 +169,8 @@ Plan draw_leases(std::uint64_t seed);          // for another sixteenth, and for
 inline constexpr std::uint64_t kLeaseSeeds = 400'000'000'000;
 Plan draw_processes(std::uint64_t seed);       // for another sixteenth, and for all from kProcessSeeds up to kLeaseSeeds
 inline constexpr std::uint64_t kProcessSeeds = 300'000'000'000;
+Plan draw_rollbacks(std::uint64_t seed);       // for every thirty-second, and for all from kRollbackSeeds up to kProcessSeeds
+inline constexpr std::uint64_t kRollbackSeeds = 200'000'000'000;
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

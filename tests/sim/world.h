@@ -46,6 +46,7 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override;
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void to_witness(ByteView request) override;
+    void send_what_it_forgets();
     void before_withdrawal() override {}
     void before_start() override {}
     bool all_submitted() override { return worker_->drained() || !attached(kCpg); }
@@ -103,6 +104,9 @@ private:
     bool hangs_ = false;        // paused, but the quorum worker runs
     std::map<NodeId, Instant> granted_;
     bool grants_lost_ = false;
+    std::map<NodeId, wire::Heartbeat> last_probes_;
+    Bytes last_request_;
+    unsigned rollbacks_ = 0;    // that it has not noticed
     Duration token_, token_on_disk_, stored_lease_;
     std::optional<SlowDisk> slow_disk_;
     File on_disk_, in_force_;

@@ -48,7 +48,9 @@ void SimNode::multicast(ByteView bytes) {
 
 void SimNode::unicast(NodeId to, ByteView bytes) {
     Bytes falsified;
-    if (auto beat = wire::decode_heartbeat(bytes); beat && world_.mutator_ != nullptr) {
+    auto beat = wire::decode_heartbeat(bytes);
+    if (beat && !beat->answer) last_probes_[to] = *beat;
+    if (beat && world_.mutator_ != nullptr) {
         world_.mutator_->heartbeat(*beat);
         wire::encode_heartbeat(*beat, falsified);
         bytes = falsified;
@@ -58,7 +60,26 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, false);
 }
 
-void SimNode::to_witness(ByteView request) { world_.witness_.send(id_, *node_, request); }
+void SimNode::to_witness(ByteView request) {
+    last_request_.assign(request.begin(), request.end());
+    world_.witness_.send(id_, *node_, request);
+}
+
+// A node cannot be copied. So its present state serves as the snapshot, and these are the last words of the day that it loses.
+void SimNode::send_what_it_forgets() {
+    constexpr std::uint64_t kInADay = 200'000;
+    ++rollbacks_;
+    for (auto [to, probe] : last_probes_) {
+        probe.probe.number += kInADay;
+        Bytes frame;
+        wire::encode_heartbeat(probe, frame);
+        unicast(to, frame);
+    }
+    if (auto request = witness::decode_request(last_request_)) {
+        request->number += kInADay;
+        to_witness(witness::encode(*request));
+    }
+}
 
 void SimNode::loop_back(ByteView bytes) { world_.network_.send_self(id_, generation_, make_frame(bytes)); }
 
@@ -197,6 +218,7 @@ void World::settle(SimNode& n) {
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled || reason == wire::Departure::late_worker) ++history_.figures.stepped_aside;
         if (reason == wire::Departure::stalled || reason == wire::Departure::late_worker) judge_loss_of_node(n);
+        if (reason == wire::Departure::rolled_back && std::exchange(n.rollbacks_, 0) == 0) history_.violate("Patience", "node %u takes itself for rolled back", n.id_);
         if (reason == wire::Departure::bad_links) promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
@@ -487,9 +509,9 @@ void World::take_step(const Step& step) {
     if (step.act != Act::partition && step.act != Act::heal && step.act != Act::limit_network && !about_witness && !in_range(step.node)) return;
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
-    const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::replace_membership;
+    const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::roll_back || step.act == Act::replace_membership;
     const Duration length = lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{};
-    const bool may_stall = step.act != Act::pause && length > plan_.token();
+    const bool may_stall = step.act != Act::pause && step.act != Act::roll_back && length > plan_.token();
     if (!about_client) disturb(may_stall ? length + plan_.stay_alone() : length);
     const auto ask = [&](Op op) {
         Client& c = client(step.node, step.client);
@@ -525,9 +547,10 @@ void World::take_step(const Step& step) {
         queue_.at(queue_.now() + milliseconds(20), {Event::Kind::resume, n.id_, n.generation_, nullptr});
         break;
     }
-    case Act::pause: case Act::hang: {
+    case Act::pause: case Act::hang: case Act::roll_back: {
         SimNode& n = at(step.node);
         if (!n.alive() || n.paused_ || n.stopping_ || n.booting()) break;
+        if (step.act == Act::roll_back) n.send_what_it_forgets();
         n.paused_ = true;
         n.hangs_ = step.act == Act::hang;
         if (!n.hangs_) promises_.stands_still(n.id_, true);

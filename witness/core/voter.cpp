@@ -77,7 +77,6 @@ bool Voter::has_lost(const Request& request, Instant now) const {
 // All members have to ask: while one of them still grants a lease to a node outside, that node has a majority, and would be
 // given a lease here too.
 bool Voter::may_confirm(const Request& request, Instant now) const {
-    if (now < started_ + quorum::binding(std::max(earlier_lease_, request.lease))) return false;
     bool current = false;
     for (const NodeId member : request.ring) {
         const Request* const other = recent(member, now);
@@ -85,9 +84,15 @@ bool Voter::may_confirm(const Request& request, Instant now) const {
             return false;
         current = current || other->quorate || has(record_.ring, member);
     }
-    return current && std::ranges::none_of(clients_, [&](const auto& each) {
-               return !has(request.ring, each.first) && each.second.granted_until > now;
-           });
+    return current && granted_outside(request) <= now;
+}
+
+// Until when a node outside of the ring may hold a lease, be it from an earlier process.
+Instant Voter::granted_outside(const Request& request) const {
+    Instant last = started_ + quorum::binding(std::max(earlier_lease_, request.lease));
+    for (const auto& [node, client] : clients_)
+        if (!has(request.ring, node)) last = std::max(last, client.granted_until);
+    return last;
 }
 
 // A member that has not called from this ring may be a new machine that lacks the key, while the old one with its id has
@@ -115,9 +120,14 @@ Answer Voter::on_request(const Request& request, Instant now) {
     if (const Request* const last = recent(request.node, now);
         last != nullptr && last->sent.session == request.sent.session && last->number == request.number)
         return clients_.at(request.node).answer;
-    const Answer stale{Verdict::stale, {session_, now}, request.sent, request.number, request.lease, request.ring_seq};
-    Client* const client = accept(request, now);
-    return client == nullptr ? stale : client->answer = judge(*client, stale, now);
+    Answer stale{Verdict::stale, {session_, now}, request.sent, request.number, request.lease, request.ring_seq};
+    if (Client* const client = accept(request, now)) return client->answer = judge(*client, stale, now);
+    // By this a node learns that it has been put back to a snapshot.
+    if (const auto known = clients_.find(request.node); known != clients_.end())
+        if (const Request& last = known->second.last;
+            last.sent.session == request.sent.session && last.number > request.number)
+            stale.highest = last.number, stale.signature = last.signature;
+    return stale;
 }
 
 Answer Voter::judge(Client& client, Answer answer, Instant now) {
@@ -128,6 +138,7 @@ Answer Voter::judge(Client& client, Answer answer, Instant now) {
         answer.verdict = newest ? Verdict::confirmed : Verdict::behind;
     else
         answer.verdict = request.renews && !has_lost(request, now) ? Verdict::renewed : Verdict::refused;
+    answer.longer_lease = granted_outside(request) > now + quorum::binding(request.lease);
     if (answer.verdict == Verdict::behind) answer.ring_seq = record_.ring_seq;
     if (answer.verdict < Verdict::renewed) return answer;
 

@@ -37,6 +37,7 @@ private:
     Rank rank(const Request& request, Instant now) const;
     bool has_lost(const Request& request, Instant now) const;
     bool may_confirm(const Request& request, Instant now) const;
+    Instant granted_outside(const Request& request) const;
     std::vector<NodeId> up_to_date(const Request& request, Instant now) const;
     void note_lease(Client& client, Instant now);
 
