@@ -189,7 +189,7 @@ Inside inside(pid_t pid, const Room& room) {
     char path[64];
     std::snprintf(path, sizeof path, "/proc/%d/root", static_cast<int>(pid));
     if (room.descriptors().empty() || fstat(room.descriptors().back(), &kept) != 0 || stat(path, &root) != 0) return Inside::unknown;
-    return root.st_ino == kept.st_ino && root.st_dev == kept.st_dev ? Inside::yes : Inside::no;
+    return root.st_ino == kept.st_ino && root.st_dev == kept.st_dev ? Inside::yes : Inside::with_other_root;
 }
 
 std::string make_own_room() { return make_namespaces(Network::none, nullptr); }

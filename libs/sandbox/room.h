@@ -39,7 +39,7 @@ private:
 
 // What the kernel says about a running process and the room it was started for. `unknown`: we may not look, which needs
 // CAP_SYS_PTRACE for a process of another user or one that is not dumpable.
-enum class Inside { yes, no, unknown };
+enum class Inside { yes, with_other_root, no, unknown };
 Inside inside(pid_t pid, const Room& room);
 
 // Which namespace a descriptor is, as its flag of clone(); 0: none.

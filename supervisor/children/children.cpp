@@ -254,7 +254,10 @@ void Children::on_child_ready(std::size_t index) {
     if (state_.phase(index) != Phase::handed_over) return;
     // Membership opens its sockets with root's rights first and gives these up before it reads from the network.
     if (!is_worker(index) && !node_.options.unprotected) {
-        const auto found = faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters);
+        const std::string_view transport = node_.snapshot().get("totem.transport").value_or("");
+        const bool keeps_root = transport == "rdma" || transport == "iba";  // it opens devices by name
+        const auto found =
+            faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters, keeps_root);
         for (const std::string& one : found) child.unenforced.push_back("its confinement: " + one);
         if (!found.empty())
             MOTET_LOG(error, "%s has not given up its rights: %s", plan_[index].program, list_of(found).c_str());

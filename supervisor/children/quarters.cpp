@@ -112,13 +112,13 @@ Confinement confinement(pid_t pid, const Quarters& quarters) {
     return out;
 }
 
-std::vector<std::string> faults(const Confinement& c, const Quarters& quarters, bool filter) {
+std::vector<std::string> faults(const Confinement& c, const Quarters& quarters, bool filter, bool keeps_root) {
     if (!c.looked) return {"it is gone"};
     std::vector<std::string> out;
     if (!c.no_new_privileges) out.emplace_back("it may gain new privileges");
     if (!c.filtered && filter) out.emplace_back("no system-call list");
     if (c.capabilities) out.emplace_back("it has capabilities");
-    if (c.inside == sandbox::Inside::no) out.emplace_back("it is not in its namespaces");
+    if (c.inside == sandbox::Inside::no || (c.inside == sandbox::Inside::with_other_root && !keeps_root)) out.emplace_back("it is not in its namespaces");
     if (!quarters.become) return out;
     if (!c.one_user || c.uid != quarters.become->uid) out.push_back("it is user " + std::to_string(c.uid) + ", not " + std::to_string(quarters.become->uid));
     if (c.groups) out.emplace_back("it has supplementary groups");

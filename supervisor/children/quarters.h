@@ -54,6 +54,6 @@ struct Confinement {
 };
 Confinement confinement(pid_t pid, const Quarters& quarters);
 // One clause each; empty: it is as its profile wants it. `filter`: this build has a system-call list.
-std::vector<std::string> faults(const Confinement& c, const Quarters& quarters, bool filter);
+std::vector<std::string> faults(const Confinement& c, const Quarters& quarters, bool filter, bool keeps_root = false);
 
 }  // namespace motet::supervisor
