@@ -250,8 +250,9 @@ std::vector<Rule> network() {
         {SCMP_SYS(uname), {}},
         {SCMP_SYS(geteuid), {}},
         {SCMP_SYS(getuid), {}},
+        // libknet looks for a link's interface with if_nametoindex(), which takes AF_INET then. librdmacm would wait for ibacm.
+        {SCMP_SYS(socket), {equal(0, AF_UNIX)}, EAFNOSUPPORT},
         // A link that is added or comes back.
-        {SCMP_SYS(socket), {equal(0, AF_INET)}},
         {SCMP_SYS(socket), {equal(0, AF_INET6)}},
         {SCMP_SYS(socket), {equal(0, AF_NETLINK)}},
         {SCMP_SYS(bind), {}},
@@ -277,13 +278,13 @@ std::vector<Rule> network() {
 // By name and address alone.
 std::vector<Rule> membership() {
     std::vector<Rule> rules = network();
-    // libknet looks for a link's interface with if_nametoindex(), which takes AF_INET then.
-    rules.push_back({SCMP_SYS(socket), {equal(0, AF_UNIX)}, EAFNOSUPPORT});
+    rules.push_back({SCMP_SYS(socket), {equal(0, AF_INET)}});
     return rules;
 }
 
 // The network by RDMA: devices and their descriptions are opened by name, also after a failure. Drivers are loaded before.
 std::vector<Rule> membership_devices() {
+    constexpr std::uint64_t kSocketTypeBits = 0xF;
     std::vector<Rule> rules = network();
     rules.insert(rules.end(), {
         {SCMP_SYS(openat), {}},                                    // what Landlock and the user leave: /dev/infiniband, /sys
@@ -298,7 +299,10 @@ std::vector<Rule> membership_devices() {
         {SCMP_SYS(_llseek), {}},
         {SCMP_SYS(ioctl), {equal(1, 0xC0181B01)}},                 // RDMA_VERBS_IOCTL
         {SCMP_SYS(ioctl), {equal(1, TCGETS)}},                     // stdio asks whether a file is a terminal
-        {SCMP_SYS(socket), {equal(0, AF_UNIX)}},                   // the address daemon, if it runs
+        {SCMP_SYS(socket), {equal(0, AF_INET), with_bits(1, kSocketTypeBits, SOCK_DGRAM)}},
+        {SCMP_SYS(socket), {equal(0, AF_INET), with_bits(1, kSocketTypeBits, SOCK_STREAM)}, EACCES},   // the other way to ibacm
+        {SCMP_SYS(inotify_init1), {}, EACCES},                     // libibverbs would wait for udev if it may not open a device
+        {SCMP_SYS(dup3), {}},                                      // a removed device is let go
         {SCMP_SYS(prlimit64), {equal(2, 0)}},                      // reading limits
         {SCMP_SYS(madvise), {}},                                   // buffers that are not to be forked
         {SCMP_SYS(sched_getaffinity), {}},

@@ -7,6 +7,7 @@
 #include <linux/securebits.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -77,6 +78,8 @@ Status take_room(Profile profile, Report& report) {
         if (missing = make_own_room(); !missing.empty()) missing = "own namespaces (" + missing + ")";
     } else if (profile == Profile::membership_devices) {
         missing = "empty root (RDMA devices are opened by name)";
+        // Landlock's rule is for this very directory, which the kernel deletes when it is empty and makes anew with the next device.
+        (void)mkdir("/dev/infiniband/.motet", 0);
     } else if (profile == Profile::membership) {
         const Result<bool> left = leave_files();
         if (!left) return error("sandbox: %s", left.error().text.c_str());

@@ -457,6 +457,15 @@ TEST(Sandbox, MembershipHasTheNetworkAndNothingElse) {
     expect_killed(Profile::membership, kIntruder);
 }
 
+// With any of these the libraries would wait for ibacm or udev, in the ring's thread.
+TEST(Sandbox, MembershipOverRdmaReachesNoDaemon) {
+    if (!has_filter(Profile::membership_devices)) GTEST_SKIP() << "built with sanitizers: no system-call list";
+    EXPECT_TRUE(exited(in_sandbox(Profile::membership_devices, [] {
+        return socket(AF_UNIX, SOCK_STREAM, 0) == -1 && socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP) == -1 && errno == EACCES &&
+               syscall(SYS_inotify_init1, 0) == -1 && errno == EACCES && if_nametoindex("lo") == 1;
+    }), 0));
+}
+
 // Its result is the number of the interface: the C library must get over the socket it is refused.
 TEST(Sandbox, MembershipFindsAnInterfaceByItsName) {
     EXPECT_TRUE(exited(in_sandbox(Profile::membership, [] { return if_nametoindex("lo") == 1; }), 0));
