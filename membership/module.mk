@@ -32,7 +32,8 @@ noinst_LTLIBRARIES += membership/transport/rdma/libmotetrdma.la
 membership_transport_rdma_libmotetrdma_la_SOURCES = membership/transport/rdma/fabric.h membership/transport/rdma/link.cpp \
 	membership/transport/rdma/link.h membership/transport/rdma/link_traffic.cpp membership/transport/rdma/peer.cpp membership/transport/rdma/peer.h \
 	membership/transport/rdma/protocol.h membership/transport/rdma/rdma.cpp membership/transport/rdma/rdma.h membership/transport/rdma/slots.h \
-	membership/transport/rdma/verbs.cpp
+	membership/transport/rdma/verbs.cpp membership/transport/rdma/binding.cpp membership/transport/rdma/binding.h \
+	membership/transport/rdma/link_group.cpp membership/transport/rdma/path.h
 rdma_objects = membership/transport/rdma/libmotetrdma.la $(RDMA_LIBS)
 endif
 

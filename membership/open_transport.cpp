@@ -42,9 +42,9 @@ bool port_taken(const config::TotemSettings& settings) {
 // What needs files that are out of reach behind the sandbox.
 Status Process::prepare_devices() {
 #ifdef HAVE_RDMA
-    Result<std::uint64_t> incarnation = transport::prepare_rdma(rdma_config(settings_, options_.state_dir));
-    if (!incarnation) return incarnation.error();
-    rdma_incarnation_ = *incarnation;
+    Result<transport::RdmaStart> start = transport::prepare_rdma(rdma_config(settings_, options_.state_dir));
+    if (!start) return start.error();
+    rdma_start_ = *start;
     return Done{};
 #else
     return error("totem.transport: rdma is not in this build; build with librdmacm and libibverbs, or use knet");
@@ -64,7 +64,7 @@ Status Process::open_transport() {
     }
     if (settings_.transport == config::Transport::rdma) {
 #ifdef HAVE_RDMA
-        opened = transport::open_rdma(rdma_config(settings_, options_.state_dir), key.bytes(), rdma_incarnation_);
+        opened = transport::open_rdma(rdma_config(settings_, options_.state_dir), key.bytes(), rdma_start_);
 #endif
     } else if (settings_.transport == config::Transport::knet) {
 #ifdef HAVE_KNET

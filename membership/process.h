@@ -113,7 +113,9 @@ private:
     std::unique_ptr<Reporting> reporting_;
     std::unique_ptr<Addresses> addresses_;
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order
-    std::uint64_t rdma_incarnation_ = 0;
+#ifdef HAVE_RDMA
+    transport::RdmaStart rdma_start_;
+#endif
     WitnessContact witness_;
     std::optional<transport::sealed::Secret> trial_key_;
     struct OpenTrial {

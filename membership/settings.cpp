@@ -145,7 +145,7 @@ transport::RdmaConfig rdma_config(const config::TotemSettings& s, const std::str
     c.send_depth = s.rdma.send_depth;
     c.encrypted = s.encrypted;
     c.poll = microseconds(s.rdma.poll_us);
-    c.probe_period = std::min(seconds(1), s.token / 3);
+    c.probe_period = transport::rdma_probe_period(s.token);
     return c;
 }
 #endif

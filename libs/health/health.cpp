@@ -78,14 +78,20 @@ void add_of_ring(const Json& membership, Troubles& out) {
             {"stays-alone", "this node stays alone for 30 s, as some of its processes have hung; it then joins by itself"});
         return;
     }
-    std::vector<std::int64_t> away;
+    std::vector<std::int64_t> away, closed;
+    for (const Json& link : list_of(membership, "links")) {
+        if (!flag_of(link, "closed", false) || std::ranges::count(closed, number_of(link, "link")) != 0) continue;
+        closed.push_back(number_of(link, "link"));
+        out.push_back({"link-closed", "link " + text_of(link, "link") + " is closed: " + text_of(link, "cause")});
+    }
     for (const Json& member : list_of(membership, "members")) {
         if (text_of(member, "state", "joined") == "joined") continue;
         away.push_back(number_of(member, "id"));
         out.push_back(about_absent(membership, member));
     }
     for (const Json& link : list_of(membership, "links"))
-        if (!flag_of(link, "connected", true) && std::ranges::count(away, number_of(link, "node")) == 0)
+        if (!flag_of(link, "connected", true) && !flag_of(link, "closed", false) &&
+            std::ranges::count(away, number_of(link, "node")) == 0)
             out.push_back({"link-down", "link " + text_of(link, "link", "?") + " to node " + text_of(link, "node", "?") +
                                             " is down: " + text_of(link, "cause")});
     for (const Json& family : list_of(membership, "families"))

@@ -45,6 +45,7 @@ struct LinkState {
     unsigned link = 0;
     std::string address;                  // the peer's on this link
     bool enabled = false, connected = false;
+    bool closed = false;                  // at this end, for all peers; `cause` says why
     bool one_way = false;                 // it is heard, and does not hear us
     bool carries = false;                 // frames go over it, or over another link to this peer
     std::uint32_t mtu = 0;                // bytes of payload in one packet; 0: not measured yet

@@ -58,8 +58,8 @@ PART_libs/rsm := store
 PART_supervisor/configuration := keyfile
 PART_membership/transport := key
 PART_membership/transport/knet := notes note_reader
-PART_membership/transport/rdma := link link_traffic peer
-PART_membership/transport/common := segments
+PART_membership/transport/rdma := link link_group link_traffic peer
+PART_membership/transport/common := segments watch
 
 TARGETS := $(patsubst ROOMS_%,%,$(filter ROOMS_%_fuzz,$(.VARIABLES)))
 ifneq ($(shell pkg-config --exists libmicrohttpd && echo yes),yes)

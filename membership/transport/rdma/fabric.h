@@ -1,7 +1,7 @@
 // What a link needs of an RDMA device, and no more: one queue pair for datagrams, the connection manager's queries and the
 // multicast group, completions. verbs.cpp does it with librdmacm and libibverbs; tests with a fabric of their own.
 // Nothing here blocks, but for one case: on RoCE the kernel may look for the hardware address of a peer that has just answered, which takes long
-// only if the peer is gone again in that moment.
+// only if the peer is gone again in that moment. The libraries would also wait for ibacm and for udev; the system-call list prevents that.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -19,6 +19,7 @@ struct FabricConfig {
     std::uint32_t receive_depth = 1024;
     std::uint32_t send_depth = 512, send_slots = 512;   // requests that may be under way; buffers they may refer to
     std::uint32_t mtu_max = 0;          // bytes; 0: the device's
+    bool has_drivers = true;            // as load_drivers() has said
 };
 
 struct Opened {
@@ -47,7 +48,7 @@ struct Event {
         failed,                             // `ticket`, `status`; `refused`: the peer said no
         asked,                              // `asker`, `data`
         joined,                             // `target`: the group; the caller owns the handle
-        join_failed,
+        join_failed,                        // or the membership has ended
         device_removed, address_changed,
         other,
     } kind = Kind::other;
@@ -89,13 +90,18 @@ public:
 
     // All objects of one link, all receives posted. Errors name the address, the reason and the remedy; afterwards everything is closed.
     virtual Result<Opened> open(const FabricConfig& config) = 0;
-    // In the one order that works. `removed`: the device is going away and must be let go of.
+    // After an error of open(): the device, its address or its carrier is missing, and may come.
+    virtual bool is_missing() const = 0;
+    // In the one order that works. `removed`: the device is going away and must be let go of. Until then next() tells of that
+    // also while the link is closed.
     virtual void close(bool removed) = 0;
-    // To wait on for reading: connection manager, completions, device.
+    // To wait on for reading: connection manager, completions, device. They change at each open() and close().
     virtual std::span<const int> descriptors() const = 0;
 
     virtual bool next(Event& event) = 0;
     virtual bool next(Condition& condition) = 0;
+    // The interface of the own address has been deleted since open(). Another may have come in its place.
+    virtual bool has_lost_interface() const = 0;
 
     // False: at once impossible.
     virtual bool resolve_address(Ticket ticket, const std::string& peer) = 0;
@@ -106,6 +112,7 @@ public:
     virtual void reject(Asker asker) = 0;
     virtual void forget(Handle handle) = 0;
     virtual bool join(const std::string& group) = 0;
+    // What the fabric still forwards to the group arrives all the same, until a later join has succeeded.
     virtual void leave() = 0;
 
     virtual std::span<std::uint8_t> send_buffer(std::uint32_t slot) = 0;        // of the MTU's size
@@ -119,7 +126,8 @@ public:
 };
 
 std::unique_ptr<Fabric> make_verbs();
-// The drivers' objects are loaded when devices are listed first: do it while there is a file system.
-void load_drivers();
+// The drivers' objects are loaded when devices are listed first: do it while there is a file system. False: there is no device,
+// so none is loaded.
+bool load_drivers();
 
 }  // namespace motet::transport::rdma

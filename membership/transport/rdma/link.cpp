@@ -1,4 +1,4 @@
-// Opening, queries, the group, what the device reports. Datagrams are in link_traffic.cpp.
+// Opening, queries, what the device reports. Datagrams are in link_traffic.cpp, and the group is in link_group.cpp.
 #include "membership/transport/rdma/link.h"
 
 #include <algorithm>
@@ -40,7 +40,8 @@ Link::Link(LinkConfig config, const Keyring* keys, std::uint64_t incarnation, st
     config_.fabric.send_slots = std::min(kSlots, config_.fabric.send_depth);
     slots_ = SendSlots(config_.fabric.send_slots, config_.fabric.send_depth);
     for (const LinkConfig::Node& node : config_.peers) {
-        Peer peer{.id = node.id, .address = node.address, .query = Query(config_.self * 2654435761u + node.id)};
+        Peer peer{.id = node.id, .address = node.address, .query = Query(config_.self * 2654435761u + node.id),
+                  .watch = LinkWatch(node.id, config_.number, node.address, config_.probe_period)};
         if (!plaintext()) peer.opener.emplace(*keys_, Opener::Windows::by_class);
         peers_.push_back(std::move(peer));
     }
@@ -51,33 +52,42 @@ Link::~Link() {
     if (open_) shut(false);
 }
 
-std::span<const int> Link::descriptors() const { return open_ ? fabric_->descriptors() : std::span<const int>(); }
-
 Status Link::open(Instant now) {
+    if (const Status opened = try_to_open(now); !opened) {
+        if (!fabric_->is_missing()) return opened;
+        stay_closed(opened.error().text);
+    }
+    on_time(now);
+    return Done{};
+}
+
+Status Link::try_to_open(Instant now) {
+    ++generation_;
+    reopen_due_ = now + config_.probe_period;
     Result<Opened> opened = fabric_->open(config_.fabric);
     if (!opened) return opened.error();
+    // The commit token is the longest message that must fit into one datagram.
+    const std::size_t commit = 41 + 28 * (peers_.size() + 1);
+    if (opened->mtu < overhead() + commit) {
+        fabric_->close(false);
+        return error("%s port %u carries %zu bytes in a datagram, a ring of %zu nodes needs %zu: raise the MTU of the fabric "
+                     "(Ethernet 4200 and more give 4096)", opened->device.c_str(), opened->port,
+                     static_cast<std::size_t>(opened->mtu) - std::min<std::size_t>(opened->mtu, overhead()), peers_.size() + 1, commit);
+    }
     opened_ = *opened;
     open_ = true;
     if (!plaintext() && lifetime_.end() == kNever) lifetime_.begin(session(), now);
-    ++generation_;
     broken_ = port_down_ = false;
-    reopen_ = kReopenFirst;
     slots_ = SendSlots(slots_.size(), config_.fabric.send_depth);
-    // The commit token is the longest message that must fit into one datagram.
-    const std::size_t commit = 41 + 28 * (peers_.size() + 1);
-    if (opened_.mtu < overhead() + commit) {
-        shut(false);
-        return error("link %u: %s port %u carries %zu bytes in a datagram, a ring of %zu nodes needs %zu: raise the MTU of the fabric "
-                     "(Ethernet 4200 and more give 4096)", config_.number, opened_.device.c_str(), opened_.port,
-                     static_cast<std::size_t>(opened_.mtu) - std::min<std::size_t>(opened_.mtu, overhead()), peers_.size() + 1, commit);
-    }
     MOTET_LOG(notice, "link %u: %s port %u, %s: datagrams of %u bytes, queue pair %u", config_.number, opened_.device.c_str(), opened_.port,
               config_.fabric.address.c_str(), opened_.mtu, opened_.queue_pair);
-    rejoin_ = kRejoinFirst;
-    join_due_ = now;
+    join_soon();
     probe_due_ = now;
-    on_time(now);
     return Done{};
+}
+
+void Link::stay_closed(const std::string& why) {
+    if (std::exchange(closed_why_, why) != why) MOTET_LOG(warning, "link %u is closed until it can be opened: %s", config_.number, why.c_str());
 }
 
 void Link::shut(bool removed) {
@@ -85,10 +95,10 @@ void Link::shut(bool removed) {
         peer.query.reset();
         peer.target = {};
         peer.ticket = 0;
+        peer.path = {};
     }
     group_ = {};
-    joining_ = false;
-    join_deadline_ = kNever;
+    replaced_.clear();
     staged_.clear();
     reposts_.clear();
     pending_.clear();
@@ -97,46 +107,28 @@ void Link::shut(bool removed) {
     ++generation_;
 }
 
-void Link::fail(const std::string& why, bool removed, Instant now) {
+void Link::fail(const std::string& why, bool removed) {
     if (!open_) return;
     MOTET_LOG(warning, "link %u: %s; it is closed and opened again", config_.number, why.c_str());
-    for (Peer& peer : peers_) peer.cause = why;
+    closed_why_ = why;
     shut(removed);
     broken_ = false;
     ++counters_.reopens;
-    reopen_due_ = now + reopen_;
-    reopen_ = std::min(reopen_ * 2, kReopenMax);
 }
 
 void Link::on_time(Instant now) {
-    if (broken_) fail(broken_why_, false, now);
+    if (broken_) fail(broken_why_, false);
     end_session_in_time(now);
     for (Peer& peer : peers_)
         if (peer.opener) peer.opener->on_time(now);
-    if (!open_) {
-        if (now < reopen_due_) return watch(now);
-        const Duration pause = reopen_;
-        if (const Status opened = open(now); !opened) {
-            reopen_due_ = now + pause;
-            reopen_ = std::min(pause * 2, kReopenMax);
-            MOTET_LOG(info, "%s; tried again in %lld ms", opened.error().text.c_str(), static_cast<long long>(pause.ms()));
-        }
-        return watch(now);
-    }
-    if (now >= join_deadline_) {
-        MOTET_LOG(info, "link %u: the multicast group did not answer", config_.number);
-        fabric_->leave();
-        lose_group();
-        join_due_ = now + rejoin_;
-        rejoin_ = std::min(rejoin_ * 2, kRejoinMax);
-    }
-    if (group_.handle == kNoHandle && !joining_ && config_.multicast != Multicast::never && now >= join_due_) start_join(now);
-    for (Peer& peer : peers_) {
-        const auto under_way = std::count_if(peers_.begin(), peers_.end(), [](const Peer& p) { return p.query.in_flight(); });
-        act(peer, peer.query.on_time(now, under_way < static_cast<std::ptrdiff_t>(kQueriesMax)), now);
-    }
-    if (now >= probe_due_) send_probes(now);
+    if (!open_ && now >= reopen_due_)
+        if (const Status opened = try_to_open(now); !opened) stay_closed(opened.error().text);
     watch(now);
+    if (!open_) return;
+    keep_group(now);
+    for (Peer& peer : peers_) act(peer, peer.query.on_time(now, config_.probe_period), now);
+    if (now >= probe_due_) send_probes(now);
+    forget_replaced();
     flush();
 }
 
@@ -155,9 +147,25 @@ Link::Peer* Link::holder(Ticket ticket) {
 void Link::set_address(NodeId id, const std::string& address) {
     Peer* const peer = find(id);
     if (peer == nullptr || peer->address == address) return;
-    peer->address = address;
+    peer->address = peer->watch.state().address = address;
     if (open_) act(*peer, Query::Do::abandon, {});
     peer->query.reset();
+}
+
+// Some adapters read a handle only when the send leaves.
+void Link::replace(Target& kept, const Target& newer) {
+    if (kept.handle != kNoHandle) replaced_.emplace_back(kept.handle, slots_.retired() + slots_.in_use());
+    kept = newer;
+    if (replaced_.size() >= kSlots) break_link("sends do not complete");
+}
+
+void Link::forget_replaced() {
+    for (; !replaced_.empty() && replaced_.front().second <= slots_.retired(); replaced_.pop_front()) fabric_->forget(replaced_.front().first);
+}
+
+// A node of release 0.6 does not say whether it hears this one.
+void Link::doubt(NodeId id, Instant now) {
+    if (Peer* const peer = find(id); peer != nullptr && !peer->path.theirs().direct) peer->query.on_doubt(now);
 }
 
 void Link::act(Peer& peer, Query::Do what, Instant now) {
@@ -165,6 +173,7 @@ void Link::act(Peer& peer, Query::Do what, Instant now) {
     switch (what) {
         case Query::Do::nothing: return;
         case Query::Do::resolve_address:
+            if (fabric_->has_lost_interface()) break_link("its interface has been deleted");
             peer.ticket = ++tickets_;
             ++counters_.queries;
             possible = fabric_->resolve_address(peer.ticket, peer.address);
@@ -195,7 +204,7 @@ void Link::on_event(const Event& event, Instant now) {
             if (peer != nullptr) act(*peer, peer->query.on_address_resolved(), now);
             return;
         case Event::Kind::route_resolved:
-            if (peer != nullptr) act(*peer, peer->query.on_route_resolved(), now);
+            if (peer != nullptr) act(*peer, peer->query.on_route_resolved(now), now);
             return;
         case Event::Kind::answered:
             if (peer != nullptr) return on_answered(*peer, event, now);
@@ -211,27 +220,10 @@ void Link::on_event(const Event& event, Instant now) {
                           config_.number, peer->id, peer->address.c_str());
             return act(*peer, peer->query.on_failed(now, event.refused), now);
         case Event::Kind::asked: return on_asked(event, now);
-        case Event::Kind::joined:
-            if (group_.handle != kNoHandle) fabric_->forget(group_.handle);
-            group_ = event.target;
-            joining_ = false;
-            join_deadline_ = kNever;
-            rejoin_ = kRejoinFirst;
-            ++counters_.joins;
-            probe_due_ = now;
-            return decide_mode();
-        case Event::Kind::join_failed:
-            if (!std::exchange(join_said_, true))
-                MOTET_LOG(notice, "link %u: the fabric offers no multicast group (%d): %s", config_.number, event.status,
-                          config_.multicast == Multicast::required ? "nothing can be sent to all nodes until the group exists; rdma_multicast: auto would send to each node"
-                                                                   : "frames are sent to each node");
-            fabric_->leave();
-            lose_group();
-            join_due_ = now + rejoin_;
-            rejoin_ = std::min(rejoin_ * 2, kRejoinMax);
-            return;
-        case Event::Kind::device_removed: return fail(opened_.device + " is being removed", true, now);
-        case Event::Kind::address_changed: return fail("the device of " + config_.fabric.address + " has changed", false, now);
+        case Event::Kind::joined: return on_joined(event.target, now);
+        case Event::Kind::join_failed: return on_join_failed(event.status);
+        case Event::Kind::device_removed: return fail(opened_.device + " is being removed", true);
+        case Event::Kind::address_changed: return fail("the interface of " + config_.fabric.address + " has changed", false);
         case Event::Kind::other: return;
     }
 }
@@ -247,13 +239,11 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
         if (event.target.handle != kNoHandle) fabric_->forget(event.target.handle);
         return act(peer, peer.query.on_failed(now, true), now);
     }
-    if (peer.target.handle != kNoHandle) fabric_->forget(peer.target.handle);
-    peer.target = event.target;
+    replace(peer.target, event.target);
     if (peer.incarnation != answer->incarnation) {      // within one life counters go on, also over a reopened link
         peer.windows = {};
         peer.mtu = 0;
-        peer.misses = 0;
-        peer.hears_group = false;
+        peer.path = {};
         peer.older = true;
     }
     peer.incarnation = answer->incarnation;
@@ -325,7 +315,7 @@ void Link::on_wall_clock(Instant now, Duration wall) {
 void Link::end_session_in_time(Instant now) {
     if (now < lifetime_.end()) return;
     // An older release would be deaf until it has asked, which can take longer than a token may stay away.
-    if (std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.alive && p.older; })) return;
+    if (std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.path.heard() && p.older; })) return;
     sealer_->renew(lifetime_.next(session(), now));
 }
 
@@ -352,36 +342,6 @@ void Link::drop_key(unsigned slot) {
     for (Peer& peer : peers_) peer.opener->forget(slot);
 }
 
-// --- the group
-
-void Link::start_join(Instant now) {
-    joining_ = fabric_->join(config_.group);
-    if (joining_) {
-        join_deadline_ = now + kJoinLimit;
-    } else {
-        join_due_ = now + rejoin_;
-        rejoin_ = std::min(rejoin_ * 2, kRejoinMax);
-    }
-}
-
-void Link::lose_group() {
-    if (group_.handle != kNoHandle) fabric_->forget(group_.handle);
-    group_ = {};
-    joining_ = false;
-    join_deadline_ = kNever;
-}
-
-// A peer that lives and does not hear our multicast gets everything by its own address, as long as it says so.
-void Link::decide_mode() {
-    const bool missed = std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.alive && p.misses >= kMissedMax; });
-    const bool fan_out = config_.multicast == Multicast::never || (missed && config_.multicast == Multicast::automatic);
-    if (fan_out == fanning_out_) return;
-    fanning_out_ = fan_out;
-    if (config_.multicast == Multicast::never) return;
-    if (fan_out) MOTET_LOG(notice, "link %u: some node does not hear this node's multicast: frames are sent to each node", config_.number);
-    else MOTET_LOG(notice, "link %u: every node hears this node's multicast again: frames are sent to the group", config_.number);
-}
-
 // --- what the device says
 
 void Link::on_condition(Condition condition, Instant now) {
@@ -394,56 +354,44 @@ void Link::on_condition(Condition condition, Instant now) {
             if (!port_down_) return;
             port_down_ = false;
             MOTET_LOG(notice, "link %u: %s port %u has its carrier again", config_.number, opened_.device.c_str(), opened_.port);
-            fabric_->leave();
-            lose_group();
-            join_due_ = probe_due_ = now;
-            return;
+            probe_due_ = now;
+            return join_soon();
         case Condition::addresses_changed:
-            lose_targets(now);
-            fabric_->leave();
-            lose_group();
-            join_due_ = now;
+            // Mostly the handles still work, and the subnet manager may not answer for a long time.
+            for (Peer& peer : peers_) peer.query.on_changed(now);
             return;
-        case Condition::broken: return fail("the device reports a fatal error", false, now);
+        case Condition::broken: return fail("the device reports a fatal error, or the queue pair's partition has moved", false);
         case Condition::other: return;
-    }
-}
-
-void Link::lose_targets(Instant now) {
-    for (Peer& peer : peers_) {
-        act(peer, peer.query.on_failed(now, false), now);
-        if (peer.target.handle != kNoHandle) fabric_->forget(peer.target.handle);
-        peer.target = {};
-        peer.query.reset();
     }
 }
 
 // --- liveness
 
+bool Link::carries(const Peer& peer) const {
+    return up() && peer.path.both_ways() && peer.target.handle != kNoHandle && (config_.multicast != Multicast::required || peer.path.theirs().group);
+}
+
 void Link::watch(Instant now) {
-    const Duration limit = config_.probe_period * kMissedMax;
     for (Peer& peer : peers_) {
-        const bool alive = up() && peer.heard_ever && now - peer.heard <= limit;
-        if (alive == peer.alive) continue;
-        peer.alive = alive;
-        peer.changed = now;
-        ++(alive ? peer.ups : peer.downs);
-        if (alive) peer.cause = "heard";
-        else if (port_down_) peer.cause = "own port down";
-        else if (open_) peer.cause = "silent";
-        MOTET_LOG(info, "link %u: node %u is %s (%s)", config_.number, peer.id, alive ? "up" : "down", peer.cause.c_str());
+        if (peer.path.on_time(now, silence_max())) probe_due_ = now;
+        if (!peer.path.both_ways()) peer.query.on_doubt(now);
+        LinkState& state = peer.watch.state();
+        peer.sample.connected = carries(peer);
+        if (peer.sample.connected != state.connected) ++(state.connected ? state.down_count : state.up_count);
+        // What is wrong with the own port has had its line.
+        if (const auto line = peer.watch.on_sample(peer.sample, now); line && up()) log::write(line->level, "%s", line->text.c_str());
     }
-    decide_mode();
+    decide_mode(now);
     decide_salt(now);
 }
 
-bool Link::hears(NodeId peer) const {
+bool Link::reaches(NodeId peer) const {
     const Peer* const p = find(peer);
-    return p != nullptr && p->alive;
+    return p != nullptr && carries(*p);
 }
 
-std::size_t Link::peers_heard() const {
-    return static_cast<std::size_t>(std::count_if(peers_.begin(), peers_.end(), [](const Peer& p) { return p.alive; }));
+std::size_t Link::peers_reached() const {
+    return static_cast<std::size_t>(std::count_if(peers_.begin(), peers_.end(), [this](const Peer& p) { return carries(p); }));
 }
 
 std::size_t Link::frame_max() const {
@@ -456,18 +404,13 @@ std::size_t Link::frame_max() const {
 std::vector<LinkState> Link::states() const {
     std::vector<LinkState> out;
     for (const Peer& peer : peers_) {
-        LinkState s;
-        s.peer = peer.id;
-        s.link = config_.number;
-        s.address = peer.address;
-        s.enabled = true;
-        s.connected = s.carries = peer.alive;
-        s.one_way = peer.alive && peer.target.handle == kNoHandle;
+        LinkState s = peer.watch.state();
+        s.carries = s.connected;
+        s.closed = !open_;
         s.mtu = peer.mtu != 0 ? std::min(peer.mtu, opened_.mtu) : opened_.mtu;
-        s.changed = peer.changed;
-        s.cause = peer.cause;
-        s.up_count = peer.ups;
-        s.down_count = peer.downs;
+        if (!open_) s.cause = closed_why_;
+        else if (port_down_) s.cause = opened_.device + " port " + std::to_string(opened_.port) + " has no carrier";
+        else if (!s.connected && peer.path.both_ways()) s.cause = "node " + std::to_string(peer.id) + " does not hear this node's multicast";
         out.push_back(std::move(s));
     }
     return out;

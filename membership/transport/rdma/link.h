@@ -2,13 +2,16 @@
 // a Fabric; the caller brings the time. What goes wrong with the device closes everything, in order, and opens it again later.
 #pragma once
 #include <array>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "membership/transport/common/watch.h"
 #include "membership/transport/rdma/fabric.h"
+#include "membership/transport/rdma/path.h"
 #include "membership/transport/rdma/peer.h"
 #include "membership/transport/rdma/protocol.h"
 #include "membership/transport/rdma/slots.h"
@@ -55,11 +58,9 @@ struct LinkCounters {
 
 class Link {
 public:
-    static constexpr unsigned kQueriesMax = 8;                  // under way at once
     static constexpr std::size_t kBatch = 256;                  // completions in one receive()
     static constexpr std::uint32_t kSlots = 512;                // buffers for sends
-    static constexpr Duration kJoinLimit = seconds(5), kRejoinFirst = seconds(2), kRejoinMax = seconds(30);
-    static constexpr Duration kReopenFirst = milliseconds(500), kReopenMax = seconds(5);
+    static constexpr Duration kRejoinFirst = seconds(2), kRejoinMax = seconds(30);
     static constexpr unsigned kMissedMax = 3;                   // probe periods
     static constexpr Duration kOlderGone = seconds(60);         // of silence: a node without salts counts no more
 
@@ -69,7 +70,7 @@ public:
     Link(const Link&) = delete;
     Link& operator=(const Link&) = delete;
 
-    // The first opening: an error is final. Later ones happen by themselves.
+    // The first opening: an error is final. What is only missing is none: it is tried again by itself, once a period.
     Status open(Instant now);
     void on_time(Instant now);
     // At every wake-up: the machine may have been restored meanwhile. `wall`: since 1970.
@@ -81,6 +82,8 @@ public:
     // True: the batch was full, or it is time to look again without sleeping; no descriptor tells of what comes until it is false.
     bool receive(Instant now, const std::function<void(ByteView frame)>& handler);
 
+    // Its heartbeats get lost.
+    void doubt(NodeId id, Instant now);
     // The key of this slot goes.
     void drop_key(unsigned slot);
     std::size_t number() const { return config_.number; }
@@ -88,14 +91,13 @@ public:
     void set_probe_period(Duration period) { config_.probe_period = period; }
 
     bool up() const { return open_ && !port_down_; }
-    // Changes when the link is closed and opened: descriptors() are new ones then.
+    // Changes when descriptors() may be new ones.
     unsigned generation() const { return generation_; }
-    std::span<const int> descriptors() const;
-    // Something authentic was heard from the peer in the last three probe periods.
-    bool hears(NodeId peer) const;
-    // Every peer that this link hears, by number of peers.
-    std::size_t peers_heard() const;
-    // Largest frame that every peer known so far can take, bytes.
+    std::span<const int> descriptors() const { return fabric_->descriptors(); }
+    // In the last three probe periods the peer was heard, and has said that it hears this node.
+    bool reaches(NodeId peer) const;
+    std::size_t peers_reached() const;
+    // Largest frame that every peer known so far can take, bytes; 0: the link has never been open.
     std::size_t frame_max() const;
     bool uses_group() const { return group_.handle != kNoHandle && !fanning_out_; }
     const LinkCounters& counters() const { return counters_; }
@@ -109,6 +111,9 @@ private:
         NodeId id;
         std::string address;
         Query query;
+        LinkWatch watch;
+        Path path{};
+        LinkSample sample{.enabled = true};
         Ticket ticket = 0;
         Nonce nonce{};
         Target target{};                        // the last one known: replaced when a newer one is proved
@@ -120,14 +125,9 @@ private:
         bool salts = false;                     // its answer has shown that it knows salts and receipts
         bool older = true;                      // until its probes say otherwise: it, or a node that it hears, is of an older release
         bool stale = false;                     // its next answer says which datagrams are old, also of a known session
-        Instant heard{}, heard_group{}, probed{}, changed{}, answered{};
-        bool alive = false, heard_ever = false, group_ever = false;
-        bool hears_group = false;               // its last probe listed us
-        unsigned misses = 0;                    // its probes in a row that did not
+        Instant heard{}, answered{};
         std::uint32_t mtu = 0;                  // announced; 0: not yet
         bool refusal_said = false, ask_with_other = false;
-        std::string cause = "never heard";
-        std::uint32_t ups = 0, downs = 0;
     };
 
     void act(Peer& peer, Query::Do what, Instant now);
@@ -135,14 +135,24 @@ private:
     void on_answered(Peer& peer, const Event& event, Instant now);
     void on_asked(const Event& event, Instant now);
     void on_condition(Condition condition, Instant now);
-    void start_join(Instant now);
-    void lose_group();
-    void lose_targets(Instant now);
-    void fail(const std::string& why, bool removed, Instant now);
+    void replace(Target& kept, const Target& newer);
+    void forget_replaced();
+    Status try_to_open(Instant now);
+    void stay_closed(const std::string& why);
+    void fail(const std::string& why, bool removed);
     void shut(bool removed);
     void send_probes(Instant now);
     void watch(Instant now);
-    void decide_mode();
+    bool carries(const Peer& peer) const;
+    Duration silence_max() const { return config_.probe_period * kMissedMax; }
+    // link_group.cpp
+    bool group_works() const;
+    void keep_group(Instant now);
+    void join_soon();
+    void on_joined(const Target& group, Instant now);
+    void on_join_failed(int status);
+    void decide_mode(Instant now);
+    // link_traffic.cpp
     void on_datagram(ByteView datagram, std::uint32_t source, Instant now, const std::function<void(ByteView)>& handler);
     void on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Instant now);
     bool send(Class kind, NodeId to, std::span<const Target> targets, ByteView payload);
@@ -178,12 +188,15 @@ private:
     std::vector<Peer> peers_;
     Opened opened_;
     bool open_ = false, port_down_ = false, broken_ = false, denied_said_ = false;
-    std::string broken_why_;
+    std::string broken_why_, closed_why_;
     unsigned generation_ = 0;
     Target group_;
-    bool joining_ = false, fanning_out_ = false, join_said_ = false;
-    Instant join_due_{}, join_deadline_ = kNever, reopen_due_{}, probe_due_{}, completed_{};
-    Duration rejoin_ = kRejoinFirst, reopen_ = kReopenFirst;
+    bool joined_ = false;                       // as the kernel has it
+    bool fanning_out_ = false, join_said_ = false, fan_out_said_ = false;
+    Instant join_due_{}, fans_out_since_ = kNever, reopen_due_{}, probe_due_{}, completed_{};
+    Duration rejoin_ = kRejoinFirst;
+    // Handles that sends may still refer to, each until so many slots are retired. At most kSlots.
+    std::deque<std::pair<Handle, std::uint64_t>> replaced_;
     Ticket tickets_ = 0;
     SendSlots slots_;
     std::vector<Send> staged_;

@@ -11,6 +11,7 @@ namespace {
 constexpr unsigned kEventsPerRound = 64;
 constexpr bool kSwap = std::endian::native == std::endian::little;
 constexpr std::size_t kRepostBatch = 32;
+constexpr NodeId kNotHeard = 0;
 // A peer that announces less leaves no room for Totem's smallest frame: nobody could talk to anybody for its sake.
 constexpr std::uint32_t kMtuMin = 256 + kOverhead;
 
@@ -115,9 +116,13 @@ void Link::repost() {
 }
 
 bool Link::receive(Instant now, const std::function<void(ByteView)>& handler) {
-    if (!open_) return false;
     const unsigned generation = generation_;
     Event event;
+    if (!open_) {
+        // The library holds the device all the same.
+        if (fabric_->next(event) && event.kind == Event::Kind::device_removed) shut(true);
+        return false;
+    }
     for (unsigned i = 0; i < kEventsPerRound && generation == generation_ && fabric_->next(event); ++i) on_event(event, now);
     Condition condition;
     for (unsigned i = 0; i < kEventsPerRound && generation == generation_ && fabric_->next(condition); ++i) on_condition(condition, now);
@@ -151,7 +156,7 @@ bool Link::receive(Instant now, const std::function<void(ByteView)>& handler) {
         flush();
     }
     if (broken_) {
-        fail(broken_why_, false, now);
+        fail(broken_why_, false);
         return false;
     }
     return done >= kBatch || look_again;      // then it is not armed, and must be called again
@@ -177,7 +182,7 @@ void Link::on_datagram(ByteView datagram, std::uint32_t source, Instant now, con
     const std::optional<ByteView> payload = open(*peer, *envelope, datagram, now);
     if (!payload) return;
     peer->heard = now;
-    peer->heard_ever = true;
+    if (envelope->to != 0) peer->path.on_direct(now);
     // Its queue pair is a new one in the same life: its link was opened again, and datagrams to the old one vanish.
     if (source != peer->target.queue_pair) peer->query.on_changed(now);
     if (envelope->kind == Class::probe) return on_probe(*peer, *envelope, *payload, now);
@@ -215,14 +220,20 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
     return payload;
 }
 
-// Probe: MTU u32, number of node ids u32, ids of those whose group probes the sender hears; for one peer that knows them, a Receipt.
+// Probe: MTU u32, number of ids u32, the ids; for one peer that knows them, a Receipt. The ids are a report, in the only form that
+// release 0.6 lets pass: the receiver's if its group probes are heard, the sender's if datagrams to the sender alone are, and
+// kNotHeard in the place of either.
 void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Instant now) {
     Reader in(payload, kSwap);
     const std::uint32_t mtu = in.u32(), count = in.u32();
     const bool has_receipt = !plaintext() && envelope.to != 0 && in.remaining() == count * sizeof(NodeId) + Receipt::kSize;
     if (!in.ok() || count > kNodesMax || (in.remaining() != count * sizeof(NodeId) && !has_receipt) || mtu < kMtuMin) return void(drop(Drop::malformed_probe));
-    bool listed = false;
-    for (std::uint32_t i = 0; i < count; ++i) listed |= in.u32() == config_.self;
+    Path::Report report;
+    for (std::uint32_t i = 0; i < count; ++i) {
+        const NodeId id = in.u32();
+        report.group |= id == config_.self;
+        if (id == peer.id || id == kNotHeard) report.direct = id == peer.id || report.direct == true;
+    }
     if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) {
         // Only under a salt: the key without one must not keep itself in force.
         if (envelope.incarnation != peer.incarnation) peer.older = receipt->salt == 0;
@@ -231,35 +242,28 @@ void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Inst
     if (peer.mtu != mtu && mtu != opened_.mtu)
         MOTET_LOG(notice, "link %u: node %u takes datagrams of %u bytes, this node %u: the smaller counts", config_.number, peer.id, mtu, opened_.mtu);
     peer.mtu = mtu;
-    if (envelope.to == 0) {
-        peer.heard_group = now;
-        peer.group_ever = true;
-        return;                     // the same report comes by unicast
-    }
-    peer.hears_group = listed;
-    peer.misses = listed || group_.handle == kNoHandle ? 0 : peer.misses + 1;
+    if (envelope.to == 0) return peer.path.on_group_probe(now);
+    ++peer.sample.pings_received;
+    peer.path.on_report(report);
 }
 
 void Link::send_probes(Instant now) {
     probe_due_ = now + config_.probe_period;
     if (!up()) return;
-    probe_.clear();
     Writer w(probe_);
-    w.u32(big(opened_.mtu));
-    std::vector<NodeId> heard;
-    // As many as fit into the smallest datagram: a cluster of more has no use for the exact answer.
-    const std::size_t fits = (frame_max() - 8 - Receipt::kSize) / sizeof(NodeId);
-    for (const Peer& peer : peers_)
-        if (peer.group_ever && now - peer.heard_group <= config_.probe_period * kMissedMax && heard.size() < fits) heard.push_back(peer.id);
-    w.u32(big(static_cast<std::uint32_t>(heard.size())));
-    for (const NodeId id : heard) w.u32(big(id));
+    const auto begin = [&](std::span<const NodeId> ids) {
+        probe_.clear();
+        w.u32(big(opened_.mtu));
+        w.u32(big(static_cast<std::uint32_t>(ids.size())));
+        for (const NodeId id : ids) w.u32(big(id));
+    };
+    begin({});
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);
     // Older releases leave the mark out, and so does who hears one without salts: peers then take its datagrams without.
     const bool unsalted = !plaintext() && sealer_->sends_unsalted();
     const std::uint64_t mark = plaintext() || unsalted ? 0 : salt_mark(session());
-    const std::size_t common = probe_.size();
     for (const Peer& peer : peers_) {
-        probe_.resize(common);
+        begin(std::array{peer.path.ours().group ? peer.id : kNotHeard, peer.path.heard() ? config_.self : kNotHeard});
         if (peer.salts) w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = peer.highest_counter, .salt = mark}));
         if (unsalted) sealer_->send_unsalted(!peer.salts);
         if (peer.target.handle != kNoHandle) send(Class::probe, peer.id, std::span(&peer.target, 1), probe_);

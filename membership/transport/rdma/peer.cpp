@@ -10,12 +10,13 @@ void Query::pause(Instant now, Duration time) {
     due_ = now + time * static_cast<std::int64_t>(75 + random_ % 51) / 100;
 }
 
-Query::Do Query::on_time(Instant now, bool may_start) {
+Query::Do Query::on_time(Instant now, Duration period) {
+    period_ = period;
     if (state_ == State::idle) {
-        if (now < due_ || !may_start) return Do::nothing;
+        if (now < due_) return Do::nothing;
         state_ = State::address;
         asked_ = now;
-        deadline_ = now + kStepLimit;
+        deadline_ = now + kResolveLimit;
         return Do::resolve_address;
     }
     return in_flight() && now >= deadline_ ? on_failed(now, false) : Do::nothing;
@@ -25,6 +26,11 @@ Query::Do Query::step(State from, State to, Do what) {
     if (state_ != from) return Do::nothing;
     state_ = to;
     return what;
+}
+
+Query::Do Query::on_route_resolved(Instant now) {
+    if (state_ == State::route) deadline_ = now + period_ * kAskPeriods;
+    return step(State::route, State::asking, Do::ask);
 }
 
 Query::Do Query::on_answer() {
@@ -39,8 +45,8 @@ Query::Do Query::on_failed(Instant now, bool refused) {
     if (!in_flight()) return Do::nothing;
     state_ = State::idle;
     deadline_ = kNever;
-    pause(now, refused ? kPauseMax : pause_);
-    pause_ = std::min(pause_ * 2, kPauseMax);
+    pause(now, refused ? kRefusedPause : pause_);
+    pause_ = std::min(pause_ * 2, period_ * kPausePeriods);
     return Do::abandon;
 }
 

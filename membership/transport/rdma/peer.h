@@ -20,8 +20,10 @@ public:
         abandon,           // destroy the identifier
     };
 
-    static constexpr Duration kStepLimit = seconds(3);       // of a whole query: the library's own limit is 70 s
-    static constexpr Duration kFirstPause = milliseconds(200), kPauseMax = seconds(5);
+    // The kernel ends the first two steps sooner, and repeats their requests. It would repeat the third only after 4 s.
+    static constexpr Duration kResolveLimit = seconds(8);
+    static constexpr int kAskPeriods = 3, kPausePeriods = 2;    // the longest wait for an answer, and after a failure
+    static constexpr Duration kFirstPause = milliseconds(200), kRefusedPause = seconds(5);
     static constexpr Duration kLostPause = seconds(1);       // between two queries that unknown datagrams cause
 
     explicit Query(std::uint32_t seed) : random_(seed | 1) {}
@@ -30,10 +32,10 @@ public:
     bool in_flight() const { return state_ != State::idle && state_ != State::ready; }
     bool ready() const { return state_ == State::ready; }
 
-    // `may_start`: fewer queries than allowed are in flight on this link.
-    Do on_time(Instant now, bool may_start);
+    // `period`: of the probes.
+    Do on_time(Instant now, Duration period);
     Do on_address_resolved() { return step(State::address, State::route, Do::resolve_route); }
-    Do on_route_resolved() { return step(State::route, State::asking, Do::ask); }
+    Do on_route_resolved(Instant now);
     // The answer was authentic and of the right cluster and node.
     Do on_answer();
     // Any error of the present step; `refused`: the peer said no, which a retry in a moment does not change.
@@ -41,6 +43,8 @@ public:
     // A datagram or query came from another life or queue pair of the peer than the one known. That is a reason to ask again,
     // at most once a second, and no more: it may be forged, so what is known stays until the answer.
     void on_changed(Instant now);
+    // What is known does not seem to work. A query that has failed keeps its pause.
+    void on_doubt(Instant now) { if (ready()) on_changed(now); }
     // The link is closed: identifiers and handles are gone already.
     void reset() { *this = Query(random_); }
 
@@ -49,7 +53,7 @@ private:
     void pause(Instant now, Duration time);
 
     State state_ = State::idle;
-    Duration pause_ = kFirstPause;
+    Duration pause_ = kFirstPause, period_;
     Instant due_{}, deadline_ = kNever, asked_{};
     std::uint32_t random_;
 };

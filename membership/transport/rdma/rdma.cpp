@@ -14,6 +14,8 @@
 namespace motet::transport {
 namespace {
 
+constexpr std::size_t kUsualLeastMtu = 1024;    // counts until a link has been open
+
 class Rdma final : public Transport {
 public:
     Rdma(const RdmaConfig& config, std::unique_ptr<rdma::Keyring> keys, std::vector<std::unique_ptr<rdma::Link>> links)
@@ -29,12 +31,12 @@ public:
 
     // Over the first link that reaches everybody whom any link reaches; if none does, over all of them: Totem drops copies.
     void multicast(ByteView frame) override {
-        if (rdma::Link* best = best_for_all()) return void(best->multicast(frame));
+        if (rdma::Link* best = over_all_ ? nullptr : best_for_all()) return void(best->multicast(frame));
         for (Watched& w : links_) w.link->multicast(frame);
     }
     void unicast(NodeId to, ByteView frame) override {
         for (Watched& w : links_)
-            if (w.link->hears(to) && w.link->unicast(to, frame)) return;
+            if (!over_all_ && w.link->reaches(to) && w.link->unicast(to, frame)) return;
         for (Watched& w : links_) w.link->unicast(to, frame);
     }
     void flush() override {
@@ -74,7 +76,18 @@ public:
         return text;
     }
 
+    // The probes need up to a `token` to tell which link has failed. All are used until then.
+    void stands_still(Instant now) override {
+        if (links_.size() < 2) return;
+        over_all_ = rerouted_ = true;
+        over_all_until_ = now + config_.probe_period * (rdma::Link::kMissedMax + 2);
+    }
+    bool take_rerouted() override { return std::exchange(rerouted_, false); }
+    void doubt(NodeId peer, Instant now, Instant) override {
+        for (Watched& w : links_) w.link->doubt(peer, now);
+    }
     void on_time(Instant now) override {
+        over_all_ = now < over_all_until_;
         look_at_clock(loop::monotonic_now());
         for (Watched& w : links_) w.link->on_time(now);
         states_.clear();
@@ -99,8 +112,9 @@ public:
     }
     std::size_t frame_max() const override {
         std::size_t most = SIZE_MAX;
-        for (const Watched& w : links_) most = std::min(most, w.link->frame_max());
-        return most;
+        for (const Watched& w : links_)
+            if (const std::size_t known = w.link->frame_max(); known != 0) most = std::min(most, known);
+        return most != SIZE_MAX ? most : kUsualLeastMtu - rdma::kOverhead;
     }
 
     Status install_key(const Crypto& crypto, int key) override {
@@ -146,11 +160,11 @@ private:
     rdma::Link* best_for_all() {
         rdma::Link* best = nullptr;
         for (Watched& w : links_)
-            if (w.link->up() && (best == nullptr || w.link->peers_heard() > best->peers_heard())) best = w.link.get();
+            if (w.link->up() && (best == nullptr || w.link->peers_reached() > best->peers_reached())) best = w.link.get();
         if (best == nullptr || links_.size() == 1) return best;
         // The set of the one that hears most must contain those of the others.
         for (const LinkState& state : states_)
-            if (state.connected && !best->hears(state.peer)) return nullptr;
+            if (state.connected && !best->reaches(state.peer)) return nullptr;
         return best;
     }
     void look_at_clock(Instant now) {
@@ -181,6 +195,8 @@ private:
     std::vector<Watched> links_;
     std::vector<LinkState> states_;
     int poller_ = -1;
+    bool over_all_ = false, rerouted_ = false;
+    Instant over_all_until_;
     mutable Counters counters_;
 };
 
@@ -196,18 +212,19 @@ Result<std::uint64_t> next_incarnation(const std::string& state_dir, NodeId self
     return rdma::next_incarnation(state_dir + "/rdma_incarnation_" + std::to_string(self), clock_ns);
 }
 
-Result<std::uint64_t> prepare_rdma(const RdmaConfig& config) {
-    rdma::load_drivers();
+Result<RdmaStart> prepare_rdma(const RdmaConfig& config) {
     if (config.encrypted) {
         const std::array<std::uint8_t, Key::kBytesMin> nothing{};   // a FIPS provider refuses short keys
         const Result<rdma::Secret> secret = rdma::Secret::make(rdma::kProtocol, nothing, config.cluster_name);
         if (!secret) return secret.error();
         if (const auto seal = rdma::Seal::make(*secret, {}); !seal) return seal.error();
     }
-    return next_incarnation(config.state_dir, config.self, static_cast<std::uint64_t>(rdma::wall_clock().ns));
+    const Result<std::uint64_t> incarnation = next_incarnation(config.state_dir, config.self, static_cast<std::uint64_t>(rdma::wall_clock().ns));
+    if (!incarnation) return incarnation.error();
+    return RdmaStart{*incarnation, rdma::load_drivers()};
 }
 
-Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView key, std::uint64_t incarnation) {
+Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView key, RdmaStart start) {
     std::unique_ptr<rdma::Keyring> keys;
     if (config.encrypted) {
         Result<rdma::Secret> made = rdma::Secret::make(rdma::kProtocol, key, config.cluster_name);
@@ -229,6 +246,7 @@ Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView 
         c.fabric.receive_depth = config.receive_depth;
         c.fabric.send_depth = config.send_depth;
         c.fabric.mtu_max = config.mtu_max;
+        c.fabric.has_drivers = start.has_drivers;
         for (const RdmaConfig::Node& node : config.nodes) {
             const std::string address = address_of(node, i);
             if (address.empty()) continue;
@@ -236,8 +254,8 @@ Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView 
             else c.peers.push_back({node.id, address});
         }
         if (c.fabric.address.empty()) continue;
-        auto link = std::make_unique<rdma::Link>(std::move(c), keys.get(), incarnation, rdma::make_verbs());
-        if (const Status opened = link->open(loop::monotonic_now()); !opened) return opened.error();
+        auto link = std::make_unique<rdma::Link>(std::move(c), keys.get(), start.incarnation, rdma::make_verbs());
+        if (const Status opened = link->open(loop::monotonic_now()); !opened) return error("link %zu: %s", i, opened.error().text.c_str());
         links.push_back(std::move(link));
     }
     if (links.empty()) return error("this node (%u) is not in the nodelist, or has no ring0_addr", config.self);

@@ -4,6 +4,7 @@
 // Order in the process: final user, groups and capabilities first, then open_rdma(): the kernel refuses devices to a process
 // whose credentials have changed since it opened them. A system-call filter may come later.
 #pragma once
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,11 +39,18 @@ struct RdmaConfig {
     std::string state_dir;                      // where the last incarnation is kept
 };
 
+// A silent path is noticed after three of these, and the peer is told within `token`. Probes leave in on_time(), and no more often.
+inline Duration rdma_probe_period(Duration token) { return std::clamp(token / 4, milliseconds(250), seconds(1)); }
+
+struct RdmaStart {
+    std::uint64_t incarnation = 0;
+    bool has_drivers = false;
+};
 // Before the process gives up its rights and its file system: loads the drivers of the devices and what the cipher needs, and takes this
 // life's incarnation. Errors name the file or library.
-Result<std::uint64_t> prepare_rdma(const RdmaConfig& config);
-// Opens the devices. `key`: of the cluster, needed when encrypted; not kept. Errors name the address, the reason and the remedy.
-Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView key, std::uint64_t incarnation);
+Result<RdmaStart> prepare_rdma(const RdmaConfig& config);
+// Opens the devices that are there. `key`: of the cluster, needed when encrypted; not kept. Errors name the address, the reason and the remedy.
+Result<std::unique_ptr<Transport>> open_rdma(const RdmaConfig& config, ByteView key, RdmaStart start);
 
 // The same on links made by hand, for tests. `keys` null: plaintext.
 std::unique_ptr<Transport> make_rdma(const RdmaConfig& config, std::unique_ptr<rdma::Keyring> keys, std::vector<std::unique_ptr<rdma::Link>> links);

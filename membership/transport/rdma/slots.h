@@ -45,6 +45,7 @@ public:
         if (count > in_use_) return false;
         for (std::uint32_t i = 0; i < count; ++i) weight_ -= weights_[(oldest + i) % size()];
         in_use_ -= count;
+        retired_ += count;
         --signals_;
         return true;
     }
@@ -52,9 +53,12 @@ public:
     bool stuck() const { return in_use_ != 0 && signals_ == 0; }
     std::uint32_t size() const { return static_cast<std::uint32_t>(weights_.size()); }
     std::uint32_t in_use() const { return in_use_; }
+    // So many have been sent and completed since the start.
+    std::uint64_t retired() const { return retired_; }
 
 private:
     std::vector<std::uint32_t> weights_;
+    std::uint64_t retired_ = 0;
     std::uint32_t depth_, next_ = 0, in_use_ = 0, weight_ = 0;
     std::uint32_t slots_unsignalled_ = 0, unsignalled_ = 0, signals_ = 0;
 };

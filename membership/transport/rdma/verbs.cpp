@@ -1,9 +1,6 @@
 // A Fabric on librdmacm and libibverbs. One thread; every descriptor is non-blocking.
 #include <arpa/inet.h>
-#include <fcntl.h>
-#include <ifaddrs.h>
 #include <infiniband/verbs.h>
-#include <net/if.h>
 #include <rdma/rdma_cma.h>
 #include <sys/mman.h>
 
@@ -12,9 +9,11 @@
 #include <cerrno>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "libs/base/log.h"
+#include "membership/transport/rdma/binding.h"
 #include "membership/transport/rdma/fabric.h"
 #include "libs/net/address.h"
 
@@ -24,31 +23,11 @@ namespace {
 constexpr std::size_t kRouteHeader = 40;            // in front of every received datagram, used or not
 constexpr std::uint32_t kInfinibandMtu = 2048;      // default there: groups commonly have no more
 constexpr std::uint32_t kInlineWanted = 256;
-constexpr int kResolveMs = 1000, kListenBacklog = 64;
+constexpr int kAddressMs = 1000, kListenBacklog = 64;
+constexpr int kRouteMs = 5000;                      // the kernel asks the subnet manager ten times in that time
 constexpr std::uint64_t kSendMark = std::uint64_t{1} << 32;
 constexpr std::size_t kAskersMax = 64;              // queries waiting for our answer: it follows at once
 constexpr int kRefused = 2;                         // status of UNREACHABLE when the peer said no
-
-bool set_nonblocking(int fd) {
-    const int flags = fcntl(fd, F_GETFL);
-    return flags >= 0 && fcntl(fd, F_SETFL, flags | O_NONBLOCK) == 0;
-}
-
-// Link-local and multicast addresses are those of the interface that has the own address.
-unsigned scope_of(const Address& own) {
-    ifaddrs* list = nullptr;
-    if (own.family() != AF_INET6 || getifaddrs(&list) != 0) return 0;
-    unsigned scope = 0;
-    for (const ifaddrs* i = list; i != nullptr && scope == 0; i = i->ifa_next) {
-        if (i->ifa_addr == nullptr || i->ifa_addr->sa_family != AF_INET6) continue;
-        Address found;
-        found.length = sizeof(sockaddr_in6);
-        std::memcpy(&found.storage, i->ifa_addr, found.length);
-        if (same_host(found, own)) scope = if_nametoindex(i->ifa_name);
-    }
-    freeifaddrs(list);
-    return scope;
-}
 
 Ticket ticket_of(const rdma_cm_id* id) { return reinterpret_cast<std::uintptr_t>(id->context); }
 
@@ -57,7 +36,9 @@ public:
     ~Verbs() override { close(false); }
 
     Result<Opened> open(const FabricConfig& config) override;
+    bool is_missing() const override { return missing_; }
     void close(bool removed) override;
+    bool has_lost_interface() const override { return binding_.has_lost_interface(); }
     std::span<const int> descriptors() const override { return descriptors_; }
     bool next(Event& event) override;
     bool next(Condition& condition) override;
@@ -85,20 +66,21 @@ private:
     Result<Opened> open_all();
     Error failed(const char* what) const;
     Status make_queues();
+    Status start_queue_pair(ibv_qp_attr attributes, int mask);
     Status make_arena();
+    bool attach(const ibv_ah_attr& group);
+    void detach();
+    bool has_lost_partition() const;
     Handle keep(ibv_ah* handle);
     std::size_t poll(ibv_cq* queue, bool send, std::span<Completion> out);
 
     FabricConfig config_;
-    // Only addresses that need one have it.
-    void set_scope(Address& address) const {
-        auto& v6 = reinterpret_cast<sockaddr_in6&>(address.storage);
-        if (scope_ != 0 && address.family() == AF_INET6 && v6.sin6_scope_id != 0) v6.sin6_scope_id = scope_;
-    }
-    Address own_;
-    unsigned scope_ = 0;
-    rdma_event_channel* channel_ = nullptr;
-    rdma_cm_id *main_ = nullptr, *listener_ = nullptr;
+    Binding binding_;
+    rdma_cm_id* listener_ = nullptr;
+    // The link's own: the connection manager's is shared by all ports of a device, and so would their events be.
+    ibv_context* context_ = nullptr;
+    ibv_qp* queue_pair_ = nullptr;
+    std::uint16_t partition_index_ = 0;
     ibv_pd* domain_ = nullptr;
     ibv_comp_channel* completions_ = nullptr;
     ibv_cq *receive_queue_ = nullptr, *send_queue_ = nullptr;
@@ -111,7 +93,8 @@ private:
     Asker last_asker_ = 0;
     std::vector<ibv_ah*> handles_;
     Address group_;
-    bool joined_ = false;
+    std::optional<ibv_ah_attr> attached_;
+    bool joined_ = false, missing_ = false;
     std::vector<int> descriptors_;
 };
 
@@ -127,52 +110,54 @@ Result<Opened> Verbs::open(const FabricConfig& config) {
 }
 
 Result<Opened> Verbs::open_all() {
-    const Result<Address> own = parse_address(config_.address, 0);
-    if (!own) return own.error();
-    own_ = *own;
-    scope_ = scope_of(own_);
-    set_scope(own_);
-    channel_ = rdma_create_event_channel();
-    if (channel_ == nullptr)
-        return error("no RDMA device can be used: /dev/infiniband/rdma_cm: %s; load the adapter's driver and rdma_ucm, or use transport knet",
-                     std::strerror(errno));
-    if (!set_nonblocking(channel_->fd)) return failed("connection manager");
-    if (rdma_create_id(channel_, &main_, nullptr, RDMA_PS_UDP) != 0) return failed("connection manager");
-    if (rdma_bind_addr(main_, reinterpret_cast<sockaddr*>(&own_.storage)) != 0) {
-        if (errno == ENODEV || errno == EADDRNOTAVAIL)
-            return error("%s is not the address of an interface of an RDMA device (%s): check ring0_addr, or use transport knet",
-                         config_.address.c_str(), std::strerror(errno));
-        return failed("binding to the address");
-    }
-    if (main_->verbs == nullptr)
-        return error("%s is not the address of an RDMA device: give the node the address of its ib or RoCE interface, or use transport knet",
-                     config_.address.c_str());
+    missing_ = true;
+    if (Status bound = binding_.bind(config_.address); !bound)
+        return config_.has_drivers ? bound.error()
+                                   : error("this machine had no RDMA device when Motet started; load the adapter's driver, then restart Motet");
+    rdma_cm_id* const id = binding_.id();
+    const char* const device = ibv_get_device_name(id->verbs->device);
+    // Before the port is looked at, so that no change of it is missed.
+    context_ = ibv_open_device(id->verbs->device);
+    if (context_ == nullptr || !set_nonblocking(context_->async_fd)) return failed(device);
+    ibv_port_attr port{};
+    if (ibv_query_port(context_, id->port_num, &port) != 0) return failed("port");
+    if (port.state != IBV_PORT_ACTIVE)
+        return error("%s port %u %s", device, id->port_num, port.state == IBV_PORT_DOWN ? "has no carrier" : "waits for a subnet manager");
+    ibv_qp_attr attributes{};
+    attributes.qp_state = IBV_QPS_INIT;
+    int mask = 0;
+    if (rdma_init_qp_attr(id, &attributes, &mask) != 0) return failed("the port lacks the partition of this interface");
+    missing_ = false;
+
+    mtu_ = 128u << port.active_mtu;
+    if (config_.mtu_max != 0) mtu_ = std::min(mtu_, config_.mtu_max);
+    else if (port.link_layer == IBV_LINK_LAYER_INFINIBAND) mtu_ = std::min(mtu_, kInfinibandMtu);
     if (Status made = make_queues(); !made) return made.error();
+    if (Status started = start_queue_pair(attributes, mask); !started) return started.error();
     if (Status made = make_arena(); !made) return made.error();
     std::vector<std::uint32_t> all(config_.receive_depth);
     for (std::uint32_t i = 0; i < all.size(); ++i) all[i] = i;
     if (!repost(all)) return failed("posting receives");
     if (!arm()) return failed("waiting for completions");
 
-    Address service = own_;
+    Address service = binding_.own();
     service.set_port(config_.port);
-    if (rdma_create_id(channel_, &listener_, nullptr, RDMA_PS_UDP) != 0) return failed("connection manager");
+    if (rdma_create_id(binding_.channel(), &listener_, nullptr, RDMA_PS_UDP) != 0) return failed("connection manager");
     if (rdma_bind_addr(listener_, reinterpret_cast<sockaddr*>(&service.storage)) != 0 || rdma_listen(listener_, kListenBacklog) != 0)
         return error("%s: port %u of the connection manager: %s; another program, perhaps another node on this machine, has the port",
                      config_.address.c_str(), config_.port, std::strerror(errno));
-    set_nonblocking(main_->verbs->async_fd);
-    descriptors_ = {channel_->fd, completions_->fd, main_->verbs->async_fd};
-    return Opened{.device = ibv_get_device_name(main_->verbs->device), .port = main_->port_num, .mtu = mtu_, .queue_pair = main_->qp->qp_num,
+    descriptors_ = {binding_.channel()->fd, completions_->fd, context_->async_fd};
+    return Opened{.device = device, .port = id->port_num, .mtu = mtu_, .queue_pair = queue_pair_->qp_num,
                   .inline_max = inline_max_};
 }
 
 Status Verbs::make_queues() {
-    domain_ = ibv_alloc_pd(main_->verbs);
+    domain_ = ibv_alloc_pd(context_);
     if (domain_ == nullptr) return failed("protection domain");
-    completions_ = ibv_create_comp_channel(main_->verbs);
+    completions_ = ibv_create_comp_channel(context_);
     if (completions_ == nullptr || !set_nonblocking(completions_->fd)) return failed("completion channel");
-    receive_queue_ = ibv_create_cq(main_->verbs, static_cast<int>(config_.receive_depth), nullptr, completions_, 0);
-    send_queue_ = ibv_create_cq(main_->verbs, static_cast<int>(config_.send_depth), nullptr, completions_, 0);
+    receive_queue_ = ibv_create_cq(context_, static_cast<int>(config_.receive_depth), nullptr, completions_, 0);
+    send_queue_ = ibv_create_cq(context_, static_cast<int>(config_.send_depth), nullptr, completions_, 0);
     if (receive_queue_ == nullptr || send_queue_ == nullptr) return failed("completion queue");
     // Devices grant what they like, and refuse the whole queue pair when asked for more.
     for (inline_max_ = kInlineWanted;; inline_max_ /= 2) {
@@ -185,18 +170,24 @@ Status Verbs::make_queues() {
         wanted.cap.max_send_sge = wanted.cap.max_recv_sge = 1;
         wanted.cap.max_inline_data = inline_max_;
         errno = 0;
-        if (rdma_create_qp(main_, domain_, &wanted) == 0) {
+        queue_pair_ = ibv_create_qp(domain_, &wanted);
+        if (queue_pair_ != nullptr) {
             inline_max_ = wanted.cap.max_inline_data;       // some grant less than they were asked for
             break;
         }
         // Not every driver says that this is the reason, or anything at all.
         if (inline_max_ == 0) return errno != 0 ? failed("queue pair") : error("%s: queue pair: the device refuses it without a reason", config_.address.c_str());
     }
-    ibv_port_attr port{};
-    if (ibv_query_port(main_->verbs, main_->port_num, &port) != 0) return failed("port");
-    mtu_ = 128u << port.active_mtu;
-    if (config_.mtu_max != 0) mtu_ = std::min(mtu_, config_.mtu_max);
-    else if (port.link_layer == IBV_LINK_LAYER_INFINIBAND) mtu_ = std::min(mtu_, kInfinibandMtu);
+    return Done{};
+}
+
+Status Verbs::start_queue_pair(ibv_qp_attr attributes, int mask) {
+    partition_index_ = attributes.pkey_index;
+    for (const auto& [state, given] : {std::pair<ibv_qp_state, int>{IBV_QPS_INIT, mask}, {IBV_QPS_RTR, IBV_QP_STATE}, {IBV_QPS_RTS, IBV_QP_STATE | IBV_QP_SQ_PSN}}) {
+        attributes.qp_state = state;
+        attributes.sq_psn = 0;
+        if ((errno = ibv_modify_qp(queue_pair_, &attributes, given)) != 0) return failed("starting the queue pair");
+    }
     return Done{};
 }
 
@@ -226,10 +217,8 @@ void Verbs::close(bool removed) {
     for (auto& [asker, id] : askers_) check(rdma_destroy_id(id), "asker");
     askers_.clear();
     leave();
-    if (main_ != nullptr && main_->qp != nullptr) {
-        check(ibv_destroy_qp(main_->qp), "queue pair");     // rdma_destroy_qp() does not tell
-        main_->qp = nullptr;
-    }
+    detach();
+    if (queue_pair_ != nullptr) check(ibv_destroy_qp(std::exchange(queue_pair_, nullptr)), "queue pair");
     if (region_ != nullptr) check(ibv_dereg_mr(region_), "memory region");
     if (arena_ != nullptr) munmap(arena_, arena_size_);
     region_ = nullptr;
@@ -241,16 +230,11 @@ void Verbs::close(bool removed) {
     if (domain_ != nullptr) check(ibv_dealloc_pd(domain_), "protection domain");
     completions_ = nullptr;
     domain_ = nullptr;
-    if (listener_ != nullptr) check(rdma_destroy_id(listener_), "listener");
-    if (main_ != nullptr) check(rdma_destroy_id(main_), "identifier");
-    listener_ = main_ = nullptr;
-    if (channel_ != nullptr) rdma_destroy_event_channel(channel_);
-    channel_ = nullptr;
+    if (context_ != nullptr) check(ibv_close_device(std::exchange(context_, nullptr)), "device");
+    if (listener_ != nullptr) check(rdma_destroy_id(std::exchange(listener_, nullptr)), "listener");
+    if (removed) binding_.let_go();
     descriptors_.clear();
-    // The library keeps its device open beyond the last identifier, and drivers that cannot revoke that wait for it. Listing the
-    // devices makes it notice that one is gone.
-    if (removed)
-        if (ibv_context** devices = rdma_get_devices(nullptr); devices != nullptr) rdma_free_devices(devices);
+    if (binding_.channel() != nullptr) descriptors_ = {binding_.channel()->fd};
 }
 
 // --- events
@@ -266,7 +250,7 @@ Handle Verbs::keep(ibv_ah* handle) {
 
 bool Verbs::next(Event& event) {
     rdma_cm_event* e = nullptr;
-    if (channel_ == nullptr || rdma_get_cm_event(channel_, &e) != 0) return false;
+    if (binding_.channel() == nullptr || rdma_get_cm_event(binding_.channel(), &e) != 0) return false;
     event = {};
     event.status = e->status;
     event.ticket = ticket_of(e->id);
@@ -290,6 +274,7 @@ bool Verbs::next(Event& event) {
             event.kind = Event::Kind::answered;
             copy(e->param.ud.private_data, e->param.ud.private_data_len);
             event.target = {keep(ibv_create_ah(domain_, &e->param.ud.ah_attr)), e->param.ud.qp_num};
+            if (event.target.handle == kNoHandle) event.kind = Event::Kind::failed;
             break;
         case RDMA_CM_EVENT_CONNECT_REQUEST:
             event.kind = Event::Kind::asked;
@@ -299,12 +284,12 @@ bool Verbs::next(Event& event) {
             break;
         case RDMA_CM_EVENT_MULTICAST_JOIN:
             event.kind = Event::Kind::joined;
-            event.target = {keep(ibv_create_ah(domain_, &e->param.ud.ah_attr)), e->param.ud.qp_num};
+            if (attach(e->param.ud.ah_attr)) event.target = {keep(ibv_create_ah(domain_, &e->param.ud.ah_attr)), e->param.ud.qp_num};
             if (event.target.handle == kNoHandle) event.kind = Event::Kind::join_failed;
             break;
         case RDMA_CM_EVENT_MULTICAST_ERROR: event.kind = Event::Kind::join_failed; break;
         case RDMA_CM_EVENT_DEVICE_REMOVAL: event.kind = Event::Kind::device_removed; break;
-        case RDMA_CM_EVENT_ADDR_CHANGE: event.kind = e->id == main_ ? Event::Kind::address_changed : Event::Kind::other; break;
+        case RDMA_CM_EVENT_ADDR_CHANGE: event.kind = e->id == binding_.id() ? Event::Kind::address_changed : Event::Kind::other; break;
         default: break;
     }
     rdma_ack_cm_event(e);       // before anything is destroyed: destroying waits for it
@@ -321,20 +306,28 @@ bool Verbs::next(Event& event) {
     return true;
 }
 
+// A queue pair names its partition by the place in the port's table.
+bool Verbs::has_lost_partition() const {
+    ibv_qp_attr attributes{};
+    attributes.qp_state = IBV_QPS_INIT;
+    int mask = 0;
+    return rdma_init_qp_attr(binding_.id(), &attributes, &mask) == 0 && attributes.pkey_index != partition_index_;
+}
+
 bool Verbs::next(Condition& condition) {
     ibv_async_event e;
-    if (main_ == nullptr || ibv_get_async_event(main_->verbs, &e) != 0) return false;
+    if (context_ == nullptr || ibv_get_async_event(context_, &e) != 0) return false;
     condition = Condition::other;
     const bool of_port = e.event_type == IBV_EVENT_PORT_ERR || e.event_type == IBV_EVENT_PORT_ACTIVE || e.event_type == IBV_EVENT_GID_CHANGE ||
                          e.event_type == IBV_EVENT_LID_CHANGE || e.event_type == IBV_EVENT_PKEY_CHANGE || e.event_type == IBV_EVENT_SM_CHANGE ||
                          e.event_type == IBV_EVENT_CLIENT_REREGISTER;
-    if (!of_port || e.element.port_num == main_->port_num) {
+    if (!of_port || e.element.port_num == binding_.id()->port_num) {
         switch (e.event_type) {
             case IBV_EVENT_PORT_ERR: condition = Condition::port_down; break;
             case IBV_EVENT_PORT_ACTIVE: condition = Condition::port_up; break;
+            case IBV_EVENT_PKEY_CHANGE: condition = has_lost_partition() ? Condition::broken : Condition::other; break;
             case IBV_EVENT_GID_CHANGE:
             case IBV_EVENT_LID_CHANGE:
-            case IBV_EVENT_PKEY_CHANGE:
             case IBV_EVENT_SM_CHANGE:
             case IBV_EVENT_CLIENT_REREGISTER: condition = Condition::addresses_changed; break;
             case IBV_EVENT_QP_FATAL:
@@ -354,16 +347,16 @@ bool Verbs::next(Condition& condition) {
 bool Verbs::resolve_address(Ticket ticket, const std::string& peer) {
     Result<Address> to = parse_address(peer, config_.port);
     rdma_cm_id* id = nullptr;
-    if (!to || channel_ == nullptr || rdma_create_id(channel_, &id, reinterpret_cast<void*>(static_cast<std::uintptr_t>(ticket)), RDMA_PS_UDP) != 0) return false;
-    set_scope(*to);
+    if (!to || context_ == nullptr || rdma_create_id(binding_.channel(), &id, reinterpret_cast<void*>(static_cast<std::uintptr_t>(ticket)), RDMA_PS_UDP) != 0) return false;
+    binding_.set_scope(*to);
     queries_[ticket] = id;
-    Address from = own_;
-    return rdma_resolve_addr(id, reinterpret_cast<sockaddr*>(&from.storage), reinterpret_cast<sockaddr*>(&to->storage), kResolveMs) == 0;
+    Address from = binding_.own();
+    return rdma_resolve_addr(id, reinterpret_cast<sockaddr*>(&from.storage), reinterpret_cast<sockaddr*>(&to->storage), kAddressMs) == 0;
 }
 
 bool Verbs::resolve_route(Ticket ticket) {
     const auto it = queries_.find(ticket);
-    return it != queries_.end() && rdma_resolve_route(it->second, kResolveMs) == 0;
+    return it != queries_.end() && rdma_resolve_route(it->second, kRouteMs) == 0;
 }
 
 bool Verbs::ask(Ticket ticket, ByteView data) {
@@ -387,7 +380,7 @@ void Verbs::accept(Asker asker, ByteView data) {
     rdma_conn_param param{};
     param.private_data = data.data();
     param.private_data_len = static_cast<std::uint8_t>(data.size());
-    param.qp_num = main_->qp->qp_num;
+    param.qp_num = queue_pair_->qp_num;
     if (rdma_accept(it->second, &param) != 0) MOTET_LOG(debug, "a query cannot be answered: %s", std::strerror(errno));
     rdma_destroy_id(it->second);        // the answer is on its way
     askers_.erase(it);
@@ -409,17 +402,30 @@ void Verbs::forget(Handle handle) {
 
 bool Verbs::join(const std::string& group) {
     const Result<Address> parsed = parse_address(group, 0);
-    if (!parsed || main_ == nullptr) return false;
+    if (!parsed || context_ == nullptr) return false;
     group_ = *parsed;
-    set_scope(group_);
-    joined_ = rdma_join_multicast(main_, reinterpret_cast<sockaddr*>(&group_.storage), nullptr) == 0;
+    binding_.set_scope(group_);
+    joined_ = rdma_join_multicast(binding_.id(), reinterpret_cast<sockaddr*>(&group_.storage), nullptr) == 0;
     return joined_;
 }
 
 void Verbs::leave() {
-    // Says ENXIO behind a removal, and detaches nevertheless.
-    if (joined_) rdma_leave_multicast(main_, reinterpret_cast<sockaddr*>(&group_.storage));
+    if (joined_) rdma_leave_multicast(binding_.id(), reinterpret_cast<sockaddr*>(&group_.storage));
     joined_ = false;
+}
+
+bool Verbs::attach(const ibv_ah_attr& group) {
+    if (attached_ && attached_->dlid == group.dlid && attached_->grh.dgid.global.interface_id == group.grh.dgid.global.interface_id &&
+        attached_->grh.dgid.global.subnet_prefix == group.grh.dgid.global.subnet_prefix)
+        return true;
+    detach();
+    if (ibv_attach_mcast(queue_pair_, &group.grh.dgid, group.dlid) == 0) attached_ = group;
+    return attached_.has_value();
+}
+
+void Verbs::detach() {
+    if (attached_) ibv_detach_mcast(queue_pair_, &attached_->grh.dgid, attached_->dlid);
+    attached_.reset();
 }
 
 // --- datagrams
@@ -446,7 +452,7 @@ Posted Verbs::post(std::span<const Send> sends) {
             work[i].wr.ud.remote_qkey = RDMA_UDP_QKEY;
         }
         ibv_send_wr* bad = nullptr;
-        const int result = ibv_post_send(main_->qp, work.data(), &bad);
+        const int result = ibv_post_send(queue_pair_, work.data(), &bad);
         if (result == 0) continue;
         const int why = result > 0 ? result : errno;
         return why == ENOMEM ? Posted::full : why == EACCES ? Posted::denied : Posted::broken;
@@ -470,7 +476,7 @@ bool Verbs::repost(std::span<const std::uint32_t> slots) {
             work[i].num_sge = 1;
         }
         ibv_recv_wr* bad = nullptr;
-        if (ibv_post_recv(main_->qp, work.data(), &bad) != 0) return false;
+        if (ibv_post_recv(queue_pair_, work.data(), &bad) != 0) return false;
     }
     return true;
 }
@@ -499,7 +505,7 @@ std::size_t Verbs::poll(ibv_cq* queue, bool send, std::span<Completion> out) {
 }
 
 std::size_t Verbs::poll(std::span<Completion> out) {
-    if (main_ == nullptr) return 0;
+    if (context_ == nullptr) return 0;
     const std::size_t sends = poll(send_queue_, true, out.first(out.size() / 2));
     return sends + poll(receive_queue_, false, out.subspan(sends));
 }
@@ -517,8 +523,10 @@ bool Verbs::arm() {
 
 }  // namespace
 
-void load_drivers() {
-    if (ibv_device** const list = ibv_get_device_list(nullptr); list != nullptr) ibv_free_device_list(list);
+bool load_drivers() {
+    int count = 0;
+    if (ibv_device** const list = ibv_get_device_list(&count); list != nullptr) ibv_free_device_list(list);
+    return count > 0;
 }
 
 std::unique_ptr<Fabric> make_verbs() { return std::make_unique<Verbs>(); }

@@ -22,6 +22,12 @@ TEST(Health, ANodeThatHasJustStoppedIsAbsentThoughItsLinkIsStillUp) {
     EXPECT_TRUE(line(R"(,"peers_not_joining":[2],"peers_with_bad_links":[2])").ends_with("links [node-not-joining]"));
 }
 
+TEST(Health, AClosedLinkIsNamedOnceWithItsCause) {
+    const std::string link = R"("link":1,"connected":false,"closed":true,"cause":"mlx5_0 port 2 has no carrier"})";
+    const std::string line = diagnose(pages(R"(,"links":[{"node":2,)" + link + R"(,{"node":3,)" + link + "]")).line();
+    EXPECT_TRUE(line.ends_with(": link 1 is closed: mlx5_0 port 2 has no carrier [link-closed]")) << line;
+}
+
 TEST(Health, AMemberWithoutQuorumIsNamedOnlyByANodeThatHasIt) {
     Answer answer = pages(R"(,"members_without_quorum":[2])");
     EXPECT_TRUE(diagnose(answer).line().starts_with("WARNING: node 2 beta is in the ring, but has no quorum"));

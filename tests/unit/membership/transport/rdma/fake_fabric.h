@@ -30,6 +30,7 @@ public:
 
     // What goes wrong next.
     std::string open_error;
+    bool missing = false;
     Posted post_result = Posted::ok;
     bool repost_works = true, arm_works = true, complete_sends = true, resolve_works = true, asks_answered = true;
     std::uint32_t mtu = 1024;
@@ -59,6 +60,8 @@ public:
         sends_.assign(config.send_slots, Bytes(mtu));
         return Opened{"fake0", 1, mtu, queue_pair, 0};
     }
+    bool is_missing() const override { return missing; }
+    bool has_lost_interface() const override { return false; }
     void close(bool removed) override {
         ++closes;
         last_close_removed = removed;
@@ -131,7 +134,7 @@ public:
         else events.push_back({.kind = Event::Kind::join_failed, .status = -22});
         return true;
     }
-    void leave() override { in_group = false; }
+    void leave() override {}
 
     std::span<std::uint8_t> send_buffer(std::uint32_t slot) override { return sends_[slot]; }
     ByteView received(std::uint32_t slot, std::uint32_t length) override { return ByteView(receives_[slot]).first(length); }

@@ -113,7 +113,7 @@ TEST_F(RdmaKeys, AHundredKeysInARowLoseNothingAndRefuseNothing) {
     }
     EXPECT_EQ(refused(), before);
     for (auto& [id, node] : nodes_) {
-        EXPECT_EQ(node.link->peers_heard(), kNodes - 1) << id;
+        EXPECT_EQ(node.link->peers_reached(), kNodes - 1) << id;
         EXPECT_EQ(node.link->counters().reopens, 0u) << id;
     }
 }

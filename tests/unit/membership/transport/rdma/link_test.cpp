@@ -90,7 +90,7 @@ TEST_F(RdmaLink, ThreeNodesFindEachOtherAndTalk) {
     EXPECT_EQ(nodes_[3].heard.back(), "token");
     EXPECT_EQ(nodes_[1].heard.size(), 0u);
     pass(seconds(1));
-    EXPECT_EQ(link(1).peers_heard(), 2u);
+    EXPECT_EQ(link(1).peers_reached(), 2u);
     for (NodeId id = 1; id <= 3; ++id) {
         EXPECT_EQ(fabric(id).live_tickets.size(), 0u);
         EXPECT_EQ(fabric(id).live_askers.size(), 0u);
@@ -351,6 +351,7 @@ TEST_F(RdmaLink, ARestartedPeerIsFoundAgainAndItsOldDatagramsAreNot) {
     settle();
     EXPECT_EQ(nodes_[1].heard.size(), 2u);
     EXPECT_EQ(link(1).counters().of(Drop::unknown_life), refused + recorded.size());
+    pass(seconds(70));
     EXPECT_EQ(fabric(1).live_handles.size(), 2u);
 }
 
@@ -386,7 +387,7 @@ TEST_F(RdmaLink, AForgedLifeDoesNotLoseThePeer) {
     link(1).flush();
     settle();
     EXPECT_EQ(nodes_[2].heard.size(), 50u);
-    EXPECT_TRUE(link(1).hears(2));
+    EXPECT_TRUE(link(1).reaches(2));
 }
 
 TEST_F(RdmaLink, ReplayedDatagramsAreDroppedAndCounted) {
@@ -458,16 +459,16 @@ TEST_F(RdmaLink, AnotherKeyAnotherClusterAndPlaintextStayOutside) {
     LinkConfig wrong_key = config(3, 3);
     ASSERT_TRUE(make(std::move(wrong_key), &other).link->open(now_));
     pass(seconds(3));
-    EXPECT_FALSE(link(3).hears(1));
+    EXPECT_FALSE(link(3).reaches(1));
     EXPECT_GT(link(1).counters().of(Drop::bad_query) + link(1).counters().of(Drop::unknown_sender), 0u);
     ASSERT_TRUE(make(config(3, 3), nullptr).link->open(now_));
     pass(seconds(7));
-    EXPECT_FALSE(link(3).hears(1));
+    EXPECT_FALSE(link(3).reaches(1));
     LinkConfig foreign = config(3, 3);
     foreign.cluster_name = "another";
     ASSERT_TRUE(make(std::move(foreign), &keys_).link->open(now_));
     pass(seconds(7));
-    EXPECT_FALSE(link(3).hears(1));
+    EXPECT_FALSE(link(3).reaches(1));
     say(1, "among us");
     EXPECT_EQ(nodes_[2].heard, Frames{"among us"});
     EXPECT_TRUE(nodes_[3].heard.empty());
@@ -484,22 +485,24 @@ TEST_F(RdmaLink, PlaintextWorksWhereBothSidesWantIt) {
 TEST_F(RdmaLink, ASilentPeerIsDownAfterThreePeriodsAndUpAgainWhenHeard) {
     start(2);
     pass(seconds(2));
-    ASSERT_TRUE(link(1).hears(2));
+    ASSERT_TRUE(link(1).reaches(2));
     switch_.cut.insert({address(2), address(1)});
     pass(seconds(4));
-    EXPECT_FALSE(link(1).hears(2));
-    EXPECT_TRUE(link(2).hears(1)) << "one direction only";
-    EXPECT_EQ(link(1).states()[0].cause, "silent");
+    EXPECT_FALSE(link(1).reaches(2));
+    EXPECT_TRUE(link(1).states()[0].cause.starts_with("nothing heard of node 2"));
+    pass(seconds(1));
+    EXPECT_FALSE(link(2).reaches(1));
+    EXPECT_EQ(link(2).states()[0].cause, "we hear node 1, node 1 does not hear us");
     switch_.cut.clear();
     pass(seconds(2));
-    EXPECT_TRUE(link(1).hears(2));
+    EXPECT_TRUE(link(1).reaches(2));
 }
 
 TEST_F(RdmaLink, QueriesThatNobodyAnswersEndAndLeaveNothing) {
     ASSERT_TRUE(make(config(1, 9), &keys_).link->open(now_));
     fabric(1).asks_answered = false;
     pass(seconds(60));
-    EXPECT_LE(fabric(1).live_tickets.size(), Link::kQueriesMax);
+    EXPECT_LE(fabric(1).live_tickets.size(), 8u);
     EXPECT_GT(link(1).counters().queries, 50u);
     fabric(1).resolve_works = false;
     pass(seconds(20));
@@ -551,6 +554,33 @@ TEST_F(RdmaLink, WhatTheDeviceCannotDoAtTheStartIsSaid) {
     EXPECT_EQ(opened.error().text, "10.0.0.1 is not the address of an RDMA device");
 }
 
+TEST_F(RdmaLink, WhatIsOnlyMissingAtTheStartIsNamedAndAwaited) {
+    Node& node = make(config(1, 2), &keys_);
+    node.fabric->open_error = "no interface has the address 10.0.0.1";
+    node.fabric->missing = true;
+    ASSERT_TRUE(node.link->open(now_));
+    EXPECT_TRUE(link(1).states()[0].closed);
+    EXPECT_EQ(link(1).states()[0].cause, node.fabric->open_error);
+    node.fabric->open_error.clear();
+    pass(seconds(1));
+    EXPECT_FALSE(link(1).states()[0].closed);
+}
+
+// The test plays node 1 as release 0.6 does, whose probes do not say whether it hears node 2.
+TEST_F(RdmaLink, APeerThatDoesNotReportIsAskedAgainWhenItsHeartbeatsGetLost) {
+    start(2);
+    pass(seconds(2));
+    const std::uint64_t before = link(2).counters().queries;
+    link(2).doubt(1, now_);
+    link(2).on_time(now_);
+    EXPECT_EQ(link(2).counters().queries, before);
+    speak_for_1(2, Class::probe, Bytes{0, 0, 4, 0, 0, 0, 0, 1, 0, 0, 0, 2}, false);
+    link(2).doubt(1, now_);
+    link(2).on_time(now_);
+    EXPECT_EQ(link(2).counters().queries, before + 1);
+    EXPECT_TRUE(link(2).reaches(1) && link(2).uses_group());
+}
+
 TEST_F(RdmaLink, ARemovedDeviceIsLetGoOfAndTakenUpAgain) {
     start(2);
     fabric(1).events.push_back({.kind = Event::Kind::device_removed});
@@ -560,7 +590,7 @@ TEST_F(RdmaLink, ARemovedDeviceIsLetGoOfAndTakenUpAgain) {
     EXPECT_FALSE(link(1).up());
     EXPECT_FALSE(link(1).multicast(as_bytes("lost")));
     pass(seconds(20));
-    EXPECT_LE(fabric(1).opens, 10) << "it backs off";
+    EXPECT_LE(fabric(1).opens, 21) << "once a period";
     fabric(1).open_error.clear();
     pass(seconds(8));
     EXPECT_TRUE(link(1).up());
@@ -639,8 +669,8 @@ TEST_F(RdmaLink, ALostCarrierStopsSendingAndItsReturnStartsIt) {
     EXPECT_FALSE(link(1).up());
     EXPECT_FALSE(link(1).multicast(as_bytes("x")));
     pass(seconds(1));
-    EXPECT_FALSE(link(1).hears(2));
-    EXPECT_EQ(link(1).states()[0].cause, "own port down");
+    EXPECT_FALSE(link(1).reaches(2));
+    EXPECT_EQ(link(1).states()[0].cause, "fake0 port 1 has no carrier");
     fabric(1).conditions.push_back(Condition::port_up);
     settle();
     pass(seconds(1));
@@ -658,7 +688,8 @@ TEST_F(RdmaLink, ChangedFabricAddressesAreAskedForAgain) {
     settle();
     pass(seconds(1));
     EXPECT_EQ(link(1).counters().queries, before + 2);
-    EXPECT_EQ(fabric(1).live_handles.size(), 3u);
+    pass(seconds(60));
+    EXPECT_EQ(fabric(1).live_handles.size(), 3u) << "the old ones go when their sends are complete";
     say(1, "on");
     EXPECT_EQ(nodes_[3].heard, Frames{"on"});
 }

@@ -173,55 +173,54 @@ constexpr Instant at(std::int64_t ms) { return Instant{} + milliseconds(ms); }
 
 TEST(Query, GoesThroughItsStepsOnce) {
     Query q(1);
-    EXPECT_EQ(q.on_time(at(0), false), Query::Do::nothing) << "too many are under way";
-    EXPECT_EQ(q.on_time(at(0), true), Query::Do::resolve_address);
-    EXPECT_EQ(q.on_route_resolved(), Query::Do::nothing) << "out of turn";
+    EXPECT_EQ(q.on_time(at(0), seconds(1)), Query::Do::resolve_address);
+    EXPECT_EQ(q.on_route_resolved(at(0)), Query::Do::nothing) << "out of turn";
     EXPECT_EQ(q.on_answer(), Query::Do::nothing) << "out of turn";
     EXPECT_EQ(q.on_address_resolved(), Query::Do::resolve_route);
     EXPECT_EQ(q.on_address_resolved(), Query::Do::nothing);
-    EXPECT_EQ(q.on_route_resolved(), Query::Do::ask);
+    EXPECT_EQ(q.on_route_resolved(at(0)), Query::Do::ask);
     EXPECT_EQ(q.on_answer(), Query::Do::adopt);
     EXPECT_TRUE(q.ready());
     EXPECT_EQ(q.on_failed(at(1), false), Query::Do::nothing) << "of a query that is over";
-    EXPECT_EQ(q.on_time(at(100'000), true), Query::Do::nothing);
+    EXPECT_EQ(q.on_time(at(100'000), seconds(1)), Query::Do::nothing);
 }
 
-TEST(Query, IsGivenUpAfterThreeSecondsOfSilence) {
+TEST(Query, IsGivenUpAfterThreePeriodsWithoutAnAnswer) {
     Query q(1);
-    q.on_time(at(0), true);
-    q.on_address_resolved();
-    EXPECT_EQ(q.on_time(at(2999), true), Query::Do::nothing);
-    EXPECT_EQ(q.on_time(at(3000), true), Query::Do::abandon);
+    q.on_time(at(0), seconds(1));
+    q.on_address_resolved(), q.on_route_resolved(at(0));
+    EXPECT_EQ(q.on_time(at(2999), seconds(1)), Query::Do::nothing);
+    EXPECT_EQ(q.on_time(at(3000), seconds(1)), Query::Do::abandon);
     EXPECT_FALSE(q.in_flight());
 }
 
-TEST(Query, WaitsLongerAfterEachFailureUpToAQuarterOverFiveSeconds) {
+TEST(Query, WaitsLongerAfterEachFailureUpToAQuarterOverTwoPeriods) {
     Query q(42);
     std::int64_t now = 0;
     for (int i = 0; i < 12; ++i) {
-        ASSERT_EQ(q.on_time(at(now), true), Query::Do::resolve_address) << i;
+        ASSERT_EQ(q.on_time(at(now), seconds(1)), Query::Do::resolve_address) << i;
         ASSERT_EQ(q.on_failed(at(now), false), Query::Do::abandon);
-        const std::int64_t pause = std::min<std::int64_t>(200 << i, 5000);
-        EXPECT_EQ(q.on_time(at(now + pause * 75 / 100 - 1), true), Query::Do::nothing) << i;
+        const std::int64_t pause = std::min<std::int64_t>(200 << i, 2000);
+        EXPECT_EQ(q.on_time(at(now + pause * 75 / 100 - 1), seconds(1)), Query::Do::nothing) << i;
         now += pause * 126 / 100 + 1;
     }
 }
 
 TEST(Query, ARefusalIsNotRepeatedSoon) {
     Query q(1);
-    q.on_time(at(0), true);
+    q.on_time(at(0), seconds(1));
     q.on_failed(at(0), true);
-    EXPECT_EQ(q.on_time(at(3000), true), Query::Do::nothing);
-    EXPECT_EQ(q.on_time(at(6300), true), Query::Do::resolve_address);
+    EXPECT_EQ(q.on_time(at(3000), seconds(1)), Query::Do::nothing);
+    EXPECT_EQ(q.on_time(at(6300), seconds(1)), Query::Do::resolve_address);
 }
 
 TEST(Query, AnotherLifeIsAskedAtOnceButNotMoreThanOnceASecond) {
     Query q(1);
-    q.on_time(at(0), true), q.on_address_resolved(), q.on_route_resolved(), q.on_answer();
+    q.on_time(at(0), seconds(1)), q.on_address_resolved(), q.on_route_resolved(at(0)), q.on_answer();
     q.on_changed(at(500));
-    EXPECT_EQ(q.on_time(at(500), true), Query::Do::nothing);
+    EXPECT_EQ(q.on_time(at(500), seconds(1)), Query::Do::nothing);
     q.on_changed(at(1000));
-    EXPECT_EQ(q.on_time(at(1000), true), Query::Do::resolve_address);
+    EXPECT_EQ(q.on_time(at(1000), seconds(1)), Query::Do::resolve_address);
     q.on_changed(at(2500));
     EXPECT_EQ(q.on_address_resolved(), Query::Do::resolve_route) << "one under way goes on";
 }
