@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Three Motet nodes over Soft-RoCE in a virtual machine: forming, load, loss, partition, kill, port, device.
+"""Three Motet nodes over Soft-RoCE in a virtual machine: forming, load, loss, partition, kill, port, device, missing links.
 
 check_rdma.py [--multicast auto|no] [--crypto aes256|none] [--steady SECONDS]   needs x86-64, root and what tests/kernels/vms needs
+
+With MOTET_OTHER_BUILD, node 2 runs the release that is built there.
 """
 import argparse
 import os
@@ -12,7 +14,7 @@ from harness import Checks
 from harness.rdma import Machine
 from harness.traffic import ACCEPTED, DELIVERED, final_order_faults, missed, read_log
 
-TIME_LIMIT = 600     # seconds in the machine: it is emulated
+TIME_LIMIT = 900     # seconds in the machine: it is emulated
 
 
 def main():

@@ -17,7 +17,7 @@ put_key() { # FILE NODE
 }
 head -c 256 /dev/zero | tr '\0' 'k' > $B/first
 for i in 1 2 3; do put_key $B/first $i; done
-configuration() { # NODE
+configuration() { # NODE [NETWORK OF A SECOND LINK]
     [ "$crypto" = none ] && echo "allow_unencrypted: yes"
     echo "totem:"
     echo "  version: 2"
@@ -32,7 +32,10 @@ configuration() { # NODE
     echo "    - linknumber: 0"
     echo "      mcastaddr: 239.192.77.1"
     echo "nodelist:"
-    for j in 1 2 3; do printf '  - nodeid: %s\n    name: n%s\n    ring0_addr: 10.77.0.%s\n' $j $j $j; done
+    for j in 1 2 3; do
+        printf '  - nodeid: %s\n    name: n%s\n    ring0_addr: 10.77.0.%s\n' $j $j $j
+        [ -z "${2:-}" ] || echo "    ring1_addr: $2.$j"
+    done
     echo "quorum:"
     echo "  provider: corosync_votequorum"
 }
@@ -40,7 +43,9 @@ for i in 1 2 3; do configuration $i > $B/motet$i.yaml; done
 
 start() {
     mkdir -p $B/run$1 $B/state$1
-    fab on $1 $D/motet --config $B/motet$1.yaml --node n$1 --runtime-dir $B/run$1 --state-dir $B/state$1 --foreground >> /out/motet$1.log 2>&1 &
+    local program=$D/motet children=$MOTET_LIBEXECDIR
+    [ $1 = 2 ] && [ -d $D/other ] && program=$D/other/motet children=$D/other
+    MOTET_LIBEXECDIR=$children fab on $1 $program --config $B/motet$1.yaml --node n$1 --runtime-dir $B/run$1 --state-dir $B/state$1 --foreground >> /out/motet$1.log 2>&1 &
     pids[$1]=$!
 }
 motetctl() { local n=$1; shift; MOTET_RUNTIME_DIR=$B/run$n fab on $n timeout 5 $D/motetctl "$@" 2>/dev/null; }
@@ -70,6 +75,20 @@ tree() { local p; echo $1; for p in $(pgrep -P $1); do tree $p; done; }
 kill_tree() { kill -9 $(tree ${pids[$1]}) 2>/dev/null; wait ${pids[$1]} 2>/dev/null; }
 views() { grep -c 'members:' /out/motet$1.log; }
 same_views() { [ "$before" -gt 0 ] && [ "$(views 1)" = "$before" ]; }
+
+stop_all() {
+    local failed=0
+    for i in 1 2 3; do kill -TERM ${pids[$i]} 2>/dev/null; done
+    for i in 1 2 3; do wait ${pids[$i]} || failed=1; done
+    check "every node stops in order" [ $failed = 0 ]
+}
+says() { motetctl $1 status | grep -q "$2"; }
+
+# An ibacm that never answers. Release 0.6 would wait for it.
+if [ ! -d $D/other ]; then
+    perl -MSocket -e 'umask 0; socket(S, AF_UNIX, SOCK_STREAM, 0); bind(S, pack_sockaddr_un("/run/ibacm.sock")); listen(S, 9); sleep 900' >/dev/null 2>&1 &
+    check "a silent ibacm runs" within 10 test -S /run/ibacm.sock
+fi
 
 clients=() pids=()
 for i in 1 2 3; do start $i; done
@@ -129,15 +148,33 @@ fab carrier 3 up; want=3
 check "port up: three members again" within 60 rings 1 2 3
 finish carrier
 
-fab remove 3 >/dev/null 2>&1 & removal=$!
-end=$((SECONDS + 20)); while kill -0 $removal 2>/dev/null && [ $SECONDS -lt $end ]; do sleep 0.2; done
-if kill -0 $removal 2>/dev/null; then bad "a removed device is let go of" "after 20 s"; kill $removal; else ok "a removed device is let go of"; fi
+remove() { # NODE
+    fab remove $1 >/dev/null 2>&1 &
+    check "the removed device of node $1 is let go of" within 20 test ! -d /proc/$!
+}
+remove 3
 want=2; check "device removed: the others go on" within 30 rings 1 2
 fab restore 3 >/dev/null 2>&1
 want=3; check "device restored: three members again, without a restart" within 60 rings 1 2 3
 
-for i in 1 2 3; do motetctl $i status > /out/status$i.txt; done
-for i in 1 2 3; do kill -TERM ${pids[$i]} 2>/dev/null; done
-failed=0; for i in 1 2 3; do wait ${pids[$i]} || failed=1; done
-check "every node stops in order" [ $failed = 0 ]
+if [ ! -d $D/other ]; then
+    for i in 1 2 3; do remove $i; done
+    check "rdma_ucm can be unloaded" within 20 rmmod rdma_ucm
+    modprobe rdma_ucm
+    for i in 1 2 3; do fab restore $i >/dev/null 2>&1; done
+    check "all devices and rdma_ucm are back: three members again, without a restart" within 60 rings 1 2 3
+    stop_all
+
+    remove 3
+    for i in 1 2 3; do configuration $i 10.88.0 > $B/motet$i.yaml; start $i; done
+    want=2; check "a second link is missing at the start: a ring forms over the first" within 60 rings 1 2
+    check "Health names that link" says 1 "link 1 is closed: no interface has the address 10.88.0.1"
+    check "and a missing device" within 20 says 3 "link 0 is closed: no RDMA device"
+    fab restore 3 >/dev/null 2>&1
+    want=3; check "a device that was missing at the start comes: three members" within 60 rings 1 2 3
+    check "no node is said to keep its rights" sh -c '! grep -q "given up its rights" /out/motet*.log'
+fi
+
+for i in 1 2 3; do { motetctl $i status; motetctl $i links; } > /out/status$i.txt; done
+stop_all
 check "no process was killed by its system-call list" sh -c '! grep -q "outside its list" /out/motet*.log'

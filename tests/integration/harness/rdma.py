@@ -59,6 +59,12 @@ class Machine:
     @staticmethod
     def stage(where: str) -> None:
         os.makedirs(os.path.join(where, "libexec"))
+        if other := os.environ.get("MOTET_OTHER_BUILD"):
+            os.makedirs(os.path.join(where, "other"))
+            for path in glob.glob(f"{other}/motet") + glob.glob(f"{other}/motet-*"):
+                linked = os.path.join(other, ".libs", os.path.basename(path))  # behind libtool's wrapper
+                if os.path.isfile(path) and os.access(path, os.X_OK):
+                    shutil.copy(linked if os.path.exists(linked) else path, os.path.join(where, "other"))
         for name in ("motet", "motetctl", "ordercheck", "tests/bench/cpgload"):
             shutil.copy(binary(name), where)
         for name in ("fab", "guest.sh", "guest_bench.sh"):
