@@ -157,7 +157,9 @@ Printed print_links(const Answer& answer, bool json) {
         const bool up = flag_of(link, "connected", false);
         out += "node " + padded(text_of(link, "node", "?"), 5) + "link " + text_of(link, "link", "?") + "  " + padded(text_of(link, "address", "-"), 16) +
                padded(up ? "up" : "DOWN", 5) + "for " + padded(duration(number_of(link, "changed_ms_ago")), 6);
-        if (up) {
+        if (up && text_of(membership, "transport").starts_with("rdma")) {
+            out += "MTU " + text_of(link, "mtu");       // it measures neither latency nor loss
+        } else if (up) {
             char figures[128];
             std::snprintf(figures, sizeof figures, "latency %lld us, loss %lld.%lld %%, MTU %lld", static_cast<long long>(number_of(link, "latency_ave")),
                           static_cast<long long>(number_of(link, "loss_permille") / 10), static_cast<long long>(number_of(link, "loss_permille") % 10),
