@@ -54,6 +54,7 @@ void Core::reply(ConnId conn, std::uint64_t request, Code code, Output& out) con
 
 void Core::on_ring(std::span<const NodeId> members, std::span<const NodeId> continuing, Output& out) {
     members_.assign(members.begin(), members.end());
+    killed_.clear();
     synchronised_ = false;
     reload_.on_ring(members, continuing, out);
 }
@@ -169,6 +170,10 @@ void Core::kill(ConnId conn, std::uint64_t request, const client::KillRequest& w
 
 void Core::on_kill(NodeId from, const wire::cfg::Kill& kill, Output& out) {
     const std::string reason = printable(kill.reason.substr(0, kill.reason.find('\0')));
+    // A killed node sends on for a moment. Of two that kill each other, as dlm_controld has them do, one is to survive.
+    if (killed_.contains(from))
+        return out.say(Say::notice, "node " + std::to_string(from) + " has been killed, so its kill of node " + std::to_string(kill.nodeid) + " is ignored");
+    if (is_member(kill.nodeid)) killed_.insert(kill.nodeid);
     if (kill.nodeid != self_) return out.say(Say::notice, "node " + std::to_string(kill.nodeid) + " was killed by node " + std::to_string(from) + ": " + reason);
     out.operate(Operation::die, 0, "killed by node " + std::to_string(from) + ": " + (reason.empty() ? "no reason given" : reason));
 }

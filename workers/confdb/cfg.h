@@ -81,6 +81,7 @@ private:
     const World& world_;
     std::vector<NodeId> members_;
     std::set<ConnId> connections_;
+    std::set<NodeId> killed_;   // in this ring
     bool synchronised_ = false;
     std::uint64_t dropped_ = 0;
     Shutdown shutdown_;

@@ -76,6 +76,20 @@ TEST(Cfg, KillReachesTheVictimOnlyAndNamesTheAsker) {
     EXPECT_FALSE(ring[1].did(Operation::die) || ring[2].did(Operation::die));
 }
 
+TEST(Cfg, OfTwoNodesThatKillEachOtherTheFirstSurvives) {
+    CfgRing ring(2);
+    ring[2].request_with(5, Request::kill, client::KillRequest{.nodeid = 1});
+    ring[1].request_with(5, Request::kill, client::KillRequest{.nodeid = 2});
+    ring.run();
+    EXPECT_TRUE(ring[1].did(Operation::die));
+    EXPECT_FALSE(ring[2].did(Operation::die));
+
+    ring.form({1, 2});
+    ring[1].request_with(5, Request::kill, client::KillRequest{.nodeid = 2});
+    ring.run();
+    EXPECT_TRUE(ring[2].did(Operation::die));
+}
+
 TEST(Cfg, KillOfANodeOutsideTheRingIsRefused) {
     CfgRing ring(3);
     ring.form({1, 2});
