@@ -14,11 +14,14 @@ public:
     // an error shows only after a send.
     bool due(const totem::Counters& totem, Instant now) {
         const bool repeated = std::exchange(repeats_, totem.tokens_retransmitted) != totem.tokens_retransmitted;
-        if (std::exchange(tokens_, totem.tokens_received) != totem.tokens_received) {
+        const std::uint64_t received = totem.tokens_received + totem.mcast_received;
+        if (std::exchange(received_, received) != received) {
             due_ = kNever;
             left_ = kTimes;
         } else if (repeated && left_ == kTimes) {
-            due_ = std::min(due_, std::max(now + kStep, totem.token_received_at + kAway));
+            // On a full link the token waits behind the messages, and their copies would swamp a slower one.
+            const Duration in_vain = std::max(kStep, totem.token_timeout * 2);
+            due_ = std::min(due_, std::max(now + in_vain, totem.token_received_at + kAway));
         }
         if (now < due_) return false;
         due_ = --left_ != 0 ? now + kStep : kNever;
@@ -31,7 +34,7 @@ private:
     static constexpr Duration kAway = milliseconds(100), kStep = milliseconds(30);
     static constexpr unsigned kTimes = 6;
 
-    std::uint64_t tokens_ = 0, repeats_ = 0;
+    std::uint64_t received_ = 0, repeats_ = 0;
     unsigned left_ = kTimes;
     Instant due_ = kNever;
 };

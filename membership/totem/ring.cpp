@@ -35,6 +35,7 @@ void Core::on_token(ByteView frame) {
     holding_ = false;
     stop(Timer::repair);
     congestion_.begin_visit(now_, rotation_timer_.returned(now_), config_.token);
+    counters_.token_timeout = rotation_timer_.timeout();
     const std::uint32_t aru_before = last_aru_;
     last_aru_ = token.aru;
     const bool recovering = state_ == State::recovery;

@@ -48,6 +48,7 @@ struct Counters {
     std::uint64_t tokens_sent = 0, commits_sent = 0, merge_detects_sent = 0, hold_cancels_received = 0;
     std::uint64_t token_losses_in[4] = {};   // by State
     Instant token_received_at{};             // the last one that counted
+    Duration token_timeout{};                // after which it is repeated, as measured by then
     // Over all tokens received: how long they rested here, and how many frames waited here when they came.
     Duration token_kept{};
     std::uint64_t token_backlog = 0;

@@ -42,6 +42,7 @@ constexpr Duration kTellIntrudersEvery = seconds(60);
 constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
 constexpr Duration kSilenceUnseen = milliseconds(500);  // a silence begins before one look at its link and ends after another
 constexpr Duration kYoung = seconds(10);            // so long a link that has come up is asked as often as one that is down
+constexpr Duration kPongLate = seconds(1);          // libknet pings five times a second at most, and some pings get lost
 // Many nodes must not drown in pings: after a start or a split most links of the cluster connect at once.
 constexpr Duration kFastestPing = milliseconds(20), kEagerPerNode = milliseconds(25);
 
@@ -180,6 +181,9 @@ private:
         std::uint64_t packets = 0;      // received
         Instant heard;                  // when that last grew
         std::uint64_t pings = 0;        // sent by then
+        std::uint64_t pongs = 0;        // received
+        Instant answered;               // when that last grew
+        bool answers = false;           // pings, as of the last look
         bool asked = false;             // by ping(), since the last look
         std::optional<PingTimers> timers;   // as last set; none: as configured
         PingPace pace;
@@ -389,6 +393,8 @@ void Knet::sample(std::size_t index, Instant now) {
     else if (s.tx_ping_packets != sampled.pings && now - sampled.heard + kSilenceUnseen >= config_.links[state.link].ping_timeout)
         stale_[state.peer].silent(now);
     const KnetLink& link = config_.links[state.link];
+    if (std::exchange(sampled.pongs, s.rx_pong_packets) != s.rx_pong_packets) sampled.answered = now;
+    sampled.answers = now - sampled.answered < sampled.timers.value_or(PingTimers{link.ping_interval}).interval * 2 + kPongLate;
     ways_[state.peer].router.on_look(state.link, {status.connected != 0, s.rx_pong_packets, errors, link.priority, link.ping_interval}, now);
     // With more links than are looked at in one go, the pings could come back too late.
     const bool vouched = config_.keeps_link(state.peer) && state.carries && watches_.size() <= kSamplesMax;
@@ -464,7 +470,7 @@ void Knet::stands_still(Instant now) {
 
 void Knet::follow_routes(Instant now) {
     for (auto& [peer, way] : ways_)
-        if (const Route route = way.router.route(now); std::exchange(way.route, route) != route) handle_.set_route(config_, peer, route);
+        if (const Route route = way.router.route(now, config_.mode == KnetConfig::Mode::passive); std::exchange(way.route, route) != route) handle_.set_route(config_, peer, route);
 }
 
 void Knet::search_paths(Instant now) {
@@ -473,8 +479,10 @@ void Knet::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;       // nothing is measured
     // Before a link is measured libknet cuts data to what every path takes. One that is set up anew is down for a moment.
-    const auto unmeasured = [](const LinkState& link) { return link.connected && link.mtu <= PathSearch::kSmallest; };
-    const bool cut_off = now - renewed_ < kUnusedMax * 2 || std::ranges::any_of(links_, unmeasured);
+    // One that has fallen silent is no narrow path, and under a limit libknet would not use it when it returns.
+    bool cut_off = now - renewed_ < kUnusedMax * 2;
+    for (std::size_t i = 0; i < links_.size(); ++i)
+        cut_off |= links_[i].connected && sampled_[i].answers && links_[i].mtu <= PathSearch::kSmallest;
     const PathSearch::Step step = paths_.on_time(cut_off, stalled, now, links_.size());
     if (!step.restart && !step.changed) return;
     // Also without a limit: that has all links measured again, and libknet takes a late answer for a sign of a narrow path.

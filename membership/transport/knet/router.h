@@ -43,7 +43,8 @@ public:
             if (link.state == State::sound) link.state = State::in_doubt;
     }
 
-    Route route(Instant now) const {
+    // `passive`: one link carries the frames, so a doubt about the others is no reason to copy them.
+    Route route(Instant now, bool passive) const {
         if (links_.size() < 2) return {};
         const auto any = [this](State state) {
             return std::ranges::any_of(links_, [state](const auto& each) { return each.second.state == state; });
@@ -51,7 +52,10 @@ public:
         const auto worth = [now](const auto& each) { return each.second.answers(now) ? each.second.last.priority : -1; };
         const auto best = std::ranges::max_element(links_, {}, worth);
         if (any(State::failing) && best->second.answers(now)) return {Route::Over::one_link, best->first};
-        return {any(State::in_doubt) || detour.taken(now) ? Route::Over::all_links : Route::Over::configured};
+        const auto rank = [](const auto& each) { return each.second.last.connected ? each.second.last.priority : -1; };
+        const bool in_doubt =
+            passive ? std::ranges::max_element(links_, {}, rank)->second.state == State::in_doubt : any(State::in_doubt);
+        return {in_doubt || detour.taken(now) ? Route::Over::all_links : Route::Over::configured};
     }
 
 private:

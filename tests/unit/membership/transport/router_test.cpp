@@ -20,10 +20,11 @@ protected:
         now_ = now_ + later;
         for (const unsigned link : answering) ++links_.at(link).pongs;
         for (unsigned link = 0; link < links_.size(); ++link) router_.on_look(link, links_.at(link), now_);
-        return router_.route(now_);
+        return router_.route(now_, passive_);
     }
 
     Router router_;
+    bool passive_ = false;
     std::array<Router::Look, 3> links_;
     Instant now_ = Instant{} + seconds(100);
 };
@@ -36,6 +37,17 @@ TEST_F(ThreeLinks, AreAllUsedUntilEachHasAnsweredOrIsDown) {
     EXPECT_EQ(look({}), Route());
     router_.on_standstill();
     EXPECT_EQ(look({1, 2}), Route());
+}
+
+TEST_F(ThreeLinks, AStandbyInDoubtGetsNoCopies) {
+    passive_ = true;
+    links_[1].priority = 5;
+    router_.on_standstill();
+    EXPECT_EQ(look({0, 2}).over, Route::Over::all_links);
+    router_.on_standstill();
+    EXPECT_EQ(look({1}), Route());
+    links_[1].connected = false;
+    EXPECT_EQ(look({}).over, Route::Over::all_links);
 }
 
 TEST_F(ThreeLinks, OneWhoseSendsFailIsLeftOnlyForTheBestThatHasJustAnswered) {
@@ -63,6 +75,9 @@ TEST(Standstill, NeedsARepeatAndSomeTimeAndIsToldABoundedNumberOfTimes) {
     EXPECT_EQ(standstill.deadline(), kNever);
     EXPECT_EQ(run(99, true), 0);
     EXPECT_EQ(run(101, true), 1);
+    EXPECT_EQ(run(5000, true), 6);
+    totem.token_timeout = milliseconds(200);
+    EXPECT_EQ(run(400, true), 0);
     EXPECT_EQ(run(5000, true), 6);
 }
 
