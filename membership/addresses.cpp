@@ -39,13 +39,19 @@ bool Addresses::is_needed(NodeId node, const std::set<Link>& up, bool moved, Ins
     });
 }
 
+// Another link reaches a peer that this one does not.
+bool Addresses::leaves_behind(std::size_t link, const std::set<Link>& up) const {
+    return std::ranges::any_of(up, [&](const Link& other) { return !up.contains({other.first, link}); });
+}
+
 // Returns the requests for other addresses on this link, and adds the names that are down on it.
 Bytes Addresses::choose(std::size_t link, const std::set<Link>& up, Lookups::Links& down, Instant now) {
     const config::NodeSettings& self = settings_.self();
     const Named& own = named_[{self.id, link}];
     const bool may_move = own.choice.has_two(), has_old = may_move && machine_has(own.choice.carried());
     // A minority that has met in a new network would stay there, and never meet the others in the old one.
-    const bool unproved = has_old && own.choice.carried() != self.addresses[link] && !node_.leases().quorate();
+    const bool unproved =
+        has_old && own.choice.carried() != self.addresses[link] && (!node_.leases().quorate() || leaves_behind(link, up));
     // Over udp and rdma only a start can change the own address.
     const bool can_move = settings_.nodes.size() > 1 && settings_.transport != config::Transport::udp &&
                           settings_.transport != config::Transport::rdma;
@@ -60,10 +66,14 @@ Bytes Addresses::choose(std::size_t link, const std::set<Link>& up, Lookups::Lin
         // The socket's filter counts what comes from an address that is not listed.
         const bool moved =
             !carries && ((may_move && !has_old) || (named.choice.has_two() && transport_.rejected().in_kernel > refused_));
+        const bool needed = !carries && !unproved && is_needed(node.id, up, moved, now);
+        // The new address has a whole turn as soon as it may have one, and at the first sign of a move. Nodes that take
+        // turns with their own addresses cause such signs themselves, and must stay in step.
+        if (const bool had_moved = std::exchange(named.moved, moved); needed || (moved && !had_moved && !has_old))
+            named.down_since = std::max(named.down_since, now - AddressChoice::kFirstTurnAfter);
         // All addresses of a link change together with the own one.
         const std::string address =
-            named.choice.on_look({node.addresses[link], link < node.found.size() ? node.found[link] : "", carries,
-                                  !carries && !unproved && is_needed(node.id, up, moved, now),
+            named.choice.on_look({node.addresses[link], link < node.found.size() ? node.found[link] : "", carries, needed,
                                   own.down_since != kNever ? own.down_since : named.down_since},
                                  now);
         if (address.empty()) continue;

@@ -23,6 +23,7 @@ private:
     using Link = Lookups::Links::value_type;
 
     std::set<Link> carrying(const MemberLog& members) const;
+    bool leaves_behind(std::size_t link, const std::set<Link>& up) const;
     bool is_needed(NodeId node, const std::set<Link>& up, bool moved, Instant now) const;
     Bytes choose(std::size_t link, const std::set<Link>& up, Lookups::Links& down, Instant now);
 
@@ -33,6 +34,7 @@ private:
     struct Named {
         AddressChoice choice;
         Instant down_since = kNever;
+        bool moved = false;
     };
     std::map<Link, Named> named_;  // of listed nodes, this one too
     std::size_t links_down_ = 0;

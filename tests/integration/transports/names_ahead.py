@@ -11,14 +11,14 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, skip
+from harness import Checks, Cluster, skip, wait_for
 from harness.losses import Loss, lose
 from harness.namespaces import address
 from harness.witness import Witness, upsets, wait_not_quorate, wait_together
 
 NODES = (1, 2, 3)
 TOKEN = 4  # seconds
-OLD, NEW = 0, 1
+OLD, NEW, THIRD = 0, 1, 2
 
 
 def name(cluster: Cluster, network: int, third: int = 3) -> None:
@@ -29,13 +29,13 @@ def dead(cluster: Cluster, *networks: int) -> None:
     lose(cluster, [Loss(a, b, link=network) for a, b in itertools.permutations(NODES, 2) for network in networks])
 
 
-def set_up(cluster: Cluster) -> list[Witness]:
+def set_up(cluster: Cluster, second_link: bool = False) -> list[Witness]:
     name(cluster, OLD)
     for node in cluster.nodes:
-        lines = [line for line in Path(node.config).read_text().splitlines(True) if "ring1_addr" not in line]
+        lines = [line for line in Path(node.config).read_text().splitlines(True) if second_link or "ring1_addr" not in line]
         Path(node.config).write_text("".join(lines).replace(f"ring0_addr: {address(1)[:-1]}", "ring0_addr: host"))
         cluster.must(node.number, "mount", "--bind", cluster.file("hosts"), "/etc/hosts")
-        cluster.must(node.number, "ip", "address", "add", f"10.78.0.{node.number}/24", "dev", "eth1")
+        cluster.must(node.number, "ip", "address", "add", f"10.{79 if second_link else 78}.0.{node.number}/24", "dev", "eth1")
         node.start()
     cluster.wait_members(3)
     witnesses = [Witness(cluster, n, ask=False) for n in NODES]
@@ -74,12 +74,27 @@ def play(checks: Checks, transport: str) -> None:
         wait_together(witnesses, 60)
 
 
+def half_cabled(checks: Checks, transport: str) -> None:
+    """The second link gives quorum, which proves nothing about the new network of the first."""
+    with Cluster("mmm", transport, links=2, token=TOKEN * 1000, token_coefficient=0, start=False) as cluster:
+        set_up(cluster, second_link=True)
+        name(cluster, THIRD)
+        cluster.must(3, "ip", "address", "del", "10.79.0.3/24", "dev", "eth1")
+        dead(cluster, OLD)
+        checks.that(f"{transport}: the half-cabled network is tried", cluster.node(1).wait_log("(10.79.0.2) is up", 60))
+        time.sleep(1)
+        dead(cluster)
+        wait_for("node 3 to have both links", lambda: all(link["connected"] for link in cluster.node(3).links().values()), 60)
+
+
 def main() -> None:
     if shutil.which("nft") is None:
         skip("nft is not installed")
     checks = Checks()
     for transport in sys.argv[1:] or ["knet"]:
         play(checks, transport)
+        if transport != "udpu":
+            half_cabled(checks, transport)
     checks.end()
 
 
