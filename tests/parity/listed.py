@@ -136,11 +136,12 @@ def other_file(case):
     if not _may_be_quorum(case.file, members):
         return True
     # Corosync ends wait_for_all when the votes add up, also if a node is missing: another one brings more votes by a newer file, or
-    # the node expects fewer since it met a quorate one with another file.
+    # a member expects fewer since it met a quorate one with another file.
     missing = set(case.file.votes) - members
     if case.has_option("wait_for_all") and missing:
         present = sum(case.world.loaded[node].votes.get(node, 0) for node in members)
-        if any(present >= sum(file.votes.values()) for file in (case.file, *case.world.met[case.difference.node])):
+        met = [file for node in members for file in case.world.met[node]]
+        if any(present >= sum(file.votes.values()) for file in (case.file, *met)):
             return True
     # corosync-qnetd gives no vote by ffsplit while its clients' node lists differ.
     lists = {frozenset(file.votes) for file in case.world.loaded.values()}
