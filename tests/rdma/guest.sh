@@ -160,9 +160,12 @@ want=3; check "device restored: three members again, without a restart" within 6
 if [ ! -d $D/other ]; then
     for i in 1 2 3; do remove $i; done
     check "rdma_ucm can be unloaded" within 20 rmmod rdma_ucm
-    modprobe rdma_ucm
+    # A new ib_core gives the devices their old numbers again.
+    check "and so can all RDMA modules" rmmod rdma_rxe rdma_cm iw_cm ib_cm ib_uverbs ib_core
+    sleep 3
+    modprobe -a ib_uverbs rdma_rxe rdma_ucm
     for i in 1 2 3; do fab restore $i >/dev/null 2>&1; done
-    check "all devices and rdma_ucm are back: three members again, without a restart" within 60 rings 1 2 3
+    check "all devices and modules are back: three members again, without a restart" within 60 rings 1 2 3
     stop_all
 
     remove 3

@@ -45,6 +45,7 @@ void Binding::set_scope(Address& address) const {
 }
 
 bool Binding::has_lost_interface() const {
+    if (const unsigned present = interface_of(own_); present != 0) return interface_ != 0 && present != interface_;
     std::array<char, IF_NAMESIZE> name{};
     return interface_ != 0 && if_indextoname(interface_, name.data()) == nullptr && errno == ENXIO;
 }
@@ -54,10 +55,13 @@ Status Binding::bind(const std::string& address) {
     if (!bound) {
         // A channel that is open keeps the kernel's module from being unloaded.
         if (id_ == nullptr) end();
+        // libibverbs has to see that the device is gone, or it takes one that returns with the same number for the old one.
+        if (ibv_device** const list = has_let_go_ ? ibv_get_device_list(nullptr) : nullptr) ibv_free_device_list(list);
         return bound.error();
     }
     if (id_ != nullptr) rdma_destroy_id(id_);
     id_ = *bound;
+    has_let_go_ = false;
     interface_ = interface_of(own_);
     return Done{};
 }
@@ -79,6 +83,11 @@ Result<rdma_cm_id*> Binding::bound_id(const std::string& address) {
     const int why = rdma_bind_addr(id, reinterpret_cast<sockaddr*>(&own_.storage)) != 0 ? errno : 0;
     if (why == 0 && id->verbs != nullptr) return id;
     rdma_destroy_id(id);
+    if (why == ENOTTY) {
+        // librdmacm has found the descriptors that let_go() left. It looks for new devices when it is asked for all.
+        if (ibv_context** const all = rdma_get_devices(nullptr)) rdma_free_devices(all);
+        return error("the device of %s is still known as a removed one; if that lasts, restart Motet", address.c_str());
+    }
     if (why == EADDRNOTAVAIL) return error("no interface has the address %s", address.c_str());
     return error("no RDMA device can be used at %s (%s); it must be the address of an IPoIB or RoCE interface",
                  address.c_str(), std::strerror(why != 0 ? why : ENODEV));
@@ -89,6 +98,7 @@ Result<rdma_cm_id*> Binding::bound_id(const std::string& address) {
 void Binding::let_go() {
     if (const UniqueFd harmless(epoll_create1(EPOLL_CLOEXEC)); harmless && id_ != nullptr)
         for (const int fd : {id_->verbs->cmd_fd, id_->verbs->async_fd}) dup3(harmless.get(), fd, O_CLOEXEC);
+    has_let_go_ = true;
     end();
 }
 

@@ -31,7 +31,7 @@ public:
     const Address& own() const { return own_; }
     // Link-local and multicast addresses are those of the interface that has the own address.
     void set_scope(Address& address) const;
-    // If it is deleted and made again, no query reaches a listener from before, and no event says so.
+    // It is deleted, or the address has moved to another. No event says so.
     bool has_lost_interface() const;
 
 private:
@@ -42,6 +42,7 @@ private:
     rdma_cm_id* id_ = nullptr;
     Address own_;
     unsigned interface_ = 0;
+    bool has_let_go_ = false;
 };
 
 bool set_nonblocking(int fd);

@@ -100,7 +100,7 @@ public:
 
     virtual bool next(Event& event) = 0;
     virtual bool next(Condition& condition) = 0;
-    // The interface of the own address has been deleted since open(). Another may have come in its place.
+    // The interface of the own address has been deleted since open(), or the address has moved to another.
     virtual bool has_lost_interface() const = 0;
 
     // False: at once impossible.

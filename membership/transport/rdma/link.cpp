@@ -173,7 +173,7 @@ void Link::act(Peer& peer, Query::Do what, Instant now) {
     switch (what) {
         case Query::Do::nothing: return;
         case Query::Do::resolve_address:
-            if (fabric_->has_lost_interface()) break_link("its interface has been deleted");
+            if (fabric_->has_lost_interface()) break_link("its interface has been deleted, or its address has moved");
             peer.ticket = ++tickets_;
             ++counters_.queries;
             possible = fabric_->resolve_address(peer.ticket, peer.address);

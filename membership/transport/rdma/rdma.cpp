@@ -82,11 +82,13 @@ public:
         over_all_ = rerouted_ = true;
         over_all_until_ = now + config_.probe_period * (rdma::Link::kMissedMax + 2);
     }
+    void stalled() override { stalled_ = true; }
     bool take_rerouted() override { return std::exchange(rerouted_, false); }
     void doubt(NodeId peer, Instant now, Instant) override {
         for (Watched& w : links_) w.link->doubt(peer, now);
     }
     void on_time(Instant now) override {
+        if (std::exchange(stalled_, false)) stands_still(now);      // the link in use may lose only long datagrams
         over_all_ = now < over_all_until_;
         look_at_clock(loop::monotonic_now());
         for (Watched& w : links_) w.link->on_time(now);
@@ -195,7 +197,7 @@ private:
     std::vector<Watched> links_;
     std::vector<LinkState> states_;
     int poller_ = -1;
-    bool over_all_ = false, rerouted_ = false;
+    bool over_all_ = false, rerouted_ = false, stalled_ = false;
     Instant over_all_until_;
     mutable Counters counters_;
 };

@@ -102,6 +102,11 @@ void interface_is_made_anew(Port& port, Duration lasts) {
     address_goes(port, lasts);
 }
 
+void address_moves(Port& port, Duration lasts) {
+    port.spare_interface = port.interface;
+    interface_is_made_anew(port, lasts);
+}
+
 void partition_moves(Port& port, Duration /*lasts*/) {
     ++port.pkey_index;
     port.raise(IBV_EVENT_PKEY_CHANGE);
@@ -149,6 +154,7 @@ constexpr auto kFaults = std::to_array<Fault>({
     {"an adapter hangs", both, link, adapter_hangs},
     {"an address goes", both, link, address_goes},
     {"an interface is made anew", both, link, interface_is_made_anew},
+    {"an address moves to another interface", both, link, address_moves},
     {"a partition moves in its table", infiniband, link, partition_moves},
     {"a bond fails over", both, link, bond_fails_over},
     {"a device goes", both, device, device_goes},

@@ -56,7 +56,8 @@ unsigned if_nametoindex(const char* name) noexcept { return std::atoi(name); }
 
 char* if_indextoname(unsigned index, char name[IF_NAMESIZE]) noexcept {
     for (const Port& port : world().current->ports)
-        if (port.interface == index) return std::snprintf(name, IF_NAMESIZE, "%u", index), name;
+        if (port.interface == index || port.spare_interface == index)
+            return std::snprintf(name, IF_NAMESIZE, "%u", index), name;
     errno = ENXIO;
     return nullptr;
 }

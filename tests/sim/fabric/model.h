@@ -94,7 +94,7 @@ struct Port {
     std::uint16_t lid = 0;  // or MAC
     std::uint16_t pkey_index = 0;
     std::uint8_t gid_index = 0;
-    unsigned interface = 0;
+    unsigned interface = 0, spare_interface = 0;  // only the first has the address
     std::set<QueuePair*> queue_pairs;
     std::set<Id*> ids;
     std::vector<std::function<void()>> held_sends;

@@ -357,3 +357,7 @@ int rdma_leave_multicast(rdma_cm_id* id, sockaddr* /*addr*/) {
     });
     return 0;
 }
+
+// The transport asks for this list only to make the library look at the devices again, which the model always does.
+ibv_context** rdma_get_devices(int* /*num_devices*/) { return nullptr; }
+void rdma_free_devices(ibv_context** /*list*/) {}
