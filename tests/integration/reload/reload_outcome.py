@@ -65,7 +65,7 @@ def new_link(checks, cluster):
     ended = wait_for("Health", lambda: "not in force" not in str(cluster.node(2).report("health")["health"]["troubles"]), 10)
     checks.that("and Health no longer names the reload", ended)
     socket = cluster.must(2, "ss", "-Hulnm", "src", "10.77.9.2:5500")
-    checks.that("the link has its own port and full buffers", re.search(r"rb16777216,t\d+,tb16777216", socket), socket)
+    checks.that("the link has its own port and full buffers", re.search(r"rb16777216,t\d+,tb1073741824", socket), socket)
 
 
 def missing_address(checks, cluster):
