@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <new>
 
 #include "tests/sim/fabric/model.h"
 
@@ -37,7 +38,8 @@ int getifaddrs(ifaddrs** list) noexcept {
     *list = nullptr;
     for (const Port& port : world().current->ports) {
         if (!port.has_address || !port.device->present) continue;
-        auto* const one = new Interface{};
+        auto* const one = new (std::nothrow) Interface{};
+        if (one == nullptr) std::abort();
         one->name = std::to_string(port.interface);
         one->address.sin_family = AF_INET;
         inet_pton(AF_INET, port.address.c_str(), &one->address.sin_addr);

@@ -119,7 +119,7 @@ void send_request(Request request) {
 Duration manager_latency(const Id& id) { return world().roce ? world().hop() : world().subnets[id.port->link].latency; }
 
 void answer(const Port& from, Id* asker, const std::shared_ptr<bool>& waits, int status, std::uint32_t queue_pair,
-            Bytes data) {
+            const Bytes& data) {
     if (!from.forwards() || from.hangs) return;
     later(world().hop(), waits, [=] {
         if (!asker->port->forwards()) return;
