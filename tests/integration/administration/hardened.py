@@ -17,6 +17,7 @@ from harness.build import skip
 from harness.site import Site
 
 PASSWORD, WITNESS, USER = "it's $ecret", "10.9.0.3", 65534
+WITNESS_PASSWORD = "of the witness alone"
 PLACES = {"n1": 1, "n2": 2, WITNESS: 3}
 # /run is each machine's own, so no other process finds that program.
 ROOT = "/run/setpriv --reuid 0 --regid 0 --clear-groups env LD_LIBRARY_PATH=$LD_LIBRARY_PATH"
@@ -84,7 +85,8 @@ def typed(site, command, password=PASSWORD):
                 break
             if shown.count("password for sudo") > prompts:
                 prompts += 1
-                os.write(ours, f"{password}\n".encode())
+                for_witness = f"on {WITNESS} (the witness)" in shown.rpartition("password for sudo")[2]
+                os.write(ours, f"{WITNESS_PASSWORD if for_witness else password}\n".encode())
         process.kill()
     assert termios.tcgetattr(theirs)[3] & termios.ECHO and PASSWORD not in shown, shown
     os.close(ours)
@@ -104,14 +106,17 @@ def has_entry(site, n, what, **wanted):
 
 
 def asks_once(site):
-    for rules, command in (
-        ((PASSWORD, PASSWORD, PASSWORD), "motetctl key rotate"),
-        (("nopasswd", PASSWORD, PASSWORD), "sudo motetctl key rotate"),
-        ((PASSWORD, "token", "token"), "motetctl key rotate"),
+    for rules, command, questions in (
+        ((PASSWORD, PASSWORD, WITNESS_PASSWORD), "motetctl key rotate", 2),
+        (("nopasswd", PASSWORD, WITNESS_PASSWORD), "sudo motetctl key rotate", 2),
+        (("nopasswd", "nopasswd", WITNESS_PASSWORD), "sudo motetctl key rotate", 1),
+        ((PASSWORD, "token", "token"), "motetctl key rotate", 1),
     ):
         sudoers(site, *rules)
         before, done = key(site), typed(site, command)
-        checks.that(f"{command} asks once with {rules}", done[:2] == (0, 1) and before != key(site) == key(site, 2), done)
+        rotated = before != key(site) == key(site, 2)
+        checks.that(f"{command} asks once for each password of {rules}", done[:2] == (0, questions) and rotated, done)
+    checks.that("no machine was sent another one's password", not list(site.dir.glob("*/home/wrong")))
     sudoers(site, PASSWORD, PASSWORD, PASSWORD)
     for command in ("cluster status", "why --all", "report ~/report.tgz", "witness key", "cluster stop --force", "cluster start"):
         done = typed(site, "TMPDIR=~ motetctl " + command)

@@ -19,9 +19,9 @@ public:
         : invocation_(std::move(invocation)), lasting_(lasting), command_(std::move(command)) {}
     change::Words addresses_of(const std::string& witness) override { return addresses_of_witness(witness); }
     std::optional<std::string> call_witness(const change::Contents& files) override { return identity_of_witness(files); }
-    Status reach_witness(const change::Contents& files) override { return try_witness(files, sudo_); }
+    Status reach_witness(const change::Contents& files) override { return try_witness(files, witness_sudo_); }
     Status introduce(const change::Contents& files, const change::Words& used) override {
-        return introduce_to_witness(files, used, *this, sudo_);
+        return introduce_to_witness(files, used, *this, witness_sudo_);
     }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
@@ -51,7 +51,9 @@ private:
     std::string command_;
     std::map<std::string, Session> sessions_;
     std::map<std::string, Login> by_sudo_;  // the hosts whose agent does not become root by itself
-    Sudo sudo_{[this](int fd, std::chrono::milliseconds limit) { return wait_for_input(fd, limit); }};
+    // The witness's machine is trusted less than the nodes, and it decides by itself whether it asks for a password.
+    Sudo sudo_{std::bind_front(&Sessions::wait_for_input, this), "and the other nodes"};
+    Sudo witness_sudo_{std::bind_front(&Sessions::wait_for_input, this), "(the witness)"};
     std::chrono::milliseconds kept_alive_{0}, waiting_since_{0};
     std::string waiting_;
     bool shown_ = false;

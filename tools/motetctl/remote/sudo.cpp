@@ -63,7 +63,7 @@ void Sudo::ask(const std::string& place) {
     quiet.c_cc[VEOL] = usual.c_cc[VINTR];
     if (tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet) != 0) return;
     prctl(PR_SET_DUMPABLE, 0);  // a core dump is a file too
-    std::fprintf(stderr, "[motetctl] password for sudo on %s and the other machines: ", place.c_str());
+    std::fprintf(stderr, "[motetctl] password for sudo on %s %s: ", place.c_str(), machines_);
     const ssize_t size = wait_(STDIN_FILENO, kTypingLimit) ? ::read(STDIN_FILENO, password_.data(), password_.size()) : 0;
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual);
     std::fputc('\n', stderr);

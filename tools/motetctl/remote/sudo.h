@@ -1,5 +1,5 @@
 // A sudo that wants a password, here or behind ssh. The password is asked for once, on the terminal, and is sent only in
-// answer to sudo's own prompt.
+// answer to sudo's own prompt. Machines that must not learn each other's password need a Sudo each.
 #pragma once
 #include <array>
 #include <functional>
@@ -15,7 +15,8 @@ public:
     // Waits for input on a descriptor, and keeps other connections alive meanwhile. False: nothing has come.
     using Wait = std::function<bool(int fd, std::chrono::milliseconds limit)>;
 
-    explicit Sudo(Wait wait) : wait_(std::move(wait)) {}
+    // In the question, `machines` stands behind the name of the first one that asks.
+    Sudo(Wait wait, const char* machines) : wait_(std::move(wait)), machines_(machines) {}
     ~Sudo();
     Sudo(const Sudo&) = delete;
     Sudo& operator=(const Sudo&) = delete;
@@ -33,6 +34,7 @@ private:
     Result<bool> get_through(const Channel& channel, const std::string& place);
 
     Wait wait_;
+    const char* machines_;
     std::array<char, kLineMax> password_{};  // with its end of line
     std::size_t size_ = 0;
     // Once there is one, only those who have taken the password get it: failures lock accounts.
