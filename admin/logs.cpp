@@ -63,6 +63,11 @@ bool LogFiles::prepare() {
         if (std::exchange(file.unopened, !file.fd) == !file.fd) continue;
         if (file.fd)
             MOTET_LOG(notice, "logging.logfile: %s is open now", path.c_str());
+        else if (opened.error == ELOOP)
+            MOTET_LOG(warning,
+                      "logging.logfile: %s is not opened: it leads through a link that another user could have placed, or "
+                      "through too many links. Remove the link, or name its target in the configuration",
+                      path.c_str());
         else
             MOTET_LOG(warning,
                       "logging.logfile: %s cannot be opened: %s. Make its directory or correct its permissions; the file "

@@ -1,13 +1,16 @@
 // corosync-blackbox: has the daemon write its flight recorder, and prints it. Without a daemon it prints the last one that
 // was written, which after a crash is the interesting one.
+#include <fcntl.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 
+#include "libs/base/unique_fd.h"
 #include "tools/motetctl/request.h"
 
 namespace {
@@ -35,11 +38,16 @@ int main(int argc, char**) {
     else
         std::fprintf(stderr, "%s\nThis is the last one that was written:\n",
                      answer ? "motet has written no file" : answer.error().text.c_str());
-    if (access(path.c_str(), R_OK) != 0) {
+    // The directory may be another user's, so fdata can only name a file beside it, and that file is no link.
+    std::error_code no_link;
+    if (const std::filesystem::path target = std::filesystem::read_symlink(path, no_link); !no_link)
+        path = std::filesystem::path(path).replace_filename(target.filename());
+    const motet::UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY));
+    if (!file) {
         std::perror(path.c_str());
         return 1;
     }
     // The end of the file is an error to it; what came before is printed.
-    (void)qb_log_blackbox_print_from_file(path.c_str());
+    (void)qb_log_blackbox_print_from_file(("/proc/self/fd/" + std::to_string(file.get())).c_str());
     return std::fflush(stdout) == 0 ? 0 : 1;
 }

@@ -15,6 +15,7 @@
 #include <cstring>
 #include <ctime>
 
+#include "libs/base/links.h"
 #include "supervisor/log/logging.h"
 
 namespace motet::supervisor {
@@ -47,7 +48,7 @@ int sync_directory(const std::string& path) {
 int open_file(File file, spool::Destination destination, const std::string& state_dir, const std::string& log_file) {
     const std::string events = state_dir + "/events.log", audit = state_dir + "/audit.log";
     switch (file) {
-        case File::log: return hand_to_admin(destination, log_file, logging::kLogFileFlags);
+        case File::log: return hand_to_admin(destination, behind_trusted_links(log_file), logging::kLogFileFlags);
         case File::older_events: return hand_to_admin(destination, events + ".old", O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
         case File::next_events: (void)!rename(events.c_str(), (events + ".old").c_str()); [[fallthrough]];
         case File::events:

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdlib>
 
+#include "libs/base/links.h"
 #include "libs/spool/lines.h"
 #include "supervisor/upgrade/take_over.h"
 
@@ -198,7 +199,7 @@ void print_the_rest() {
 
 void write_log_file() {
     const config::Verbosity verbosity = config::verbosity_of(the_log().configuration, "motet", the_log().otherwise);
-    const UniqueFd file(::open(verbosity.file.c_str(), kLogFileFlags, 0640));
+    const UniqueFd file(::open(behind_trusted_links(verbosity.file).c_str(), kLogFileFlags, 0640));
     for (auto at = the_log().spool->read(0); at && file; at = the_log().spool->read(at->next)) {
         if (at->record.is.kind != spool::Kind::line || !spool::places_of(at->record.is, verbosity).file) continue;
         const std::string text = spool::for_file(at->record, the_log().configuration.get_or("logging.timestamp", "hires"));

@@ -18,7 +18,7 @@ namespace motet::supervisor::logging {
 using spool::To;
 
 // A pipe without a reader must not make anybody wait.
-inline constexpr int kLogFileFlags = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK;
+inline constexpr int kLogFileFlags = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_NOFOLLOW;
 
 // Our own lines go here from now on.
 void open(To to);

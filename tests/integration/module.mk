@@ -84,6 +84,7 @@ cluster_scripts = \
 	tests/integration/sam/sam_healthy.py \
 	tests/integration/sam/sam_node.py \
 	tests/integration/security/confinement.py \
+	tests/integration/security/foreign_links.py \
 	tests/integration/security/hostile_client.py \
 	tests/integration/security/hostile_worker.py \
 	tests/integration/security/inline_key.py \

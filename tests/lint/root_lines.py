@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-BOUND = 11860
+BOUND = 11889
 FOREIGN = re.compile(r"#include <(qb/|nlohmann/|yaml-cpp/|thread>)")
 
 

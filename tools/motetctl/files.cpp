@@ -33,9 +33,14 @@ std::string from_environment(const char* name) {
     return value == nullptr ? "" : value;
 }
 
-Status put_file(const std::string& path, std::string_view contents, mode_t mode, bool secret) {
+// What a new file takes over from the one that it replaces. With `nothing`, a link is not followed either.
+enum class Keep : std::uint8_t { nothing, owner_of_folder, owner_and_mode };
+
+Status put_file(const std::string& path, std::string_view contents, mode_t mode, Keep keep) {
+    const bool secret = keep == Keep::owner_of_folder;
     std::error_code problem;
-    fs::path target = fs::weakly_canonical(fs::absolute(path, problem), problem);
+    fs::path target = fs::absolute(path, problem);
+    if (keep != Keep::nothing) target = fs::weakly_canonical(target, problem);
     if (problem) target = path;
     if (mkdir(target.parent_path().c_str(), 0755) != 0 && errno != EEXIST) return failure(target.parent_path());
     // Always the same name, so that an interrupted attempt leaves nothing that the next does not take away.
@@ -44,7 +49,7 @@ Status put_file(const std::string& path, std::string_view contents, mode_t mode,
     const UniqueFd file(open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     struct stat old {};
     struct stat around {};
-    const bool had = stat(target.c_str(), &old) == 0 &&
+    const bool had = keep != Keep::nothing && stat(target.c_str(), &old) == 0 &&
                      (!secret || (stat(target.parent_path().c_str(), &around) == 0 && around.st_uid == old.st_uid));
     if (!file || (had && fchown(file.get(), old.st_uid, secret ? getegid() : old.st_gid) != 0) ||
         fchmod(file.get(), !had ? mode : old.st_mode & (secret ? 0600 : 0777)) != 0 ||
@@ -88,10 +93,10 @@ std::string named_config() {
     return named.empty() ? from_unit("--config", "-c") : named;
 }
 
-}  // namespace
-
-Result<std::string> read_file(const std::string& path, std::size_t most) {
-    const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+Result<std::string> read_with(int flags, const std::string& path, std::size_t most) {
+    const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | flags));
+    if (!file && errno == ELOOP && flags == O_NOFOLLOW)
+        return Error{path + ": a link, which another user could have placed; put the file itself there"};
     struct stat status {};
     if (!file || fstat(file.get(), &status) != 0) return failure(path);
     if (!S_ISREG(status.st_mode)) return Error{path + ": not a regular file"};
@@ -102,12 +107,22 @@ Result<std::string> read_file(const std::string& path, std::size_t most) {
     return text;
 }
 
+}  // namespace
+
+Result<std::string> read_file(const std::string& path, std::size_t most) { return read_with(0, path, most); }
+
+Result<std::string> read_state_file(const std::string& path, std::size_t most) { return read_with(O_NOFOLLOW, path, most); }
+
+Status replace_state_file(const std::string& path, std::string_view contents, mode_t mode) {
+    return put_file(path, contents, mode, Keep::nothing);
+}
+
 Status replace_file(const std::string& path, std::string_view contents, mode_t mode) {
-    return put_file(path, contents, mode, false);
+    return put_file(path, contents, mode, Keep::owner_and_mode);
 }
 
 Status write_secret(const std::string& path, std::string_view contents, bool read_only) {
-    return put_file(path, contents, read_only ? 0400 : 0600, true);
+    return put_file(path, contents, read_only ? 0400 : 0600, Keep::owner_of_folder);
 }
 
 Result<std::string> new_key() {

@@ -18,6 +18,11 @@ inline constexpr std::size_t kFileBytesMax = std::size_t{4} << 20;
 // Of a longer one the end.
 Result<std::string> read_file(const std::string& path, std::size_t most = kFileBytesMax);
 
+// For the directories of state and logs, which may be another user's: a link in the place of the file is an error.
+Result<std::string> read_state_file(const std::string& path, std::size_t most = kFileBytesMax);
+// Whatever has that name there, also a link, makes way for a file of this user.
+Status replace_state_file(const std::string& path, std::string_view contents, mode_t mode);
+
 // Whoever reads it finds the old contents or the new, also after a power cut. A file that is there keeps its owner and
 // permissions, and a link stays a link; a new one gets `mode`.
 Status replace_file(const std::string& path, std::string_view contents, mode_t mode);

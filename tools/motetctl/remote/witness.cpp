@@ -86,7 +86,7 @@ std::string folder_to_carry_from() {
 }
 
 Error to_carry(const std::string& why, const std::string& path, const std::string& line) {
-    if (const Status written = write_secret(path, line); !written)
+    if (const Status written = replace_state_file(path, line, 0600); !written)
         return Error{why + "\nNor can it be saved for carrying: " + written.error().text + "; run the command as root"};
     const std::string sudo = person() == 0 ? "" : "sudo ";
     return Error{why + "\nInstall motet-witness there, carry " + path + " to that machine, and run there:\n  " + sudo +
@@ -126,7 +126,7 @@ std::optional<std::string> identity_of_witness(const change::Contents& files) {
 }
 
 change::Words keys_used_at_rest(const change::Contents& files, NodeId self) {
-    const Result<std::string> stored = read_file(state_dir_at_rest() + "/witness_" + std::to_string(self)),
+    const Result<std::string> stored = read_state_file(state_dir_at_rest() + "/witness_" + std::to_string(self)),
                               own = key_of(files);
     std::string label, key;
     std::istringstream(stored ? *stored : "") >> label >> key;

@@ -3,6 +3,7 @@
 #include <set>
 #include <sstream>
 
+#include "libs/base/links.h"
 #include "libs/base/text.h"
 #include "libs/config/secrets.h"
 #include "tools/motetctl/config/config.h"
@@ -82,9 +83,8 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
         const Outcome outcome = run_one(program, 10s);
         parts[name] = outcome.output + (outcome.status == 0 ? "" : outcome.errors);
     }
-    if (const Result<std::string> log =
-            config ? read_file(std::string(config->get_or("logging.logfile", "")), kPartMax) : config.error())
-        parts["logfile"] = *log;
+    const std::string log_file(config ? config->get_or("logging.logfile", "") : "");
+    if (const Result<std::string> log = read_state_file(behind_trusted_links(log_file), kPartMax)) parts["logfile"] = *log;
 
     std::map<std::string, std::string> out;
     for (const auto& [name, whole] : parts) {

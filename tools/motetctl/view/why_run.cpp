@@ -149,7 +149,7 @@ Result<Answer> events_here(const Invocation& invocation) {
     const bool elsewhere = invocation.runtime_dir != MOTET_RUNDIR && secure_getenv("MOTET_STATE_DIR") == nullptr;
     if (answer || elsewhere || !is_down(invocation.runtime_dir)) return answer;
     const std::string path = state_dir_at_rest() + "/events.log";
-    const Result<std::string> older = read_file(path + ".old"), newer = read_file(path);
+    const Result<std::string> older = read_state_file(path + ".old"), newer = read_state_file(path);
     if (!newer) return Error{answer.error().text + " " + newer.error().text};
     std::fprintf(stderr, "motetctl: motet does not run here; this is what %s holds\n", printable(path).c_str());
     const std::string both = older ? *older + "\n" + std::string(without_copies(*newer, *older)) : *newer;
