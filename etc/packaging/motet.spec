@@ -16,7 +16,7 @@ ExclusiveArch:  x86_64 aarch64 ppc64le
 
 BuildRequires:  gcc-c++ make python3 pkgconfig
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
-BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd)
+BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd) pkgconfig(libxml-2.0)
 BuildRequires:  pkgconfig(gtest_main) git-core
 %if 0%{?suse_version}
 BuildRequires:  nlohmann_json-devel

@@ -146,6 +146,8 @@ class Seeds:
         for target, folder in (("wire", "totem"), ("services", "services")):
             for file in sorted((self.src / "tests/vectors" / folder).rglob("*.hex")):
                 self.put(target, file.stem, from_hex(file.read_text()))
+        for file in sorted((self.src / "tests/vectors/pacemaker").glob("*.xml")):
+            self.put("pacemaker", file.stem, file.read_bytes())
 
 
 def from_hex(text: str) -> bytes:

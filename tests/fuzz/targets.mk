@@ -37,6 +37,8 @@ ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_file_edit_fuzz := libs/base libs/config reader
 ROOMS_witness_fuzz := libs/base libs/witness libs/seal libs/net witness/core
+ROOMS_pacemaker_fuzz := libs/base tools/motetctl
+LIBS_pacemaker_fuzz := -lxml2
 LIBS_witness_fuzz := -lcrypto
 LIBS_heartbeat_fuzz := -lcrypto
 LIBS_file_edit_fuzz := -lyaml-cpp
@@ -54,6 +56,7 @@ PART_libs/worker := frame_state journal requests start
 PART_tests/fuzz := exercise
 PART_membership/trial := probe trial
 PART_libs/witness := channel messages
+PART_tools/motetctl := pacemaker_xml
 PART_libs/rsm := store
 PART_supervisor/configuration := keyfile
 PART_membership/transport := key
@@ -78,6 +81,7 @@ $(OUT)/standard.pch:
 $(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
 	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
+$(OUT)/obj/tools/motetctl/pacemaker_xml.o: OBJ_FLAGS += $(shell pkg-config --cflags libxml-2.0)
 # The checks of a configuration run at every change of a live key and would take nine tenths of the time. They have targets of their own, so
 # engines get them without sanitizers.
 $(OUT)/fast/%.o: $(SRC)/%.cpp

@@ -28,7 +28,7 @@ from releases import RELEASES
 COMMITS = list(RELEASES.values())
 CACHED = "from the cache"
 TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
-FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include"]
+FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include", "-isystem/usr/include/libxml2"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
 DEFINED = ("MOTET_VERSION", "MOTET_LIBEXECDIR", "MOTET_SYSCONFDIR", "MOTET_RUNDIR", "MOTET_STATEDIR")
 FLAGS += [f'-D{name}="/{name.lower()}"' for name in DEFINED]

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 BOUND = 11889
-FOREIGN = re.compile(r"#include <(qb/|nlohmann/|yaml-cpp/|thread>)")
+FOREIGN = re.compile(r"#include <(qb/|libxml/|nlohmann/|yaml-cpp/|thread>)")
 
 
 def includes(path: Path) -> list[Path]:

@@ -25,6 +25,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
 	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
+	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/view/explain.cpp tools/motetctl/view/explain.h
 nodist_tools_libmotetctl_la_SOURCES = build-aux/health_page.cpp
@@ -33,7 +34,11 @@ build-aux/health_page.cpp: $(srcdir)/docs/troubleshooting/health.md config.statu
 	$(AM_V_GEN)$(MKDIR_P) build-aux && { echo '#include "tools/motetctl/view/explain.h"'; \
 		echo 'const char* const motet::ctl::kHealthPageFolder = "$(docdir)/docs/troubleshooting";'; \
 		echo 'const char* const motet::ctl::kHealthPage = R"page('; cat $(srcdir)/docs/troubleshooting/health.md; echo ')page";'; } >$@
-tools_libmotetctl_la_LIBADD = libs/health/libhealth.la
+noinst_LTLIBRARIES += tools/libpacemakerxml.la
+tools_libpacemakerxml_la_SOURCES = tools/motetctl/pacemaker_xml.cpp tools/motetctl/pacemaker_xml.h
+tools_libpacemakerxml_la_CPPFLAGS = $(AM_CPPFLAGS) $(XML_CFLAGS)
+tools_libpacemakerxml_la_LIBADD = $(XML_LIBS)
+tools_libmotetctl_la_LIBADD = libs/health/libhealth.la tools/libpacemakerxml.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
 	tools/motetctl/view/why_run.cpp tools/motetctl/view/screen.cpp
@@ -61,7 +66,6 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/own_files.cpp tools/motetctl/remote/own_files.h \
 	tools/motetctl/remote/pacemaker.cpp tools/motetctl/remote/pacemaker.h \
-	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
 	tools/motetctl/remote/surroundings.cpp tools/motetctl/remote/surroundings.h \
 	tools/motetctl/remote/pacemaker_tools.h \
 	tools/motetctl/remote/logins.cpp tools/motetctl/remote/logins.h tools/motetctl/remote/sessions.cpp tools/motetctl/remote/sessions.h \

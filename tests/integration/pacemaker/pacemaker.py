@@ -144,6 +144,26 @@ def blocked_shutdown(checks, parts):
     one.run("crm_resource", "--wait", timeout=PATIENCE)
 
 
+def comment_in_cib(checks, one):
+    """Pacemaker stores comments, and nothing in them counts."""
+
+    def fencers(first="true"):
+        order = shlex.quote(json.dumps({"protocol": 1, "do": "look", "names": ["n9"]}))
+        return json.loads(one.must("unshare", "--mount", "sh", "-ec", f"{first}; echo {order} | {binary('motetctl')} agent").splitlines()[-1])["fencers"]
+
+    def store(value):
+        pair = '<nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="{}"/>'.format
+        options = f'<cluster_property_set id="cib-bootstrap-options"><!-- {pair("false")} -->{pair(value)}</cluster_property_set>'
+        one.must("cibadmin", "--replace", "--scope=crm_config", "--xml-text", f"<crm_config>{options}</crm_config>")
+
+    checks.that("without fencing motetctl wants no device", not fencers(), fencers())
+    damage = "mount -t tmpfs tmpfs /var/lib/pacemaker/cib; echo '<cib' >/var/lib/pacemaker/cib/cib.xml"
+    checks.that("a damaged CIB does not show that fencing is off", "n9" in fencers(damage), fencers(damage))
+    store("true")
+    checks.that("with it, a comment does not hide that no device can fence a node", wait_for("the stored CIB", fencers, PATIENCE), fencers())
+    store("false")
+
+
 def move_away(checks, name, parts, place):
     """Standby of the node that has the resource."""
     one = parts[0]
@@ -176,6 +196,7 @@ def motet(checks):
         move_away(checks, "Motet", parts, parts[0].status()[2]["dummy"])
         node_dies(checks, "Motet", parts, everyone)
 
+        comment_in_cib(checks, parts[0])
         operator(checks, cluster, parts)
         items_removed(checks, cluster, parts)
 

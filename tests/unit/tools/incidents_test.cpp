@@ -86,8 +86,8 @@ TEST_F(Incidents, AFencingThatEndsWithTheLossMayBeItsCause) {
     others_miss_the_third();
     third_boots();
     const auto fenced_at = [&](const std::string& time) {
-        all[1].fencings =
-            fencings_of(R"(<fence_event action="off" target="gamma" status="success" completed=")" + time + "\"/>");
+        const std::string event = R"(<fence_event action="off" target="gamma" status="success" completed=")" + time;
+        all[1].fencings = fencings_of("<pacemaker-result>" + event + "\"/></pacemaker-result>");
         return only();
     };
     EXPECT_EQ(fenced_at("1970-01-01 01:16:40.250 +01:00").causes,

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "tools/motetctl/incidents/old_events.h"
-#include "tools/motetctl/remote/pacemaker_tools.h"
+#include "tools/motetctl/pacemaker_xml.h"
 
 namespace motet::ctl {
 namespace {
@@ -42,16 +42,17 @@ std::vector<Json> events_of(const std::string& text) {
 
 std::vector<Json> fencings_of(std::string_view xml) {
     std::vector<Json> out;
-    for (const std::string_view tag : pacemaker::tags(xml, "fence_event")) {
-        const auto field = [tag](const char* name) { return printable(pacemaker::attribute(tag, name)); };
-        const std::optional<std::int64_t> time = pacemaker_time(field("completed"));
-        if (!time || field("action") == "on") continue;
-        const bool done = field("status") == "success";
+    const auto events = pacemaker::read_fence_events(xml);
+    if (!events) return out;
+    for (const pacemaker::FenceEvent& event : *events) {
+        const std::optional<std::int64_t> time = pacemaker_time(event.completed);
+        if (!time || event.action == "on") continue;
+        const bool done = event.status == "success";
         out.push_back({{"time_ms", *time},
-                       {"target", field("target")},
+                       {"target", printable(event.target)},
                        {"done", done},
-                       {"text", (done ? "has fenced " : "has failed to fence ") + field("target") + " (" + field("action") +
-                                    "), for " + field("client") + " on " + field("origin")}});
+                       {"text", printable((done ? "has fenced " : "has failed to fence ") + event.target + " (" +
+                                          event.action + "), for " + event.client + " on " + event.origin)}});
     }
     return out;
 }

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <ctime>
+#include <sstream>
 #include <thread>
 
 #include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/files.h"
-#include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker_status.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
@@ -22,14 +22,16 @@ using change::Words;
 
 constexpr std::chrono::seconds kOnlineLimit = 180s, kIdleLimit = 1800s, kReturnLimit = 60s, kBriefLimit = 10s;
 constexpr int kRemovalsMax = 300;
+constexpr unsigned kUsualWatchdog = 5;  // seconds
 constexpr std::size_t kCibMax = std::size_t{32} << 20;
+const std::string kCibFile = std::string(kCibFolder) + "/cib.xml";
 
-Result<std::string> status() { return tool({"crm_mon", "--output-as=xml"}); }
+Result<ClusterStatus> status() { return read_output(read_status, {"crm_mon", "--output-as=xml"}); }
 
 // A name for each instance that runs, and another for each that is promoted.
-Words active_in(std::string_view xml, bool managed_only = false) {
+Words active_in(const ClusterStatus& now, bool managed_only = false) {
     Words out;
-    for (const auto& [name, nodes] : status_in(xml, managed_only).instances) out.insert(out.end(), nodes.size(), name);
+    for (const auto& [name, nodes] : status_in(now, managed_only).instances) out.insert(out.end(), nodes.size(), name);
     return out;
 }
 
@@ -43,20 +45,23 @@ Words lost(const Words& before, const Words& after, bool each) {
     return out;
 }
 
-bool node_is(std::string_view xml, const std::string& name, const char* state) {
-    return std::ranges::any_of(tags(xml, "node"), [&](std::string_view tag) {
-        return attribute(tag, "name") == name && attribute(tag, state) == "true";
-    });
+ClusterStatus::Node node_in(const ClusterStatus& now, const std::string& name) {
+    const auto found = std::ranges::find(now.nodes, name, &ClusterStatus::Node::name);
+    return found == now.nodes.end() ? ClusterStatus::Node() : *found;
 }
 
-Words active_on(std::string_view xml, const Words& nodes, bool managed) {
+Words active_on(const ClusterStatus& now, const Words& nodes, bool managed) {
     Words out;
-    for (const std::string_view tag : tags(xml, "resource"))
-        if (attribute(tag, "active") == "true" && (attribute(tag, "managed") == "true") == managed &&
-            (managed || !attribute(tag, "resource_agent").starts_with("stonith:")) &&
-            std::ranges::count(nodes, of_its_node(xml, tag, "name")) != 0)
-            out.push_back(attribute(tag, "id"));
+    for (const ClusterStatus::Resource& one : now.resources)
+        if (one.active && one.managed == managed && (managed || !one.agent.starts_with("stonith:")) &&
+            std::ranges::count(nodes, one.node_name) != 0)
+            out.push_back(one.id);
     return out;
+}
+
+// What a call of crm_simulate has saved.
+Result<ClusterStatus> status_of_file(const std::string& cib) {
+    return read_output(read_status, {"crm_simulate", "--xml-file=" + cib, "--output-as=xml"});
 }
 
 // Option --node-down would erase the node's history, and so schedule no stop that could be blocked.
@@ -74,21 +79,20 @@ Result<Words> left_by_shutdown(const Words& nodes) {
             return Error{"the copy of the CIB cannot be changed"};
     Words left;
     for (int transition = 0; transition < kTransitionsMax && (transition == 0 || !left.empty()); ++transition) {
-        Result<std::string> xml =
-            tool({"crm_simulate", "--xml-file=" + copy, "--simulate", "--quiet", "--save-output=" + copy});
-        if (xml) xml = tool({"crm_simulate", "--xml-file=" + copy, "--output-as=xml"});
-        if (!xml) return xml.error();
-        left = active_on(*xml, nodes, true);
+        const auto done = tool({"crm_simulate", "--xml-file=" + copy, "--simulate", "--quiet", "--save-output=" + copy});
+        const Result<ClusterStatus> then = done ? status_of_file(copy) : done.error();
+        if (!then) return then.error();
+        left = active_on(*then, nodes, true);
     }
     return left;
 }
 
 bool is_online() {
-    const Result<std::string> name = tool({"crm_node", "--name"}), xml = name ? status() : name;
-    if (!xml) return false;
-    const std::string own = name->substr(0, name->find('\n'));
-    return node_is(*xml, own, "online") && !node_is(*xml, own, "pending") &&
-           xml->find("<current_dc present=\"true\"") != std::string::npos;
+    const Result<std::string> name = tool({"crm_node", "--name"});
+    const Result<ClusterStatus> now = name ? status() : name.error();
+    if (!now) return false;
+    const ClusterStatus::Node own = node_in(*now, name->substr(0, name->find('\n')));
+    return own.online && !own.pending && !now->coordinator.value_or("").empty();
 }
 
 // By the controller's own list, "ID NAME STATE" a line. The answer also shows that it has read what it was sent before.
@@ -116,55 +120,81 @@ Status remove_from_stored_cib(const std::string& node) {
     return done.status == 0 ? Status(Done{}) : Error{"cibadmin: " + done.complaint()};
 }
 
-}  // namespace
+// As systemd reads the file: the last line counts, and quotes are optional.
+std::string sbd_setting(const std::string& name) {
+    std::string value;
+    for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
+        const Result<std::string> text = read_file(path);
+        std::istringstream lines(text ? *text : "");
+        for (std::string line; std::getline(lines, line);) {
+            std::erase_if(line, [](char c) { return std::string_view(" \t\r\"'").find(c) != std::string_view::npos; });
+            if (line.starts_with(name + "=")) value = line.substr(name.size() + 1);
+        }
+    }
+    return value;
+}
 
-Result<std::string> stored_cib() { return read_file(std::string(kCibFolder) + "/cib.xml", kCibMax); }
+void look_at_sbd(change::Seen& seen) {
+    seen.sbd = unit_state("sbd");
+    if (!(seen.sbd.active || seen.sbd.enabled) || sbd_setting("SBD_DEVICE").find('/') != std::string::npos) return;
+    seen.diskless_sbd = seen.sbd.active;
+    seen.watchdog_s = seconds_in(sbd_setting("SBD_WATCHDOG_TIMEOUT"));
+    if (seen.watchdog_s == 0) seen.watchdog_s = kUsualWatchdog;
+}
 
-Result<std::string> live_cib(std::chrono::seconds limit) {
+Result<Cib> live_cib(std::chrono::seconds limit) {
     constexpr int kNotPrivileged = 4;  // as the exit status of Pacemaker's tools
     const group* const clients = getgrnam("haclient");
     if (geteuid() != 0 && (clients == nullptr || (getegid() != clients->gr_gid && group_member(clients->gr_gid) == 0)))
         return Error{"this user is not in the group haclient"};
     const Outcome done = run_one({{"/usr/sbin/cibadmin", "--query"}}, limit);
-    if (done.status != 0 && done.status != kNotPrivileged) return std::string();
-    for (const char* part : {" epoch=", "<crm_config", "<nodes", "<resources", "<status"})
-        if (done.output.find(part) == std::string::npos) return Error{"its ACLs do not let this user read the whole CIB"};
-    return done.output.substr(0, done.output.find("<status"));
+    if (done.status != 0 && done.status != kNotPrivileged) return Cib();
+    Result<Cib> cib = read_cib(done.output);
+    if (!cib && done.status == 0) return Error{"its CIB cannot be read: " + cib.error().text};
+    return cib && cib->complete && cib->has_status ? cib : Error{"its ACLs do not let this user read the whole CIB"};
+}
+
+}  // namespace
+
+Result<Cib> current_cib(const change::Seen& seen, std::chrono::seconds limit) {
+    const Result<std::string> text = read_file(kCibFile, kCibMax);
+    Result<Cib> cib = text ? read_cib(*text) : text.error();
+    return (!cib || !cib->complete) && seen.pacemaker_tools && seen.pacemaker.active ? live_cib(limit) : cib;
 }
 
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
+    seen.edits_cib = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     look_at_sbd(seen);
-    look_at_cib(seen);
+    look_at_cib(seen, current_cib(seen, kBriefLimit));
 }
 
-void look_at_cib(change::Seen& seen, const Result<std::string>& cib) {
-    seen.edits_cib = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
-    seen.has_cib = static_cast<bool>(cib);
-    if (!cib) return;
-    for (const char* kind : {"primitive", "bundle"})
-        for (const std::string_view tag : tags(*cib, kind)) seen.resources.push_back(attribute(tag, "id"));
-    for (const std::string_view tag : tags(*cib, "primitive"))
-        if (attribute(tag, "type") == "remote" && attribute(tag, "provider") == "pacemaker")
-            seen.remote_nodes.push_back(attribute(tag, "id"));
-    for (const std::string_view tag : tags(*cib, "nvpair"))
-        if (attribute(tag, "name") == "remote-node") seen.remote_nodes.push_back(attribute(tag, "value"));
-    for (const std::string_view tag : tags(*cib, "node"))
-        if (const auto id = std::strtoul(attribute(tag, "id").c_str(), nullptr, 10); id != 0)
-            seen.cib_nodes[static_cast<NodeId>(id)] = attribute(tag, "uname");
+void look_at_cib(change::Seen& seen, const Result<Cib>& cib) {
+    const bool known = cib && cib->complete;
+    seen.has_cib = known || access(kCibFile.c_str(), R_OK) == 0;
+    // Pacemaker goes back to an earlier copy of a damaged file, so the machine may well have resources.
+    if (!known && seen.has_cib) seen.resources = {"unknown, as " + kCibFile + " is damaged"};
+    if (!known) return;
+    for (const Cib::Primitive& one : cib->primitives) {
+        seen.resources.push_back(one.id);
+        if (one.type == "remote" && one.provider == "pacemaker") seen.remote_nodes.push_back(one.id);
+        for (const auto& [name, value] : one.attributes)
+            if (name == "remote-node") seen.remote_nodes.push_back(value);
+    }
+    seen.resources.insert(seen.resources.end(), cib->bundles.begin(), cib->bundles.end());
+    for (const Cib::Node& node : cib->nodes)
+        if (const NodeId id = member_id(node.id); id != 0) seen.cib_nodes[id] = node.name;
 }
 
 void look_at_former_remotes(change::Seen& seen) {
-    const Result<std::string> xml = tool(
-        {"cibadmin", "--query", "--xpath=//node_state[@remote_node='true']|//nodes/node[@type='remote']"}, kBriefLimit);
-    for (const char* kind : {"node_state", "node"})
-        for (const std::string_view tag : xml ? tags(*xml, kind) : std::vector<std::string_view>())
-            seen.remote_nodes.push_back(attribute(tag, "id"));
+    constexpr const char* kRemotes = "--xpath=//node_state[@remote_node='true']|//nodes/node[@type='remote']";
+    if (const Result<Words> ids = read_output(read_matches, {"cibadmin", "--query", kRemotes}, kBriefLimit))
+        seen.remote_nodes.insert(seen.remote_nodes.end(), ids->begin(), ids->end());
 }
 
 Result<Words> active() {
-    const Result<std::string> xml = status();
-    return xml ? Result<Words>(active_in(*xml)) : xml.error();
+    const Result<ClusterStatus> now = status();
+    return now ? Result<Words>(active_in(*now)) : now.error();
 }
 
 // In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
@@ -174,26 +204,23 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     const std::string outcome = scratch.path() + "/cib.xml";
     Words words{"crm_simulate", "--live-check", "--simulate", "--output-as=xml", "--save-output=" + outcome};
     for (const std::string& node : nodes) words.push_back("--node-down=" + node);
-    const Result<std::string> before = tool(words);
-    const Result<std::string> after = before ? tool({"crm_simulate", "--xml-file=" + outcome, "--output-as=xml"}) : before;
+    const Result<ClusterStatus> before = read_output(read_status, words), after = before ? status_of_file(outcome) : before;
     if (!after) return after.error();
-    const Words now = active_in(before->substr(0, before->find("</cluster_status>")), return_soon),
-                then = active_in(*after);
+    const Words now = active_in(*before, return_soon), then = active_in(*after);
     for (const std::string& name : then)
         if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
     Words out = lost(now, then, false);
     // A clone's copy that is not managed would go on, on a machine that nobody fences any more.
-    const std::string_view present = std::string_view(*before).substr(0, before->find("</cluster_status>"));
-    for (const std::string& name : return_soon ? Words() : lost(active_on(present, nodes, false), out, false))
+    for (const std::string& name : return_soon ? Words() : lost(active_on(*before, nodes, false), out, false))
         out.push_back(name);
     return out;
 }
 
 // A simulation lets every fencing succeed.
 std::string obstacle_to_stop(const Words& nodes, bool all) {
-    const Result<std::string> xml = status();
-    if (!xml) return "";
-    for (const std::string& name : status_in(*xml).unclean)
+    const Result<ClusterStatus> now = status();
+    if (!now) return "";
+    for (const std::string& name : status_in(*now).unclean)
         if (all || std::ranges::count(nodes, name) == 0) return all ? "" : change::about_unclean(name);
     const Result<Words> left = left_by_shutdown(nodes);
     if (!left || left->empty()) return "";
@@ -204,12 +231,13 @@ std::string obstacle_to_stop(const Words& nodes, bool all) {
 bool may_end_dlm(NodeId node) {
     const Result<std::string> xml = tool({"crm_mon", "--output-as=xml"}, kBriefLimit);
     if (!xml) return true;
+    const Result<ClusterStatus> now = read_status(*xml);
+    if (!now) return false;
     bool manages = false;
-    for (const std::string_view tag : tags(*xml, "resource")) {
-        if (attribute(tag, "active") != "true" || of_its_node(*xml, tag, "id") != std::to_string(node)) continue;
-        const bool managed = attribute(tag, "managed") == "true";
-        if (!managed && attribute(tag, "resource_agent").ends_with(":controld")) return false;
-        manages = manages || managed;
+    for (const ClusterStatus::Resource& one : now->resources) {
+        if (!one.active || one.node_id != std::to_string(node)) continue;
+        if (!one.managed && one.agent.ends_with(":controld")) return false;
+        manages = manages || one.managed;
     }
     return manages;
 }
@@ -233,19 +261,18 @@ Status await_stops(const Words& ids) {
     constexpr const char* kWayBack = ". To call the stop off, run motetctl cluster start";
     Words before;
     for (auto began = std::chrono::steady_clock::now(), moved = began;; std::this_thread::sleep_for(1s)) {
-        const Result<std::string> xml = status();
-        if (!xml) return Done{};
-        const change::Managed now = status_in(*xml);
+        const Result<ClusterStatus> whole = status();
+        if (!whole) return Done{};
+        const change::Managed now = status_in(*whole);
         Words nodes, failed;
         for (const auto& [id, name] : now.online)
             if (std::ranges::count(ids, std::to_string(id)) != 0 && now.standby.contains(id)) nodes.push_back(name);
         bool busy = false;
-        for (const std::string_view tag : tags(*xml, "resource")) {
-            const auto is = [&](const char* state) { return attribute(tag, state) == "true"; };
-            busy = busy || !attribute(tag, "pending").empty();
-            if (is("active") && is("failed") && is("blocked")) failed.push_back(attribute(tag, "id"));
+        for (const ClusterStatus::Resource& one : whole->resources) {
+            busy = busy || one.pending;
+            if (one.active && one.failed && one.blocked) failed.push_back(one.id);
         }
-        const Words left = active_on(*xml, nodes, true);
+        const Words left = active_on(*whole, nodes, true);
         const auto time = std::chrono::steady_clock::now();
         if (std::exchange(before, left) != left || busy) moved = time;
         // With record-pending off, a long stop does not show in the status.
@@ -298,11 +325,11 @@ Result<Words> forget(const Words& nodes, bool stopped) {
     for (const std::string& node : stopped ? nodes : Words())
         if (const Status done = remove_from_stored_cib(node); !done) return done.error();
     if (stopped) return Words();
-    const Result<std::string> xml = status();
-    if (!xml) return xml.error();
+    const Result<ClusterStatus> now = status();
+    if (!now) return now.error();
     Words kept;
     for (const std::string& node : nodes) {
-        if (node_is(*xml, node, "unclean") || node_is(*xml, node, "online"))
+        if (const ClusterStatus::Node known = node_in(*now, node); known.unclean || known.online)
             kept.push_back(node);
         else if (const Status done = remove_node(node); !done)
             return done.error();

@@ -2,18 +2,16 @@
 #pragma once
 #include "libs/base/result.h"
 #include "tools/motetctl/change/agents.h"
+#include "tools/motetctl/pacemaker_xml.h"
 
 namespace motet::ctl::pacemaker {
 
 inline constexpr const char* kCibFolder = "/var/lib/pacemaker/cib";
 
-Result<std::string> stored_cib();
-// The configuration of the running Pacemaker, for a user who cannot read the stored one. It is empty if no answer comes,
-// and an error if this user may not see all of it.
-Result<std::string> live_cib(std::chrono::seconds limit);
 void look(change::Seen& seen);
-// The part of that which runs no program.
-void look_at_cib(change::Seen& seen, const Result<std::string>& cib = stored_cib());
+// The stored CIB, or that of the running Pacemaker if the file cannot be read. It is not complete if no answer comes.
+Result<Cib> current_cib(const change::Seen& seen, std::chrono::seconds limit);
+void look_at_cib(change::Seen& seen, const Result<Cib>& cib);
 // Adds the remote nodes whose connection is deleted, and which a running Pacemaker still knows.
 void look_at_former_remotes(change::Seen& seen);
 // The instances and primaries that run in the cluster, without fence devices.

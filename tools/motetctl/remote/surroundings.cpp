@@ -48,11 +48,9 @@ Texts device_settings(std::chrono::seconds limit) {
 }
 
 // So long a Pacemaker that starts waits for a coordinator, before it calls an election.
-std::chrono::seconds deadtime_in(std::string_view cib) {
-    for (const std::string_view tag : pacemaker::tags(cib, "nvpair"))
-        if (pacemaker::attribute(tag, "name") == "dc-deadtime")
-            return std::chrono::seconds(pacemaker::seconds_in(pacemaker::attribute(tag, "value")));
-    return kUsualDeadtime;
+std::chrono::seconds deadtime_in(const pacemaker::Cib& cib) {
+    if (!cib.options.contains("dc-deadtime")) return kUsualDeadtime;
+    return std::chrono::seconds(pacemaker::seconds_in(cib.options.lower_bound("dc-deadtime")->second));
 }
 
 // Pacemaker's controllers meet in this group, so each ordinary start and election follows a change of it.
@@ -63,12 +61,13 @@ bool controllers_changed_within(const Invocation& invocation, std::chrono::milli
     return active_for(kPacemakerUnit) < time;
 }
 
-void examine_with(const Result<std::string>& cib, const Invocation& invocation, change::Seen& seen,
+void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocation, change::Seen& seen,
                   const change::Words& nodes, pacemaker::Depth depth) {
     const std::chrono::seconds limit = depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
     if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
-    if (!cib) return;
-    seen.fencers = pacemaker::fencers_of(nodes, *cib, limit);
+    if (!read && !seen.has_cib) return;
+    const pacemaker::Cib cib = read ? *read : pacemaker::Cib();
+    if (seen.has_cib) seen.fencers = pacemaker::fencers_of(nodes, cib, limit);
     if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
     const auto is_known = [&](const std::string& name) {
         return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
@@ -77,8 +76,8 @@ void examine_with(const Result<std::string>& cib, const Invocation& invocation, 
     const auto observe = [&] {
         change::Managed managed = pacemaker::observe(limit, depth);
         managed.starting = controllers_changed_within(
-            invocation, deadtime_in(*cib) + (depth == pacemaker::Depth::glance ? kHealthStartTime : kStartTime));
-        for (const NodeId id : pacemaker::configured_standby(*cib))
+            invocation, deadtime_in(cib) + (depth == pacemaker::Depth::glance ? kHealthStartTime : kStartTime));
+        for (const NodeId id : pacemaker::configured_standby(cib))
             if (!managed.online.contains(id)) managed.standby.insert(id);
         return managed;
     };
@@ -98,7 +97,7 @@ NodeIds ring_in(const Answer& status) {
 }
 
 void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth) {
-    examine_with(pacemaker::stored_cib(), invocation, seen, nodes, depth);
+    examine_with(pacemaker::current_cib(seen, kExamineLimit), invocation, seen, nodes, depth);
 }
 
 // The other programs of a machine use the node in the usual directory. One that hangs would hold their answers up.
@@ -115,10 +114,9 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     const Json controllers = list_of(health::controllers_in(section(status, "cpg")), "members");
     seen.pacemaker.active =
         std::ranges::any_of(controllers, [&](const Json& one) { return number_of(one, "node") == seen.id; });
-    const bool installed = access("/usr/sbin/crm_mon", X_OK) == 0;
+    const bool installed = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     if (installed && !seen.pacemaker.active) seen.pacemaker = unit_state(kPacemakerUnit);
-    Result<std::string> cib = pacemaker::stored_cib();
-    if (!cib && installed && seen.pacemaker.active) cib = pacemaker::live_cib(kHealthLimit);
+    const Result<pacemaker::Cib> cib = pacemaker::current_cib(seen, kHealthLimit);
     pacemaker::look_at_cib(seen, cib);
     examine_with(cib, invocation, seen,
                  seen.cib_nodes.contains(seen.id) ? change::Words{seen.cib_nodes.at(seen.id)} : change::Words(),
@@ -126,17 +124,18 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     Troubles troubles;
     for (const change::Flaw& flaw : change::flaws_of(seen, {&seen})) troubles.push_back({flaw.name, flaw.text});
     // Without its configuration, Pacemaker's status can be misread.
-    if (cib && cib->empty())
+    if (!cib || !cib->complete)
         std::erase_if(troubles,
                       [](const Trouble& one) { return one.name == "node-unclean" || one.name == "pacemaker-offline"; });
     Json out = health::trouble_fields(troubles);
     Json& unseen = out["unseen"] = Json::object();
-    const std::string why = !seen.pacemaker.active ? "it does not run here"
-                            : !installed           ? "its tools are not installed"
-                            : !cib                 ? cib.error().text
-                            : cib->empty() || !seen.managed || seen.managed->activity <= change::Managed::Activity::electing
-                                ? "it is not ready"
-                                : "";
+    const std::string why =
+        !seen.pacemaker.active ? "it does not run here"
+        : !installed           ? "its tools are not installed"
+        : !cib                 ? cib.error().text
+        : !cib->complete || !seen.managed || seen.managed->activity <= change::Managed::Activity::electing
+            ? "it is not ready"
+            : "";
     const bool stalled = std::ranges::any_of(troubles, [](const Trouble& one) { return one.name == "pacemaker-stalled"; });
     if (!why.empty() && !stalled && (installed || !controllers.empty())) unseen["pacemaker"] = "Pacemaker, as " + why;
     if (change::has_arbiter(seen.loaded) && seen.device.empty())

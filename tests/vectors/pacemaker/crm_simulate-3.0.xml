@@ -1,0 +1,36 @@
+<pacemaker-result api-version="2.38" request="crm_simulate --xml-file=c.xml --simulate --output-as=xml --node-down=beta --save-output=d.xml">
+  <cluster_status>
+    <nodes>
+      <node name="alpha" id="1" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="true" resources_running="3" type="member"/>
+      <node name="beta" id="2" online="true" standby="false" standby_onfail="false" maintenance="false" pending="false" unclean="false" health="green" feature_set="&lt;3.15.1" shutdown="false" expected_up="true" is_dc="false" resources_running="2" type="member"/>
+    </nodes>
+    <resources>
+      <resource id="power" resource_agent="stonith:fence_apc" role="Started" active="true" orphaned="false" blocked="false" maintenance="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+        <node name="alpha" id="1" cached="true"/>
+      </resource>
+      <group id="site" number_resources="1" maintenance="false" managed="true" disabled="false">
+        <resource id="web" resource_agent="ocf:pacemaker:Dummy" role="Started" active="true" orphaned="false" blocked="false" maintenance="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="beta" id="2" cached="true"/>
+        </resource>
+      </group>
+      <clone id="db-clone" multi_state="true" unique="false" maintenance="false" managed="true" disabled="false" failed="false" failure_ignored="false">
+        <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Promoted" active="true" orphaned="false" blocked="false" maintenance="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="alpha" id="1" cached="true"/>
+        </resource>
+        <resource id="db" resource_agent="ocf:pacemaker:Stateful" role="Unpromoted" active="true" orphaned="false" blocked="false" maintenance="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+          <node name="beta" id="2" cached="true"/>
+        </resource>
+      </clone>
+      <bundle id="box" type="podman" image="box" unique="false" maintenance="false" managed="true" failed="false">
+        <replica id="0">
+          <resource id="box-podman-0" resource_agent="ocf:heartbeat:podman" role="Started" active="true" orphaned="false" blocked="false" maintenance="false" managed="true" failed="false" failure_ignored="false" nodes_running_on="1">
+            <node name="alpha" id="1" cached="true"/>
+          </resource>
+        </replica>
+      </bundle>
+    </resources>
+  </cluster_status>
+  <modifications/>
+  <modify_node action="Offline" node="beta"/>
+  <status code="0" message="OK"/>
+</pacemaker-result>

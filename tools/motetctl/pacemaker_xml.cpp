@@ -1,0 +1,251 @@
+#include "tools/motetctl/pacemaker_xml.h"
+
+#include <libxml/parser.h>
+#include <libxml/tree.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <limits>
+#include <memory>
+
+namespace motet::ctl::pacemaker {
+namespace {
+
+using Element = const xmlNode*;
+using Elements = std::vector<Element>;
+using Document = std::unique_ptr<xmlDoc, decltype(&xmlFreeDoc)>;
+
+constexpr const char* kToolResult = "pacemaker-result";
+// References and templates copy pairs, so a short text could stand for very many.
+constexpr std::size_t kPairBytesMax = std::size_t{128} << 20, kBytesPerPair = 128;
+
+bool is_named(Element element, std::string_view name) { return name == reinterpret_cast<const char*>(element->name); }
+
+std::string take_text(xmlChar* text) {
+    const std::unique_ptr<xmlChar, xmlFreeFunc> owned(text, xmlFree);
+    return owned ? reinterpret_cast<const char*>(text) : "";
+}
+
+std::string property(Element element, const char* name) {
+    return element == nullptr ? "" : take_text(xmlGetProp(element, reinterpret_cast<const xmlChar*>(name)));
+}
+
+// An empty name stands for all elements. A parent that is missing has no children.
+Elements children(Element parent, std::string_view name = {}) {
+    Elements out;
+    for (Element one = parent == nullptr ? nullptr : parent->children; one != nullptr; one = one->next)
+        if (one->type == XML_ELEMENT_NODE && (name.empty() || is_named(one, name))) out.push_back(one);
+    return out;
+}
+
+Element first_child(Element parent, std::string_view name) {
+    const Elements all = children(parent, name);
+    return all.empty() ? nullptr : all.front();
+}
+
+// In the order of the document. The parser has limited the depth.
+Elements descendants(Element parent, std::string_view name = {}) {
+    Elements out;
+    for (const Element one : children(parent)) {
+        if (name.empty() || is_named(one, name)) out.push_back(one);
+        std::ranges::copy(descendants(one, name), std::back_inserter(out));
+    }
+    return out;
+}
+
+// These options load no DTD and no entity, from a file or the network. Pacemaker declares none, so a document that does
+// is refused before any entity is expanded.
+Result<Document> parse_xml(std::string_view xml, std::string_view root) {
+    constexpr int kOptions = XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_IGNORE_ENC;
+    if (xml.empty()) return Error{"it is empty"};
+    const std::unique_ptr<xmlParserCtxt, decltype(&xmlFreeParserCtxt)> parser(xmlNewParserCtxt(), xmlFreeParserCtxt);
+    if (!parser || xml.size() > std::numeric_limits<int>::max()) return Error{"it does not fit into memory"};
+    Document document(xmlCtxtReadMemory(parser.get(), xml.data(), static_cast<int>(xml.size()), nullptr, "UTF-8", kOptions),
+                      xmlFreeDoc);
+    const Element top = document ? xmlDocGetRootElement(document.get()) : nullptr;
+    if (top == nullptr) {
+        const xmlError* const fault = xmlCtxtGetLastError(parser.get());
+        return error("it is not well-formed XML in line %d", fault == nullptr ? 1 : fault->line);
+    }
+    if (xmlGetIntSubset(document.get()) != nullptr) return Error{"it declares a document type"};
+    if (!root.empty() && !is_named(top, root)) return Error{"its root is not the element " + std::string(root)};
+    return document;
+}
+
+Element root_of(const Result<Document>& document) { return xmlDocGetRootElement(document->get()); }
+
+// Reads the sets of name-value pairs of one configuration, in which a set or a pair may refer to another by id-ref.
+class PairReader {
+public:
+    explicit PairReader(Element configuration) {
+        for (const Element one : descendants(configuration))
+            if (is_named(one, "nvpair") || first_child(one, "nvpair") != nullptr) by_id_.emplace(property(one, "id"), one);
+    }
+
+    enum class Rules : std::uint8_t { may_hold, do_not_hold };
+
+    void add(Pairs& out, Element owner, Rules rules = Rules::may_hold) {
+        std::multimap<long, Element, std::greater<>> sets;
+        for (const Element one : children(owner))
+            if (const Element set = resolved(one); set != nullptr && !overflowed()) {
+                bytes_ += (1 + children(set).size()) * kBytesPerPair;
+                sets.emplace(rank(set), set);
+            }
+        for (const auto& [ignored, set] : sets) {
+            if (is_named(set, "utilization") || (rules == Rules::do_not_hold && first_child(set, "rule") != nullptr))
+                continue;
+            for (const Element one : children(set, "nvpair")) {
+                if (overflowed()) return;
+                const auto pair = out.emplace(property(resolved(one), "name"), property(resolved(one), "value"));
+                bytes_ += pair->first.size() + pair->second.size();
+            }
+        }
+    }
+
+    bool overflowed() const { return bytes_ > kPairBytesMax; }
+
+private:
+    static long rank(Element set) {
+        constexpr long kInfinity = 1'000'000;
+        if (property(set, "id") == "cib-bootstrap-options") return kInfinity + 1;
+        const std::string score = property(set, "score");
+        if (score.ends_with("INFINITY")) return score.starts_with('-') ? -kInfinity : kInfinity;
+        return std::clamp(std::strtol(score.c_str(), nullptr, 10), -kInfinity, kInfinity);
+    }
+
+    Element resolved(Element element) const {
+        const std::string id = property(element, "id-ref");
+        return id.empty() ? element : by_id_.contains(id) ? by_id_.at(id) : nullptr;
+    }
+
+    std::map<std::string, Element> by_id_;
+    std::size_t bytes_ = 0;
+};
+
+std::vector<Cib::Primitive> primitives_in(Element resources, PairReader& pairs) {
+    std::map<std::string, Element> templates;
+    for (const Element one : children(resources, "template")) templates.emplace(property(one, "id"), one);
+    std::vector<Cib::Primitive> out;
+    for (const Element one : descendants(resources, "primitive")) {
+        if (pairs.overflowed()) break;
+        const auto found = templates.find(property(one, "template"));
+        const Element agent = found == templates.end() ? one : found->second;
+        Cib::Primitive primitive{
+            property(one, "id"), property(agent, "class"), property(agent, "provider"), property(agent, "type"), {}};
+        pairs.add(primitive.attributes, one);
+        Pairs inherited;
+        if (agent != one) pairs.add(inherited, agent);
+        std::erase_if(inherited, [&](const auto& pair) { return primitive.attributes.contains(pair.first); });
+        primitive.attributes.merge(inherited);
+        out.push_back(std::move(primitive));
+    }
+    return out;
+}
+
+ClusterStatus::Resource resource_in(Element element) {
+    const auto is = [&](const char* state) { return property(element, state) == "true"; };
+    Element bundle = element;
+    while (bundle->type == XML_ELEMENT_NODE && !is_named(bundle, "bundle")) bundle = bundle->parent;
+    const Element node = first_child(element, "node");
+    return {.id = property(element, "id"),
+            .agent = property(element, "resource_agent"),
+            .role = property(element, "role"),
+            .target_role = property(element, "target_role"),
+            .bundle = bundle->type == XML_ELEMENT_NODE ? property(bundle, "id") : "",
+            .node_id = property(node, "id"),
+            .node_name = property(node, "name"),
+            .active = is("active"),
+            .managed = is("managed"),
+            .failed = is("failed"),
+            .blocked = is("blocked"),
+            .pending = !property(element, "pending").empty()};
+}
+
+}  // namespace
+
+Result<Cib> read_cib(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "cib");
+    if (!document) return document.error();
+    const Element root = root_of(document), configuration = first_child(root, "configuration");
+    const Element options = first_child(configuration, "crm_config"), nodes = first_child(configuration, "nodes"),
+                  resources = first_child(configuration, "resources");
+    Cib out;
+    out.complete = !property(root, "epoch").empty() && options != nullptr && nodes != nullptr && resources != nullptr;
+    out.has_status = first_child(root, "status") != nullptr;
+    PairReader pairs(configuration);
+    pairs.add(out.options, options, PairReader::Rules::do_not_hold);
+    for (const Element one : children(nodes, "node")) {
+        out.nodes.push_back({property(one, "id"), property(one, "uname"), {}});
+        pairs.add(out.nodes.back().attributes, one);
+    }
+    out.primitives = primitives_in(resources, pairs);
+    for (const Element one : children(resources, "bundle")) out.bundles.push_back(property(one, "id"));
+    if (pairs.overflowed()) return Error{"its references and templates stand for too many attributes"};
+    return out;
+}
+
+Result<ClusterStatus> read_status(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, kToolResult);
+    if (!document) return document.error();
+    const Element simulated = first_child(root_of(document), "cluster_status");
+    const Element status = simulated != nullptr ? simulated : root_of(document);
+    const Element summary = first_child(status, "summary");
+    if (simulated == nullptr && summary == nullptr) return Error{"it has no status of the cluster"};
+    ClusterStatus out;
+    if (const Element coordinator = first_child(summary, "current_dc")) out.coordinator = property(coordinator, "name");
+    for (const Element one : children(first_child(status, "nodes"), "node")) {
+        const auto is = [&](const char* state) { return property(one, state) == "true"; };
+        out.nodes.push_back({.id = property(one, "id"),
+                             .name = property(one, "name"),
+                             .online = is("online"),
+                             .pending = is("pending"),
+                             .standby = is("standby"),
+                             .unclean = is("unclean")});
+    }
+    for (const Element one : descendants(first_child(status, "resources"), "resource"))
+        out.resources.push_back(resource_in(one));
+    return out;
+}
+
+Result<OperationHistory> read_operations(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "status");
+    if (!document) return document.error();
+    OperationHistory out;
+    for (const Element one : descendants(root_of(document), "lrm_rsc_op"))
+        out.transitions[property(one, "id") + " " + property(one, "on_node")] = property(one, "transition-key");
+    for (const Element one : descendants(root_of(document), "nvpair"))
+        out.attributes.emplace(property(one, "name"), property(one, "value"));
+    return out;
+}
+
+// A single match is printed without an element around it.
+Result<std::vector<std::string>> read_matches(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "");
+    if (!document) return document.error();
+    const Element root = root_of(document);
+    std::vector<std::string> out;
+    for (const Element one : is_named(root, "xpath-query") ? children(root) : Elements{root})
+        out.push_back(property(one, "id"));
+    return out;
+}
+
+Result<std::vector<std::string>> read_devices(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, kToolResult);
+    if (!document) return document.error();
+    std::vector<std::string> out;
+    for (const Element one : descendants(root_of(document), "item")) out.push_back(take_text(xmlNodeGetContent(one)));
+    return out;
+}
+
+Result<std::vector<FenceEvent>> read_fence_events(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, kToolResult);
+    if (!document) return document.error();
+    std::vector<FenceEvent> out;
+    for (const Element one : descendants(root_of(document), "fence_event"))
+        out.push_back({property(one, "action"), property(one, "target"), property(one, "status"), property(one, "client"),
+                       property(one, "origin"), property(one, "completed")});
+    return out;
+}
+
+}  // namespace motet::ctl::pacemaker

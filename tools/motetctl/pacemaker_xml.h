@@ -1,0 +1,74 @@
+// The XML of Pacemaker 2.1 and 3, as structs. An error says why a text is not the document that was expected.
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "libs/base/result.h"
+
+namespace motet::ctl::pacemaker {
+
+// Names and values. Of equal names, the value that Pacemaker prefers comes first.
+using Pairs = std::multimap<std::string, std::string>;
+
+struct Cib {
+    struct Node {
+        std::string id, name;
+        Pairs attributes;
+    };
+    // It includes what its template defines.
+    struct Primitive {
+        std::string id, standard, provider, type;
+        Pairs attributes;  // parameters and meta attributes
+    };
+
+    // False if a section is missing, as ACLs may hide one. What is not listed may then still exist.
+    bool complete = false;
+    bool has_status = false;
+    Pairs options;  // without those under a rule, which may not hold when it matters
+    std::vector<Node> nodes;
+    std::vector<Primitive> primitives;
+    std::vector<std::string> bundles;
+};
+
+struct ClusterStatus {
+    struct Node {
+        std::string id, name;
+        bool online = false, pending = false, standby = false, unclean = false;
+    };
+    struct Resource {
+        std::string id, agent, role, target_role;
+        std::string bundle;              // that it is a part of
+        std::string node_id, node_name;  // where it is active
+        bool active = false, managed = false, failed = false, blocked = false, pending = false;
+    };
+
+    std::optional<std::string> coordinator;  // empty during an election; a simulation tells none
+    std::vector<Node> nodes;
+    std::vector<Resource> resources;
+};
+
+// The status section of the CIB.
+struct OperationHistory {
+    std::map<std::string, std::string> transitions;  // for each operation on each node, the one that has last run it
+    Pairs attributes;                                // the transient ones of all nodes
+};
+
+struct FenceEvent {
+    std::string action, target, status, client, origin, completed;
+};
+
+Result<Cib> read_cib(std::string_view xml);
+// From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
+Result<ClusterStatus> read_status(std::string_view xml);
+Result<OperationHistory> read_operations(std::string_view xml);
+// The ids of the elements that cibadmin has found for an XPath.
+Result<std::vector<std::string>> read_matches(std::string_view xml);
+// From stonith_admin --list or --list-registered.
+Result<std::vector<std::string>> read_devices(std::string_view xml);
+// From stonith_admin --history.
+Result<std::vector<FenceEvent>> read_fence_events(std::string_view xml);
+
+}  // namespace motet::ctl::pacemaker
