@@ -23,7 +23,12 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/by_hand.cpp tools/motetctl/change/by_hand.h \
 	tools/motetctl/change/plan.cpp tools/motetctl/change/plan.h \
 	tools/motetctl/change/run.cpp tools/motetctl/change/run.h \
-	tools/motetctl/change/agents.h tools/motetctl/change/request.h \
+	tools/motetctl/change/agents.h tools/motetctl/change/request.h tools/motetctl/change/seen.h \
+	tools/motetctl/change/actions.cpp tools/motetctl/change/actions.h \
+	tools/motetctl/change/planners.cpp tools/motetctl/change/planners.h \
+	tools/motetctl/change/reloads.cpp tools/motetctl/change/reloads.h \
+	tools/motetctl/change/transition.cpp tools/motetctl/change/transition.h \
+	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
 	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
@@ -63,7 +68,6 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
 	tools/motetctl/change/commands.cpp tools/motetctl/change/commands.h \
 	tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h tools/motetctl/remote/agent_main.cpp \
 	tools/motetctl/remote/cfg_requests.cpp tools/motetctl/remote/cfg_requests.h \
-	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/own_files.cpp tools/motetctl/remote/own_files.h \
 	tools/motetctl/remote/pacemaker.cpp tools/motetctl/remote/pacemaker.h \
 	tools/motetctl/remote/surroundings.cpp tools/motetctl/remote/surroundings.h \

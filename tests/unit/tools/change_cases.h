@@ -32,7 +32,7 @@ public:
         const Request request = world.request_of(words);
         Connections connections(world, origin, request);
         connections.fault = std::exchange(fault, [](Host&) { return false; });
-        connections.served = std::exchange(served, [](const Host&, const Order&) {});
+        connections.served = std::exchange(served, [](const Host&, const Action&) {});
         try {
             return carry_out(connections, *this, request);
         } catch (const Interrupted&) {
@@ -50,7 +50,7 @@ public:
     World world{4};
     Host &a = world.hosts[0], &b = world.hosts[1], &c = world.hosts[2];
     std::function<bool(Host&)> fault = [](Host&) { return false; };
-    std::function<void(const Host&, const Order&)> served = [](const Host&, const Order&) {};
+    std::function<void(const Host&, const Action&)> served = [](const Host&, const Action&) {};
     std::string said;
 };
 

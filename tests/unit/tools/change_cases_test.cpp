@@ -9,7 +9,7 @@ TEST_F(ChangeCases, ARestartWithoutQuorumHasAllEnginesUpBeforePacemakerDecides) 
     start({&a, &b, &c});
     b.halt();
     c.halt();
-    served = [&](const Host&, const Order&) { EXPECT_TRUE(!world.manages() || world.ring_of(a).size() == 3); };
+    served = [&](const Host&, const Action&) { EXPECT_TRUE(!world.manages() || world.ring_of(a).size() == 3); };
     EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
     EXPECT_TRUE(a.pacemaker && b.pacemaker && c.pacemaker);
 }
@@ -35,7 +35,7 @@ TEST_F(ChangeCases, ThePrimaryIsNotStoppedWhileNoReplicaCatchesUp) {
 
 TEST_F(ChangeCases, ANodeStaysEnabledUntilTheRingHasTakenItOffTheList) {
     start({&a, &b, &c});
-    served = [&](const Host&, const Order&) { EXPECT_TRUE(c.enabled || c.id_in(a.loaded) == 0); };
+    served = [&](const Host&, const Action&) { EXPECT_TRUE(c.enabled || c.id_in(a.loaded) == 0); };
     EXPECT_EQ(run(a, {"node", "remove", "n3"}).kind, Kind::done);
     EXPECT_FALSE(c.enabled);
 }
@@ -44,8 +44,8 @@ TEST_F(ChangeCases, WhatStoppedWithTheEngineStartsWhenTheRingIsWhole) {
     start({&a, &b, &c});
     b.halt();
     Words started;
-    served = [&](const Host& host, const Order& order) {
-        if (order.units.others && world.ring_of(host).size() == 3) started.push_back(host.name);
+    served = [&](const Host& host, const Action& action) {
+        if (is<act::StartDependents>(action) && world.ring_of(host).size() == 3) started.push_back(host.name);
     };
     EXPECT_EQ(run(a, {"cluster", "start"}).kind, Kind::done);
     EXPECT_EQ(started, Words{"n2"});
@@ -93,7 +93,7 @@ TEST_F(ChangeCases, NoEngineStopsUnderALockspace) {
     maintenance = false;
     EXPECT_EQ(run(a, {"cluster", "restart"}).kind, Kind::done);
     stays = true;
-    served = [&](const Host& host, const Order& order) { EXPECT_FALSE(&host == &b && order.verb == Verb::restart); };
+    served = [&](const Host& host, const Action& action) { EXPECT_FALSE(&host == &b && is<act::RestartEngine>(action)); };
     const Verdict verdict = run(a, {"cluster", "restart"});
     EXPECT_TRUE(verdict.kind == Kind::unfinished && verdict.error.find("lockspaces shared") != std::string::npos)
         << verdict.error;
@@ -152,8 +152,8 @@ TEST_F(ChangeCases, APairIsNotRestartedUnaskedIfItsArbiterMayPreferTheStartingNo
 
 TEST_F(ChangeCases, ACommandIsNotDoneIfItsNodeHasFailedAtTheEnd) {
     start({&a, &b, &c});
-    served = [&](const Host& host, const Order& order) {
-        if (&host == &c && order.verb == Verb::purge) a.enabled = b.pacemaker = false;
+    served = [&](const Host& host, const Action& action) {
+        if (&host == &c && is<act::Purge>(action)) a.enabled = b.pacemaker = false;
     };
     const Verdict verdict = run(a, {"key", "rotate"});
     EXPECT_EQ(verdict.kind, Kind::unfinished);
@@ -195,12 +195,12 @@ TEST_F(ChangeCases, NothingIsMovedWhileAnEngineKeepsAFileSystemMounted) {
 
 TEST_F(ChangeCases, ARestartEndsWhenAnotherNodeFailsMeanwhile) {
     start({&a, &b, &c});
-    served = [&](const Host& host, const Order& order) {
-        if (&host == &a && order.verb == Verb::start && order.units.pacemaker) {
+    served = [&](const Host& host, const Action& action) {
+        if (&host == &a && is<act::StartPacemaker>(action)) {
             c.halt();
             c.up = false;
         }
-        EXPECT_FALSE(&host == &b && order.verb == Verb::restart);
+        EXPECT_FALSE(&host == &b && is<act::RestartEngine>(action));
     };
     const Verdict verdict = run(a, {"cluster", "restart"});
     EXPECT_EQ(verdict.kind, Kind::unfinished);
@@ -211,8 +211,8 @@ TEST_F(ChangeCases, ARestartEndsWhenAnotherNodeFailsMeanwhile) {
 TEST_F(ChangeCases, ANodeThatIsLostInItsOwnCommandCanBeRemoved) {
     start({&a, &b, &c});
     const Host& coming = world.hosts[3];
-    served = [&](const Host& host, const Order& order) {
-        if (&host == &b && order.verb == Verb::write) throw Interrupted{};
+    served = [&](const Host& host, const Action& action) {
+        if (&host == &b && is<act::Write>(action)) throw Interrupted{};
     };
     ASSERT_EQ(run(c, {"node", "add", coming.name}).kind, Kind::unfinished);
     c.halt();
@@ -229,7 +229,7 @@ TEST_F(ChangeCases, AMoveFromKnetKeepsQuorumAndPacemakerWhereverItFails) {
         for (Host& one : world.hosts) one = {one.name, one.address};
         start({&a, &b, &c}, "knet");
         edit(a, [](Settings& file) { file.set("totem.transport", "udps"); });
-        const auto watch = [&](const Host&, const Order&) { EXPECT_TRUE(world.manages()); };
+        const auto watch = [&](const Host&, const Action&) { EXPECT_TRUE(world.manages()); };
         reached = false;
         fault = [&, count = std::size_t{0}](Host&) mutable {
             if (count++ != turn / 2) return false;
@@ -282,7 +282,7 @@ TEST_F(ChangeCases, APartThatWasSplitOffIsAnotherCluster) {
 TEST_F(ChangeCases, AMemberThatHasLostItsFileGetsItBackWhileItRuns) {
     start({&a, &b, &c});
     b.disk.file.reset();
-    served = [&](const Host&, const Order&) { EXPECT_TRUE(b.running); };
+    served = [&](const Host&, const Action&) { EXPECT_TRUE(b.running); };
     const Verdict verdict = run(a, {"node", "add", b.name});
     EXPECT_EQ(verdict.kind, Kind::done) << verdict.error;
     EXPECT_EQ(b.disk.file, a.disk.file);
@@ -301,7 +301,7 @@ TEST_F(ChangeCases, AResetDoesNotCostTheOthersQuorumUnasked) {
 // Without its files it could not run the command that the mark names.
 TEST_F(ChangeCases, ANodeThatRemovesItselfKeepsItsFilesWhileAMarkIsLeft) {
     start({&a, &b, &c});
-    served = [&](const Host&, const Order&) { EXPECT_TRUE(a.disk.file || (b.mark.empty() && c.mark.empty())); };
+    served = [&](const Host&, const Action&) { EXPECT_TRUE(a.disk.file || (b.mark.empty() && c.mark.empty())); };
     EXPECT_EQ(run(a, {"node", "remove", a.name}).kind, Kind::done);
     EXPECT_FALSE(a.disk.file);
 }

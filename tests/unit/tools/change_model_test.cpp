@@ -48,7 +48,7 @@ private:
         log += origin.name + "# " + joined(words, " ") + "\n";
         const Request request = world_.request_of(words);
         Connections connections(world_, origin, request);
-        if (request.action == Action::create) connections.given = first_;
+        if (request.verb == Verb::create) connections.given = first_;
         const std::size_t moment = with_fault ? below(30) : SIZE_MAX, kind = below(3);
         connections.fault = [&, count = std::size_t{0}](Host& at) mutable {
             if (count++ != moment) return false;

@@ -72,7 +72,7 @@ private:
         const Request request = world_.request_of(words);
         Connections connections(world_, origin_, request);
         connections.fault = [&](Host&) { return orders-- == 0 ? throw Interrupted{} : false; };
-        connections.served = [&](const Host& host, const Order&) {
+        connections.served = [&](const Host& host, const Action&) {
             for (const Host& one : world_.hosts)
                 EXPECT_FALSE(host.arbiter == "new" && one.arbiter == "old") << "two arbiters";
             EXPECT_TRUE(host.enabled || !boots_ || host.id_in(origin_.loaded) == 0)

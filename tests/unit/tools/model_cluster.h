@@ -90,16 +90,15 @@ struct World {
                 request.words.push_back(word);
         }
         const Words& words = request.words;
-        const std::map<std::string, Action> actions{{"apply", Action::apply},     {"create", Action::create},
-                                                    {"add", Action::add},         {"remove", Action::remove},
-                                                    {"replace", Action::replace}, {"reset", Action::reset},
-                                                    {"rotate", Action::rotate},   {"start", Action::start},
-                                                    {"stop", Action::stop},       {"restart", Action::restart}};
-        request.action = actions.at(words[std::min<std::size_t>(1, words.size() - 1)]);
-        if (request.action == Action::remove || request.action == Action::replace) request.leaving = {words[2]};
-        if (request.action == Action::add || request.action == Action::replace)
+        const std::map<std::string, Verb> verbs{
+            {"apply", Verb::apply},     {"create", Verb::create},  {"add", Verb::add},       {"remove", Verb::remove},
+            {"replace", Verb::replace}, {"reset", Verb::reset},    {"rotate", Verb::rotate}, {"start", Verb::start},
+            {"stop", Verb::stop},       {"restart", Verb::restart}};
+        request.verb = verbs.at(words[std::min<std::size_t>(1, words.size() - 1)]);
+        if (request.verb == Verb::remove || request.verb == Verb::replace) request.leaving = {words[2]};
+        if (request.verb == Verb::add || request.verb == Verb::replace)
             request.coming = {{words.back(), {host(words.back()).address}}};
-        if (request.action == Action::create) request.text = "";
+        if (request.verb == Verb::create) request.text = "";
         request.random = "key " + std::to_string(++keys);
         return request;
     }
@@ -239,7 +238,7 @@ public:
 
     // Before each order that changes something. True: it fails. It may throw Interrupted.
     std::function<bool(Host&)> fault = [](Host&) { return false; };
-    std::function<void(const Host&, const Order&)> served = [](const Host&, const Order&) {};
+    std::function<void(const Host&, const Action&)> served = [](const Host&, const Action&) {};
     std::optional<Settings> given;
 
     std::vector<Reply> ask(const std::vector<Call>& calls, const std::string&) override {
@@ -248,11 +247,11 @@ public:
             const auto found = std::ranges::find_if(world_.hosts, [&](const Host& one) {
                 return call.host.empty() ? &one == &origin_ : one.name == call.host || one.address == call.host;
             });
-            const bool fails = found != world_.hosts.end() && call.order.verb >= Verb::mark && fault(*found);
+            const bool fails = found != world_.hosts.end() && changes_something(call.action) && fault(*found);
             if (found == world_.hosts.end() || !found->up)
                 replies.push_back({Reply::Failure::ssh, "no route"});
             else
-                replies.push_back(fails ? Reply{Reply::Failure::refused, "the disk is full"} : serve(*found, call.order));
+                replies.push_back(fails ? Reply{Reply::Failure::refused, "the disk is full"} : serve(*found, call.action));
         }
         return replies;
     }
@@ -262,6 +261,11 @@ public:
     std::chrono::milliseconds now() override { return now_; }
 
 private:
+    static bool changes_something(const Action& action) {
+        return needs_lock(action) &&
+               !is<act::Check, act::PredictMove, act::PredictShutdown, act::Fetch, act::Propose>(action);
+    }
+
     static void write(Host& host, const Contents& contents) {
         host.disk.file = contents.settings;
         host.disk.comments = contents.text.value_or(host.disk.comments);
@@ -270,89 +274,92 @@ private:
         if (!contents.key.empty()) host.disk.key = contents.key;
     }
 
-    void judge(Host& host, const Order& order) {
+    void judge(Host& host, const Action& action) {
         EXPECT_FALSE(host.foreign) << host.name << " belongs to another cluster";
         EXPECT_EQ(host.holder, this) << host.name;
-        const bool stops =
-            (order.verb == Verb::stop && !order.units.qdevice) || order.verb == Verb::restart || order.verb == Verb::join;
-        const bool named = std::ranges::count(request_.leaving, host.name) != 0 || request_.action >= Action::start ||
-                           request_.action == Action::reset || request_.restart;
+        const bool stops = is<act::StopEngine, act::StopPacemaker, act::RestartEngine, act::Join>(action);
+        const bool named = std::ranges::count(request_.leaving, host.name) != 0 || request_.verb >= Verb::start ||
+                           request_.verb == Verb::reset || request_.restart;
         const bool member = world_.quorate(host) && world_.ring_of(host).size() > 1;
         EXPECT_TRUE(!stops || !member || named || request_.allows(Risk::stop_members))
             << host.name << " is stopped unasked";
-        if (stops && member && request_.action != Action::stop && !request_.allows(Risk::drop_resources)) {
+        if (stops && member && request_.verb != Verb::stop && !request_.allows(Risk::drop_resources)) {
             EXPECT_EQ(joined(world_.lost_with(host)), "") << "ends with " << host.name;
         }
         const bool own_resources = host.disk.resources == Words{"trial"};
-        EXPECT_TRUE(order.verb != Verb::join || !own_resources || request_.allows(Risk::drop_resources)) << host.name;
-        if (order.verb == Verb::write && order.contents && host.disk.file && !request_.allows(Risk::overwrite)) {
-            EXPECT_EQ(order.contents->settings.get("metrics.listen"), host.disk.file->get("metrics.listen")) << host.name;
+        EXPECT_TRUE(!is<act::Join>(action) || !own_resources || request_.allows(Risk::drop_resources)) << host.name;
+        if (const auto* const write = std::get_if<act::Write>(&action);
+            write != nullptr && host.disk.file && !request_.allows(Risk::overwrite)) {
+            EXPECT_EQ(write->contents.settings.get("metrics.listen"), host.disk.file->get("metrics.listen")) << host.name;
         }
     }
 
-    Reply serve(Host& host, const Order& order) {
-        Reply reply = carry_out(host, order);
-        served(host, order);
+    // It knows nothing of what the actions say of their effects.
+    Reply serve(Host& host, const Action& action) {
+        if (needs_lock(action)) judge(host, action);
+        if (is<act::Join, act::StopEngine, act::StopDevice, act::StopPacemaker, act::StartEngine, act::StartDevice,
+               act::StartPacemaker, act::StartDependents, act::RestartEngine>(action))
+            stirred_.insert(&host);
+        if (stirred_.contains(&host) || is<act::Write>(action)) before_.try_emplace(&host, host);
+        Reply reply = std::visit([&](const auto& one) { return run(host, one); }, action);
+        served(host, action);
         return reply;
     }
 
-    Reply carry_out(Host& host, const Order& order) {
-        Reply reply;
-        if (order.verb > Verb::lock) judge(host, order);
-        if (order.verb >= Verb::write && order.verb <= Verb::restart && order.verb != Verb::reload) {
-            before_.try_emplace(&host, host);
-            if (order.verb != Verb::write) stirred_.insert(&host);
-        }
-        switch (order.verb) {
-            case Verb::look:
-                reply.seen = world_.look(host);
-                reply.seen.given.settings = given;
-                if (!order.names.empty() && !host.arbiter.empty()) reply.seen.device["net.host"] = host.arbiter;
-                for (const Host& one : world_.hosts)
-                    if (host.pacemaker && std::ranges::count(order.names, one.name) != 0)
-                        reply.seen.fencers[one.name].certain = one.fenceable;
-                break;
-            case Verb::lock:
-                if (host.holder != nullptr) return {Reply::Failure::refused, "another change is under way"};
-                host.holder = this;
-                break;
-            case Verb::predict: reply.names = world_.stranded_without(order.names); break;
-            case Verb::mark: host.mark = order.text; break;
-            case Verb::join:
-                host.halt();
-                host.disk = {};
-                [[fallthrough]];
-            case Verb::write: write(host, order.contents.value_or(Contents())); break;
-            case Verb::reload: reply.error = world_.reload(host); break;
-            case Verb::stop:
-                if (order.units.qdevice) {
-                    host.arbiter.clear();
-                    break;
-                }
-                host.enabled = host.enabled && !order.flag;
-                world_.stop_pacemaker(host);
-                if (order.units.engine) host.halt();
-                break;
-            case Verb::restart: host.halt(); [[fallthrough]];
-            case Verb::start:
-                if (order.units.engine) host.enabled = (host.enabled || order.flag) && !order.for_now;
-                if (!host.boot()) reply.error = "it does not start";
-                if (order.units.pacemaker) world_.start_pacemaker(host);
-                if (order.units.qdevice) host.start_device();
-                break;
-            case Verb::forget: reply.names = world_.unclean; break;
-            case Verb::retire: host.disk = {}; break;
-            case Verb::undo: undo(host, order); [[fallthrough]];
-            case Verb::commit:
-                before_.erase(&host);
-                stirred_.erase(&host);
-                break;
-            default: break;
-        }
+    template <class Other>
+    static Reply run(Host&, const Other&) {
+        return {};
+    }
+    Reply run(Host& host, const act::Look& look) {
+        Reply reply{.seen = world_.look(host)};
+        reply.seen.given.settings = given;
+        if (!look.fenced.empty() && !host.arbiter.empty()) reply.seen.device["net.host"] = host.arbiter;
+        for (const Host& one : world_.hosts)
+            if (host.pacemaker && std::ranges::count(look.fenced, one.name) != 0)
+                reply.seen.fencers[one.name].certain = one.fenceable;
         return reply;
     }
-
-    void undo(Host& host, const Order& order) {
+    Reply run(Host& host, const act::Lock&) {
+        if (host.holder != nullptr) return {Reply::Failure::refused, "another change is under way"};
+        return host.holder = this, Reply();
+    }
+    Reply run(Host&, const act::PredictMove& predict) { return {.names = world_.stranded_without(predict.nodes)}; }
+    Reply run(Host&, const act::PredictShutdown& predict) { return {.names = world_.stranded_without(predict.nodes)}; }
+    static Reply run(Host& host, const act::Mark& mark) { return host.mark = mark.text, Reply(); }
+    static Reply run(Host& host, const act::Write& action) { return write(host, action.contents), Reply(); }
+    static Reply run(Host& host, const act::Join& join) {
+        host.halt();
+        host.disk = {};
+        return write(host, join.contents), Reply();
+    }
+    Reply run(Host& host, const act::Reload&) { return {.error = world_.reload(host)}; }
+    static Reply run(Host& host, const act::StopDevice&) { return host.arbiter.clear(), Reply(); }
+    Reply run(Host& host, const act::StopPacemaker&) { return world_.stop_pacemaker(host), Reply(); }
+    Reply run(Host& host, const act::StopEngine& stop) {
+        host.enabled = host.enabled && !stop.disables;
+        world_.stop_pacemaker(host);
+        return host.halt(), Reply();
+    }
+    // Each unit pulls the engine in.
+    static Reply boot(Host& host) { return {.error = host.boot() ? "" : "it does not start"}; }
+    static Reply run(Host& host, const act::RestartEngine&) { return host.halt(), boot(host); }
+    static Reply run(Host& host, const act::StartDependents&) { return boot(host); }
+    static Reply run(Host& host, const act::StartEngine& start) {
+        if (start.boot != Boot::as_before) host.enabled = start.boot == Boot::enabled;
+        return start.with_device ? run(host, act::StartDevice{}) : boot(host);
+    }
+    static Reply run(Host& host, const act::StartDevice&) {
+        Reply reply = boot(host);
+        return host.start_device(), reply;
+    }
+    Reply run(Host& host, const act::StartPacemaker&) {
+        Reply reply = boot(host);
+        return world_.start_pacemaker(host), reply;
+    }
+    Reply run(Host&, const act::Forget&) { return {.names = world_.unclean}; }
+    static Reply run(Host& host, const act::Retire&) { return host.disk = {}, Reply(); }
+    Reply run(Host& host, const act::Commit&) { return before_.erase(&host), stirred_.erase(&host), Reply(); }
+    Reply run(Host& host, const act::Undo& order) {
         const Host was = before_.contains(&host) ? before_.at(&host) : host;
         if (stirred_.contains(&host)) host.halt();
         host.disk = was.disk;
@@ -361,6 +368,7 @@ private:
         host.enabled = was.enabled;
         if (was.pacemaker) world_.start_pacemaker(host);
         if (!was.arbiter.empty()) host.start_device();
+        return run(host, act::Commit{});
     }
 
     World& world_;

@@ -15,8 +15,8 @@
 namespace motet::ctl {
 namespace {
 
-using change::Action;
 using change::Request;
+using change::Verb;
 using change::Verdict;
 using change::Words;
 
@@ -127,9 +127,9 @@ int refuse(const Invocation& invocation, const std::string& command, const std::
     return Terminal(nullptr, command, invocation.json).end({Verdict::Kind::refused, why});
 }
 
-// The words that fit are those for which `action_of` has an answer.
+// The words that fit are those for which `verb_of` has an answer.
 int run(const Invocation& invocation, const std::string& name, const char* help,
-        std::optional<Action> (*action_of)(const Words&)) {
+        std::optional<Verb> (*verb_of)(const Words&)) {
     const Arguments given = parse(invocation.words, {{"dry-run"},
                                                      {"force"},
                                                      {"restart"},
@@ -143,21 +143,21 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
                                                      {"carry-key"},
                                                      {"help"}});
     const Words& words = given.operands;
-    const std::optional<Action> found = action_of(words);
-    const Action action = found.value_or(Action::look);
-    const bool adds_witness = action == Action::witness && words.size() == 2;
+    const std::optional<Verb> found = verb_of(words);
+    const Verb verb = found.value_or(Verb::look);
+    const bool adds_witness = verb == Verb::witness && words.size() == 2;
     if (given.has("help") || !found || ((given.has("prefer") || given.has("port")) && !adds_witness) ||
-        !given.refused.empty() || (given.has("restart") && action != Action::apply)) {
+        !given.refused.empty() || (given.has("restart") && verb != Verb::apply)) {
         std::fprintf(given.has("help") ? stdout : stderr, "%s%s", help, kOptions);
         return given.has("help") ? 0 : kUsage;
     }
-    if (action == Action::look) return run_cluster_status(invocation);
-    Request request{.action = action, .words = words, .dry_run = given.has("dry-run"), .restart = given.has("restart")};
+    if (verb == Verb::look) return run_cluster_status(invocation);
+    Request request{.verb = verb, .words = words, .dry_run = given.has("dry-run"), .restart = given.has("restart")};
     for (std::size_t risk = 0; risk < change::kRiskOptions.size(); ++risk)
         if (given.has("force") || given.has(change::kRiskOptions.at(risk)))
             request.allowed.insert(static_cast<change::Risk>(risk));
-    const std::string command = action == Action::apply ? name : name + " " + words[0];
-    if (action == Action::apply && !words.empty()) {
+    const std::string command = verb == Verb::apply ? name : name + " " + words[0];
+    if (verb == Verb::apply && !words.empty()) {
         const Result<std::string> text = read_file(words[0]);
         if (!text || text->empty()) return refuse(invocation, command, text ? words[0] + " is empty" : text.error().text);
         std::error_code ignored;
@@ -172,7 +172,7 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
             if (given.has(option)) request.words.push_back(std::string("--") + option + "=" + given.value(option, ""));
     }
     for (std::size_t i = 1; i < words.size() && !adds_witness; ++i) {
-        if (action == Action::remove || (action == Action::replace && i == 1)) {
+        if (verb == Verb::remove || (verb == Verb::replace && i == 1)) {
             request.leaving.push_back(words[i]);
         } else if (const Result<config::NewNode> node = node_with_address(words[i])) {
             request.coming.push_back(*node);
@@ -189,10 +189,8 @@ int print_witness_key(const Invocation& invocation) {
     Sessions sessions(invocation, true, "witness key");
     // An agent hands the key only to the holder of its lock.
     change::Reply here =
-        sessions
-            .ask({{"", {.verb = change::Verb::lock, .text = "motetctl witness key"}}}, "Waiting for another change to end")
-            .at(0);
-    if (here.error.empty()) here = sessions.ask({{"", {.verb = change::Verb::look, .flag = true}}}, "Reading").at(0);
+        sessions.ask({{"", change::act::Lock{"motetctl witness key"}}}, "Waiting for another change to end").at(0);
+    if (here.error.empty()) here = sessions.ask({{"", change::act::Look{.secrets = true}}}, "Reading").at(0);
     const change::File& file = here.seen.disk;
     const std::string fault = !here.error.empty()   ? here.error
                               : !file.fault.empty() ? file.fault
@@ -226,39 +224,37 @@ int run_change(const Invocation& invocation, const std::string& command, Request
 
 int run_apply(const Invocation& invocation) {
     return run(invocation, "apply", kApplyHelp,
-               [](const Words& words) { return words.size() <= 1 ? std::optional(Action::apply) : std::nullopt; });
+               [](const Words& words) { return words.size() <= 1 ? std::optional(Verb::apply) : std::nullopt; });
 }
 
 int run_node(const Invocation& invocation) {
-    return run(invocation, "node", kNodeHelp, [](const Words& words) -> std::optional<Action> {
-        if (words == Words{"reset"}) return Action::reset;
+    return run(invocation, "node", kNodeHelp, [](const Words& words) -> std::optional<Verb> {
+        if (words == Words{"reset"}) return Verb::reset;
         if (words.size() < 2) return std::nullopt;
-        if (words[0] == "add") return Action::add;
-        if (words[0] == "remove") return Action::remove;
-        return words[0] == "replace" && words.size() <= 3 ? std::optional(Action::replace) : std::nullopt;
+        if (words[0] == "add") return Verb::add;
+        if (words[0] == "remove") return Verb::remove;
+        return words[0] == "replace" && words.size() <= 3 ? std::optional(Verb::replace) : std::nullopt;
     });
 }
 
 int run_key(const Invocation& invocation) {
     return run(invocation, "key", kKeyHelp,
-               [](const Words& words) { return words == Words{"rotate"} ? std::optional(Action::rotate) : std::nullopt; });
+               [](const Words& words) { return words == Words{"rotate"} ? std::optional(Verb::rotate) : std::nullopt; });
 }
 
 int run_witness(const Invocation& invocation) {
     if (invocation.words == Words{"key"}) return print_witness_key(invocation);
     return run(invocation, "witness", kWitnessHelp, [](const Words& words) {
         const bool fits = words == Words{"remove"} || (words.size() == 2 && words[0] == "add" && is_host(words[1]));
-        return fits ? std::optional(Action::witness) : std::nullopt;
+        return fits ? std::optional(Verb::witness) : std::nullopt;
     });
 }
 
 int run_cluster(const Invocation& invocation) {
-    return run(invocation, "cluster", kClusterHelp, [](const Words& words) -> std::optional<Action> {
-        for (const auto& [word, action] : {std::pair("status", Action::look),
-                                           {"start", Action::start},
-                                           {"stop", Action::stop},
-                                           {"restart", Action::restart}})
-            if (words == Words{word}) return action;
+    return run(invocation, "cluster", kClusterHelp, [](const Words& words) -> std::optional<Verb> {
+        for (const auto& [word, verb] :
+             {std::pair("status", Verb::look), {"start", Verb::start}, {"stop", Verb::stop}, {"restart", Verb::restart}})
+            if (words == Words{word}) return verb;
         return std::nullopt;
     });
 }

@@ -110,7 +110,7 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
 }
 
 int start(const CreateOptions& options, const Invocation& invocation, const std::string& text) {
-    change::Request request{.action = change::Action::create, .text = text, .dry_run = options.dry_run};
+    change::Request request{.verb = change::Verb::create, .text = text, .dry_run = options.dry_run};
     request.words = {"create", "--start", "--name", options.name, "--transport", options.transport};
     if (!options.witness.empty()) request.words.push_back("--witness=" + options.witness);
     request.words.insert(request.words.end(), options.nodes.begin(), options.nodes.end());

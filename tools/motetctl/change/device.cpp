@@ -8,7 +8,6 @@
 namespace motet::change {
 namespace {
 
-constexpr Units kDevice{.qdevice = true};
 constexpr std::uint64_t kUsualSyncMs = 30'000;
 
 // The engine reads the votes, and the daemon reads the heuristics again at a reload.
@@ -31,12 +30,12 @@ std::string times_for(std::uint64_t watchdog) {
 }
 
 // Without its settings the daemon fails again and again.
-void retire_device(const Survey& survey, const Indexes& machines, Plan& plan) {
+std::optional<Stage> retire_device(const Survey& survey, const Indexes& machines) {
     const Indexes used =
         survey.those(machines, [](const Machine& one) { return one.seen.qdevice.active || one.seen.qdevice.enabled; });
-    if (used.empty()) return;
-    plan.stages.push_back({.steps = {step_for(used, {.verb = Verb::stop, .units = kDevice}, "Stopping the quorum device",
-                                              "The quorum device is stopped and disabled: " + survey.names(used) + ".")}});
+    if (used.empty()) return std::nullopt;
+    return Stage{.steps = {step_for(used, act::StopDevice{.disables = true}, "Stopping the quorum device",
+                                    "The quorum device is stopped and disabled: " + survey.names(used) + ".")}};
 }
 
 void count_without_device(const Survey& survey, const Indexes& running, const Settings& after, Plan& plan) {
@@ -70,13 +69,12 @@ std::string about_tie_at_start(const Settings& settings) {
 }
 
 // All stop before any starts: two nodes that ask different arbiters can both get a vote.
-void plan_device(const Survey& survey, const Indexes& machines, const Settings& before, const Settings& after, Plan& plan) {
+std::optional<Stage> device_stage(const Survey& survey, const Indexes& machines, const Settings& before,
+                                  const Settings& after, Plan& plan, bool undoable) {
     const auto is_marked = [](const Machine& one) { return !one.seen.unfinished.empty(); };
-    if (!has_arbiter(after)) {
-        // An interrupted change to a witness has taken the device out of the file already.
-        if (has_arbiter(before) || has_witness(after)) retire_device(survey, machines, plan);
-        return;
-    }
+    // An interrupted change to a witness has taken the device out of the file already.
+    if (!has_arbiter(after))
+        return has_arbiter(before) || has_witness(after) ? retire_device(survey, machines) : std::nullopt;
     const bool renewed =
         std::ranges::any_of(differing_keys(before, after), is_read_at_start) ||
         !survey.those(machines, [&](const Machine& one) { return !stale_device_keys(one.seen, after).empty(); }).empty();
@@ -84,28 +82,18 @@ void plan_device(const Survey& survey, const Indexes& machines, const Settings& 
     const Indexes wanted =
         survey.those(machines, [&](const Machine& one) { return renewed || (is_marked(one) && !one.seen.device_votes); });
     const Indexes starting = survey.those(wanted, [](const Machine& one) { return one.seen.qdevice.installed; });
-    if (starting.empty()) return;
+    if (starting.empty()) return std::nullopt;
     if (renewed && has_arbiter(before)) count_without_device(survey, machines, after, plan);
     Step start =
-        step_for(starting, {.verb = Verb::start, .units = kDevice}, "Waiting for the arbiter's vote",
+        step_for(starting, act::StartDevice{}, "Waiting for the arbiter's vote",
                  "The quorum device asks " + after.get("quorum.device.net.host") + ": " + survey.names(starting) + ".");
     start.goal = {.watched = survey.those(
                       starting, [&](const Machine& one) { return survey.quorate() && survey.is_member(one.index); }),
                   .device_votes = true};
-    const Step stop = step_for(renewed ? starting : Indexes(), {.verb = Verb::stop, .units = kDevice, .for_now = true},
-                               "Stopping the quorum device");
-    plan.stages.push_back({.steps = {stop, start}});
-}
-
-void join_device_to_reload(const Survey& survey, Plan& plan) {
-    const std::vector<Step> restart = plan.stages.back().steps;
-    plan.stages.pop_back();
-    Stage& reload = plan.stages.back();
-    reload.steps.insert(reload.steps.end(), restart.begin(), restart.end());
-    reload.undo.insert(reload.undo.end(), restart.begin(), restart.end());
-    std::erase_if(reload.undo.back().orders, [&](const auto& each) { return !survey[each.first].seen.qdevice.active; });
-    reload.undo.back().goal = {};
-    for (auto& [machine, stop] : reload.undo.end()[-2].orders) stop.for_now = survey[machine].seen.qdevice.enabled;
+    const Step stop = step_for(renewed ? starting : Indexes(), act::StopDevice{}, "Stopping the quorum device");
+    Stage stage{.steps = {stop, start}};
+    if (undoable && renewed) stage.undo = {plan.undoing_of(start, stop.doing), plan.undoing_of(stop, start.doing)};
+    return stage;
 }
 
 void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,

@@ -4,10 +4,10 @@
 
 namespace motet::change {
 
-// Adds the stage after which the device on these machines, whose engines run then, is as `after` says.
-void plan_device(const Survey& survey, const Indexes& machines, const Settings& before, const Settings& after, Plan& plan);
-// Makes the restart of the device, the last stage, a part of the reload before it, so that both are taken back together.
-void join_device_to_reload(const Survey& survey, Plan& plan);
+// The stage after which the device on these machines, whose engines run then, is as `after` says. The plan gets its
+// dangers. If it is `undoable` and restarts the device, it does so once more after the old files are back.
+std::optional<Stage> device_stage(const Survey& survey, const Indexes& machines, const Settings& before,
+                                  const Settings& after, Plan& plan, bool undoable = false);
 
 // Names the danger if an sbd without a disk would no longer trust quorum with `after`, in a ring of so many.
 void guard_file_under_sbd(const Survey& survey, const Settings& before, const Settings& after, std::size_t members,

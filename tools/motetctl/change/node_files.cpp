@@ -46,17 +46,17 @@ Settings NodeFiles::as_seen_by(Index machine, Settings settings) const {
 // For the first reload of apply, what the edit was made to.
 const Settings& NodeFiles::earlier_than(const Wanted& wanted) const {
     if (&wanted != course_.data()) return (&wanted - 1)->settings;
-    return request_.action == Action::apply && survey_.here().running ? survey_.here().loaded : before_;
+    return request_.verb == Verb::apply && survey_.here().running ? survey_.here().loaded : before_;
 }
 
 // A node outside the quorate ring, or one that has missed a change, does not overrule the cluster.
 void NodeFiles::guard_origin(Plan& plan) const {
-    const Seen &here = survey_.here(), &reference = survey_[survey_.reference].seen;
+    const Seen& here = survey_.here();
     const bool outside = survey_.quorate() && !survey_.is_member(kHere);
     const bool behind = here.state() != nullptr && here.state()->version() < before_.version();
-    const std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
-    if (request_.action != Action::apply || !(outside || behind) ||
-        (agree(course_[0].settings, as_seen_by(kHere, before_)) && source_of(survey_, request_).key_fingerprint == key))
+    if (request_.verb != Verb::apply || !(outside || behind) ||
+        (agree(course_[0].settings, as_seen_by(kHere, before_)) &&
+         source_of(survey_, request_).key_fingerprint == survey_.key()))
         return;
     const std::string other = survey_[survey_.reference].called();
     plan.dangers.push_back(
@@ -68,11 +68,11 @@ void NodeFiles::guard_origin(Plan& plan) const {
 
 void NodeFiles::guard(Plan& plan) const {
     guard_origin(plan);
-    const bool brings_edits = request_.action == Action::apply && !agree(course_[0].settings, before_);
+    const bool brings_edits = request_.verb == Verb::apply && !agree(course_[0].settings, before_);
     for (const Index index : survey_.machines_of(course_[0].settings)) {
         const Machine& one = survey_[index];
         const File& disk = one.seen.disk;
-        const bool is_applied = request_.action == Action::apply && &disk == &source_of(survey_, request_);
+        const bool is_applied = request_.verb == Verb::apply && &disk == &source_of(survey_, request_);
         if (!one.usable() || disk.path.empty() || is_applied) continue;
         if (!disk.settings) {
             plan.dangers.push_back(
@@ -118,7 +118,7 @@ std::optional<Contents> NodeFiles::next(Index machine, const Wanted& wanted, con
                                         Plan& plan) {
     const Machine& one = survey_[machine];
     const File &disk = one.seen.disk, &source = source_of(survey_, request_);
-    const bool first = !written_.contains(machine), applies = request_.action == Action::apply;
+    const bool first = !written_.contains(machine), applies = request_.verb == Verb::apply;
     if (first && !disk.settings) return whole(machine, wanted, comments);
     const Held own = first ? Held{disk.settings.value_or(Settings()), disk.key_fingerprint} : written_.at(machine);
     const Settings& earlier = earlier_than(wanted);

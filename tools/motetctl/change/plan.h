@@ -1,5 +1,7 @@
 // What a command will do, decided from what was seen and before anything is touched. Pure.
 #pragma once
+#include <algorithm>
+
 #include "tools/motetctl/change/survey.h"
 
 namespace motet::change {
@@ -30,8 +32,8 @@ struct Goal {
 
 struct Step {
     std::string doing, done = {};
-    std::vector<std::pair<Index, Order>> orders = {};  // at once
-    Indexes reload = {};                               // those of them that run get their files into force
+    std::vector<std::pair<Index, Action>> orders = {};  // at once
+    Indexes reload = {};                                // those of them that run get their files into force
     Goal goal = {};
     // Its orders stop Pacemaker on these nodes, so it is asked first whether their resources find another.
     Words emptied = {};
@@ -48,36 +50,47 @@ struct Stage {
     std::vector<Step> steps = {}, undo = {};
 };
 
-struct Plan {
-    std::string refusal;  // no option overrides it
+class Plan {
+public:
+    explicit Plan(const Survey& survey);
+
+    // A plan only grows at its end.
+    void append(Stage stage);
+    // These steps become part of the last stage, and are taken back with it.
+    void extend(const Stage& more);
+    const std::vector<Stage>& stages() const { return stages_; }
+    // As the stages so far leave it.
+    const State& state_of(Index machine) const { return cluster_.at(machine); }
+    // The step that takes this one back. It has to follow the stages so far.
+    Step undoing_of(const Step& step, std::string doing) const;
+
+    std::optional<std::string> refusal;  // no option overrides it
     std::vector<Advice> advice;
     std::vector<Danger> dangers;
     Step checks{"Checking the change"};
     Step trial{"Trying the links"};   // has each member find its new links
     std::optional<Contents> witness;  // has to answer before anything is changed
-    std::vector<Stage> stages;
-    Step last{""};    // when the marks have gone
-    Indexes nodes;    // of the cluster afterwards
-    Indexes renewed;  // that leave, or start as a new node
+    Step last{""};                    // when the marks have gone
+    Indexes nodes;                    // of the cluster afterwards
+    Indexes renewed;                  // that leave, or start as a new node
     Words notes, missed;
     std::vector<std::pair<std::string, Advice>> left;  // to a person, so that the command is not finished
     bool offers_restart = false;
-
-    std::optional<Index> pacemaker;  // a member that can tell it to forget nodes
 
     bool lacks_ssh = false;  // nothing else is the reason of the refusal
     // For an assumed survey the plan ends after its first reload, which has these files.
     std::optional<Contents> proposed;
     bool continues = false;
+
+private:
+    std::vector<Stage> stages_;
+    std::vector<State> cluster_;  // by machine
 };
 
-Plan plan_for(const Survey& survey, const Request& request);
-
-// What runs and is enabled on a machine when the plan has been carried out.
-Expected expected_after(const Plan& plan, const Machine& machine);
-
-// The same order for each.
-Step step_for(const Indexes& machines, const Order& order, std::string doing, std::string done = "");
+// The same action for each.
+Step step_for(const Indexes& machines, const Action& action, std::string doing, std::string done = "");
+inline bool among(const Indexes& machines, Index one) { return std::ranges::count(machines, one) != 0; }
+inline bool ends_engine(const Action& action) { return after({}, action).stopped.engine; }
 
 // As Pacemaker calls those of them that are members and run it.
 Words pacemaker_names(const Survey& survey, const Indexes& machines);

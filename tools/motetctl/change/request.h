@@ -10,20 +10,7 @@
 
 namespace motet::change {
 
-enum class Action : std::uint8_t {
-    look,
-    create,
-    apply,
-    add,
-    remove,
-    replace,
-    reset,
-    rotate,
-    witness,
-    start,
-    stop,
-    restart
-};
+enum class Verb : std::uint8_t { look, create, apply, add, remove, replace, reset, rotate, witness, start, stop, restart };
 
 // Each is allowed by the option of its name, and all by --force.
 enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing, carry_key };
@@ -31,7 +18,7 @@ inline constexpr std::array kRiskOptions{"lose-quorum",    "overwrite",     "sto
                                          "drop-resources", "allow-fencing", "carry-key"};
 
 struct Request {
-    Action action = Action::look;
+    Verb verb = Verb::look;
     Words words = {};    // behind "motetctl", without the options below
     Words leaving = {};  // names, ids or addresses
     std::vector<config::NewNode> coming = {};

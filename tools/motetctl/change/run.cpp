@@ -5,6 +5,7 @@
 #include "libs/base/assert.h"
 #include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/change/harm.h"
+#include "tools/motetctl/change/planners.h"
 #include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
@@ -68,7 +69,12 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
 class Run {
 public:
     Run(Agents& agents, Console& console, Request request, Survey survey)
-        : agents_(agents), console_(console), request_(std::move(request)), survey_(std::move(survey)), now_(survey_) {}
+        : agents_(agents),
+          console_(console),
+          request_(std::move(request)),
+          survey_(std::move(survey)),
+          now_(survey_),
+          plan_(plan_for(survey_, request_)) {}
     Verdict go();
 
 private:
@@ -96,7 +102,7 @@ private:
     Status mark(bool finished, bool undone);
     Status look_back();
     bool may_take_back(const Stage& stage) const;
-    Verdict take_back(const Stage& stage, const std::string& why);
+    Verdict take_back(const Stage& stage, bool is_first, const std::string& why);
     Verdict execute();
     void tell_rest();
 
@@ -125,11 +131,11 @@ Verdict Run::end(Kind kind, std::string error, const std::vector<Advice>& advice
 }
 
 void Run::show() const {
-    const auto reloads = std::ranges::count_if(plan_.stages, [](const Stage& stage) { return !stage.changes.empty(); });
+    const auto reloads = std::ranges::count_if(plan_.stages(), [](const Stage& stage) { return !stage.changes.empty(); });
     // A new cluster has no settings to compare with, so all would be called new.
-    if (request_.action == Action::create && plan_.refusal.empty() && !has_work()) return;
+    if (request_.verb == Verb::create && !plan_.refusal && !has_work()) return;
     bool first = true;
-    for (const Stage& stage : plan_.stages) {
+    for (const Stage& stage : plan_.stages()) {
         if (stage.changes.empty()) continue;
         console_.say(List::heading, reloads == 1 ? "Changes:" : std::exchange(first, false) ? "First:" : "Then:");
         for (const std::string& line : stage.changes) console_.say(List::changes, line);
@@ -139,10 +145,10 @@ void Run::show() const {
 
 // The same plan and the same refusals, as far as this node can tell.
 Verdict Run::leave_to_hand() {
-    const std::string why = plan_.refusal;
+    const std::string why = plan_.refusal.value_or("");
     const Survey assumed = assume_reached(survey_, request_);
     plan_ = plan_for(assumed, request_);
-    if (!plan_.refusal.empty()) return end(Kind::refused, why + "\n" + plan_.refusal);
+    if (plan_.refusal) return end(Kind::refused, why + "\n" + *plan_.refusal);
     predict();
     if (std::optional<Verdict> refusal = get_permission(false)) {
         refusal->error = why + "\n" + refusal->error;
@@ -154,8 +160,8 @@ Verdict Run::leave_to_hand() {
         return end(Kind::refused, why);
     }
     Status good = plan_.witness ? introduce(*plan_.witness) : Done{};
-    if (good) good = take(step_for({kHere}, {.verb = Verb::fetch}, "Reading"));
-    if (good) good = take(step_for({kHere}, {.verb = Verb::propose, .contents = plan_.proposed}, "Writing"));
+    if (good) good = take(step_for({kHere}, act::Fetch{}, "Reading"));
+    if (good) good = take(step_for({kHere}, act::Propose{plan_.proposed.value_or(Contents())}, "Writing"));
     if (!good) return end(Kind::refused, why + "\n" + good.error().text);
     console_.say(List::heading,
                  "If the addresses are right, these steps do the same by hand (the files can travel in any way):");
@@ -169,7 +175,7 @@ Status Run::resources_move(const Step& step) {
         return survey_.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
     });
     std::ranges::stable_partition(able, [&](Index machine) { return machine == step.orders.at(0).first; });
-    const Order order{.verb = Verb::predict, .flag = step.returns, .names = step.emptied};
+    const act::PredictMove order{step.emptied, step.returns};
     const auto replies =
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
     stranded_ = replies ? replies->at(0).names : Words();
@@ -215,19 +221,18 @@ Status Run::await_end_of_dlm(const Step& step) {
 // As things stand now, which says nothing of the stops after a further node has got its Pacemaker.
 void Run::predict() {
     const auto adds_pacemaker = [this](const auto& each) {
-        return each.second.verb == Verb::start && each.second.units.pacemaker &&
-               pacemaker_names(survey_, {each.first}).empty();
+        return after({}, each.second).running.pacemaker && pacemaker_names(survey_, {each.first}).empty();
     };
     Words all;
     bool outdated = false, told = true;
-    for (const Stage& stage : plan_.stages)
+    for (const Stage& stage : plan_.stages())
         for (const Step& step : stage.steps) {
             outdated = outdated || std::ranges::any_of(step.orders, adds_pacemaker);
             // A plan for steps by hand has machines that were not reached.
             const auto reached =
                 std::ranges::find_if(step.orders, [&](const auto& each) { return survey_[each.first].locked; });
             if (!step.shut_down.empty() && reached != step.orders.end()) {
-                const Order order{.verb = Verb::predict, .units = {.pacemaker = true}, .names = step.shut_down};
+                const act::PredictShutdown order{step.shut_down};
                 const auto replies = ask(step_for({reached->first}, order, "Asking Pacemaker"));
                 if (replies && !replies->at(0).obstacle.empty())
                     plan_.dangers.push_back({Risk::drop_resources, replies->at(0).obstacle});
@@ -276,7 +281,7 @@ std::optional<Verdict> Run::get_permission(bool may_ask) {
 bool Run::has_work() const {
     if (!plan_.last.orders.empty()) return true;
     const auto unsettled = [](const Machine& one) { return one.seen.running && !one.seen.settled(); };
-    for (const Stage& stage : plan_.stages)
+    for (const Stage& stage : plan_.stages())
         for (const Step& step : stage.steps)
             if (!step.orders.empty() || !survey_.those(step.reload, unsettled).empty()) return true;
     return false;
@@ -288,7 +293,7 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
     for (const auto& [machine, order] : step.orders) {
         MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
         calls.push_back({survey_[machine].host.value_or(""), order});
-        if (order.verb == Verb::join) calls.back().order.files = fetched_;
+        if (auto* const join = std::get_if<act::Join>(&calls.back().action)) join->fetched = fetched_;
     }
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
@@ -299,10 +304,10 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
 }
 
 Status Run::introduce(const Contents& files) {
-    Status good = agents_.introduce(files, request_.action == Action::create ? Words() : keys_used_at_witness(survey_));
+    Status good = agents_.introduce(files, request_.verb == Verb::create ? Words() : keys_used_at_witness(survey_));
     // It may be another machine than the one whose vote the nodes take.
     const bool in_force =
-        request_.action != Action::create && files.settings.get(kWitnessId) == survey_.settings().get(kWitnessId);
+        request_.verb != Verb::create && files.settings.get(kWitnessId) == survey_.settings().get(kWitnessId);
     const Indexes members = survey_.those(
         survey_.all(), [&](const Machine& one) { return in_force && one.locked && survey_.is_member(one.index); });
     for (const auto until = agents_.now() + kWitnessLimit; good && !members.empty();
@@ -325,7 +330,7 @@ Status Run::check() {
     for (auto open = plan_.checks.orders; !open.empty();) {
         Step round{plan_.checks.doing};
         std::erase_if(open, [&](const auto& order) {
-            if (std::ranges::count(round.orders, order.first, &std::pair<Index, Order>::first) != 0) return false;
+            if (std::ranges::count(round.orders, order.first, &std::pair<Index, Action>::first) != 0) return false;
             round.orders.push_back(order);
             return true;
         });
@@ -339,7 +344,7 @@ void Run::try_links() {
     if (plan_.trial.orders.empty()) return;
     Step step = plan_.trial;
     auto replies = ask(step);
-    for (auto& [machine, order] : step.orders) order = {.verb = Verb::try_links};
+    for (auto& [machine, order] : step.orders) order = act::TryLinks{};
     if (replies) replies = ask(step);
     if (!replies) return console_.say(List::notes, "The new links could not be tried yet: " + replies.error().text);
     const auto failed = std::ranges::find_if(*replies, [](const Reply& reply) { return !reply.names.empty(); });
@@ -357,11 +362,11 @@ void Run::reach_witness() {
         return !survey_.is_member(machine) &&
                (std::ranges::count(plan_.nodes, machine) == 0 || std::ranges::count(plan_.renewed, machine) != 0);
     });
-    for (const Stage& stage : plan_.stages)
+    for (const Stage& stage : plan_.stages())
         for (const Step& step : stage.steps) {
             const Status good = step.introduces ? agents_.reach_witness(*step.introduces) : Done{};
             if (good) continue;
-            if (repairs || request_.action == Action::create || !survey_.quorate())
+            if (repairs || request_.verb == Verb::create || !survey_.quorate())
                 console_.say(List::notes, "The key will have to be carried: " + good.error().text);
             else
                 plan_.dangers.push_back({Risk::carry_key, good.error().text});
@@ -383,7 +388,7 @@ Status Run::reload(const Step& step) {
             if (!now_[machine].seen.reached()) return Error{now_[machine].called() + ": " + now_[machine].seen.problem};
             if (tries > 0) agents_.pause(kReloadPause, step.doing);
             const bool untried = request_.allows(Risk::lose_quorum) && !links_carry_;
-            const auto replies = ask(step_for({machine}, {.verb = Verb::reload, .flag = untried}, step.doing));
+            const auto replies = ask(step_for({machine}, act::Reload{untried}, step.doing));
             why = replies
                       ? now_[machine].called() + " has reloaded, but its files are not in force; see motetctl status there"
                       : "the reload has failed on " + replies.error().text;
@@ -429,7 +434,7 @@ Status Run::judge(const Indexes& staying, const Allowance& allowed) {
 
 Status Run::judge() {
     const auto stays = [&](const Machine& one) {
-        return request_.action != Action::stop && std::ranges::count(plan_.renewed, one.index) == 0;
+        return request_.verb != Verb::stop && std::ranges::count(plan_.renewed, one.index) == 0;
     };
     // One pinned resource needs --drop-resources at every restart, and must not excuse the others.
     const bool member_leaves =
@@ -464,9 +469,9 @@ Status Run::take(const Step& step) {
     const auto replies = ask(step);
     if (!replies) return replies.error();
     for (std::size_t i = 0; i < replies->size(); ++i) {
-        const Order& order = step.orders[i].second;
-        if (order.verb == Verb::fetch) fetched_ = (*replies)[i].files;
-        if (order.verb == Verb::forget && i == 0) tell_forgotten(order.names, (*replies)[i].names);
+        if (is<act::Fetch>(step.orders[i].second)) fetched_ = (*replies)[i].files;
+        if (const auto* const forget = std::get_if<act::Forget>(&step.orders[i].second); forget != nullptr && i == 0)
+            tell_forgotten(forget->nodes, (*replies)[i].names);
     }
     reloaded_ = reloaded_ || !step.reload.empty();
     if (!step.reload.empty())
@@ -476,7 +481,7 @@ Status Run::take(const Step& step) {
     judged_ = step.judged;
     if (step.judged)
         if (Status good = judge(); !good) return good;
-    if (!step.done.empty() && !step.orders.empty() && !quiet_) console_.say(List::done, step.done);
+    if (!step.done.empty() && (step.judged || !step.orders.empty()) && !quiet_) console_.say(List::done, step.done);
     return Done{};
 }
 
@@ -496,10 +501,7 @@ Status Run::mark(bool finished, bool undone) {
     Step step{"Marking the change"};
     for (const Index machine : marked_) {
         const bool is_node = undone ? survey_[machine].ours : std::ranges::count(plan_.nodes, machine) != 0;
-        step.orders.emplace_back(machine, Order{.verb = Verb::mark,
-                                                .text = !finished && !undone ? own
-                                                        : stays && is_node   ? earlier
-                                                                             : ""});
+        step.orders.emplace_back(machine, act::Mark{!finished && !undone ? own : stays && is_node ? earlier : ""});
     }
     const auto replies = ask(step);
     return replies ? Status(Done{}) : replies.error();
@@ -518,7 +520,7 @@ Status Run::look_back() {
             errors.push_back(is.called() + ": " + is.seen.problem);
             continue;
         }
-        Expected expected = expected_after(plan_, was);
+        State expected = plan_.state_of(machine);
         if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
         // A loop that a repeated command finds may be the work of its first run.
         const bool bears_loop =
@@ -528,7 +530,7 @@ Status Run::look_back() {
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
-        if (request_.action == Action::stop && (is.seen.running || is.seen.pacemaker.active))
+        if (request_.verb == Verb::stop && (is.seen.running || is.seen.pacemaker.active))
             errors.push_back(is.called() + ": something has started Motet or Pacemaker again; see journalctl -u corosync");
     }
     if (!unharmed) errors.push_back(unharmed.error().text);
@@ -540,8 +542,7 @@ Status Run::look_back() {
 bool Run::may_take_back(const Stage& stage) const {
     const auto has_new_key = [&](const Machine& one) {
         const std::string &was = survey_[one.index].seen.key_in_force, &is = one.seen.key_in_force;
-        return request_.action != Action::create && survey_.is_member(one.index) && !was.empty() && !is.empty() &&
-               was != is;
+        return request_.verb != Verb::create && survey_.is_member(one.index) && !was.empty() && !is.empty() && was != is;
     };
     if (stage.undo.empty() || !now_.those(plan_.nodes, has_new_key).empty()) return false;
     if (harm_.all().empty() || !reloaded_) return true;
@@ -549,7 +550,7 @@ bool Run::may_take_back(const Stage& stage) const {
     return !harm_.to_ring.empty() && now_.those(plan_.nodes, is_lost).empty();
 }
 
-Verdict Run::take_back(const Stage& stage, const std::string& why) {
+Verdict Run::take_back(const Stage& stage, bool is_first, const std::string& why) {
     const std::vector<Advice> again{{kHere, request_.with_options()}};
     quiet_ = true;
     for (const Step& step : stage.undo)
@@ -557,10 +558,10 @@ Verdict Run::take_back(const Stage& stage, const std::string& why) {
             return end(Kind::unfinished, why + "\nThe change could not be taken back: " + back.error().text, again);
     for (const Step& step : stage.undo)
         for (const auto& [machine, order] : step.orders)
-            if (order.contents)
+            if (const auto* const undo = std::get_if<act::Undo>(&order); undo != nullptr && undo->contents)
                 console_.say(List::notes, "The file that was not in force on " + survey_[machine].called() +
                                               " is kept as " + survey_[machine].seen.disk.path + ".old.");
-    if (&stage != plan_.stages.data()) return end(Kind::unfinished, why + "\nThe last step was taken back.", again);
+    if (!is_first) return end(Kind::unfinished, why + "\nThe last step was taken back.", again);
     if (const Status good = judge(survey_.all(), {}); !good)
         return end(Kind::unfinished, why + "\nThe change was taken back, but this remains: " + good.error().text, again);
     return mark(false, true) ? end(Kind::undone, why) : end(Kind::unfinished, why + "\nThe change was taken back.", again);
@@ -570,17 +571,19 @@ Verdict Run::execute() {
     const std::vector<Advice> again{{kHere, request_.with_options()}};
     if (const Status good = mark(false, false); !good)
         return mark(false, true) ? end(Kind::refused, good.error().text) : end(Kind::unfinished, good.error().text, again);
-    for (const Stage& stage : plan_.stages) {
+    for (std::size_t i = 0; i < plan_.stages().size(); ++i) {
+        const Stage& stage = plan_.stages()[i];
         Status good = Done{};
         reloaded_ = false;
         for (const Step& step : stage.steps)
             if (good) good = take(step);
         if (good) {
             // A node that does not hear this is lost to the command, and takes nothing back either.
-            if (&stage != &plan_.stages.back()) (void)ask(step_for(marked_, {.verb = Verb::commit}, "Finishing"));
+            if (i + 1 < plan_.stages().size()) (void)ask(step_for(marked_, act::Commit{}, "Finishing"));
             continue;
         }
-        return may_take_back(stage) ? take_back(stage, good.error().text) : end(Kind::unfinished, good.error().text, again);
+        return may_take_back(stage) ? take_back(stage, i == 0, good.error().text)
+                                    : end(Kind::unfinished, good.error().text, again);
     }
     Status unmarked = look_back();
     if (unmarked) unmarked = mark(true, false);
@@ -589,7 +592,7 @@ Verdict Run::execute() {
 }
 
 void Run::tell_rest() {
-    const bool acted = !request_.dry_run && request_.action != Action::stop;
+    const bool acted = !request_.dry_run && request_.verb != Verb::stop;
     const Indexes own = now_.those(plan_.nodes, [](const Machine& one) { return one.locked; });
     const auto is_unwell = [](const Machine& one) { return one.seen.running && one.seen.health != 0; };
     // A link may come up a moment after the ring.
@@ -602,7 +605,7 @@ void Run::tell_rest() {
         if (now_.those(own, may_recover).empty() || own.size() != plan_.nodes.size() || agents_.now() >= until) break;
         agents_.pause(kHealthLimit / 4, "Looking at the nodes");
     }
-    const bool services = request_.action >= Action::start;
+    const bool services = request_.verb >= Verb::start;
     for (const Index machine : plan_.nodes) {
         const Machine& one = now_[machine];
         const Seen& seen = one.seen;
@@ -629,7 +632,7 @@ void Run::tell_rest() {
     const auto tells = [&](const Machine& one) {
         return one.seen.managed && std::ranges::count(plan_.renewed, one.index) == 0;
     };
-    if (acted && has_work() && survey_.quorate() && request_.action != Action::create &&
+    if (acted && has_work() && survey_.quorate() && request_.verb != Verb::create &&
         !pacemaker_names(survey_, plan_.nodes).empty() &&
         (status_before(survey_) == nullptr || survey_.those(plan_.nodes, tells).empty()))
         console_.say(List::notes, "The resources could not be compared with those before the command; see crm_mon -1.");
@@ -641,15 +644,14 @@ void Run::tell_rest() {
 Verdict Run::go() {
     if (const std::string& ignored = survey_.here().ignored_config; !ignored.empty())
         console_.say(List::notes, "Warning: " + ignored);
-    plan_ = plan_for(survey_, request_);
-    if (plan_.offers_restart && plan_.refusal.empty() && !request_.dry_run &&
+    if (plan_.offers_restart && !plan_.refusal && !request_.dry_run &&
         console_.confirm("This change needs the nodes to be restarted. Do that too?") == true) {
         request_.restart = true;
         plan_ = plan_for(survey_, request_);
     }
     show();
     if (plan_.lacks_ssh) return leave_to_hand();
-    if (!plan_.refusal.empty()) return end(Kind::refused, plan_.refusal, plan_.advice);
+    if (plan_.refusal) return end(Kind::refused, *plan_.refusal, plan_.advice);
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
     try_links();
     reach_witness();
@@ -689,8 +691,7 @@ Verdict carry_out(Agents& agents, Console& console, Request request) {
     Result<Survey> survey = Survey::take(agents, request);
     if (!survey) return {Kind::refused, survey.error().text};
     survey->examine(agents, request);
-    const bool compares =
-        request.action != Action::create && request.action != Action::stop && request.action != Action::reset;
+    const bool compares = request.verb != Verb::create && request.verb != Verb::stop && request.verb != Verb::reset;
     for (const auto until = agents.now() + kFirstLookLimit;
          compares && agents.now() < until && std::ranges::any_of(survey->machines, is_in_motion);) {
         agents.pause(1s, "Waiting for Pacemaker to come to rest");

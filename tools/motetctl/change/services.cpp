@@ -3,19 +3,16 @@
 #include <algorithm>
 
 #include "tools/motetctl/change/device.h"
-#include "tools/motetctl/change/stack_guards.h"
 
 namespace motet::change {
 namespace {
-
-constexpr Units kEngine{.engine = true}, kPacemaker{.pacemaker = true};
 
 bool may_run_pacemaker(const Machine& one) {
     return one.seen.pacemaker.installed && (one.seen.pacemaker.enabled || one.seen.has_cib);
 }
 
-Units engine_with_device(const Machine& one, const Settings& file) {
-    return {.engine = true, .qdevice = one.seen.qdevice.installed && !file.get("quorum.device.model").empty()};
+act::StartEngine engine_with_device(const Machine& one, const Settings& file) {
+    return {.with_device = one.seen.qdevice.installed && !file.get("quorum.device.model").empty()};
 }
 
 void append(std::vector<Step>& steps, const std::vector<Step>& more) {
@@ -28,12 +25,11 @@ std::vector<Step> stop_steps(const Survey& survey, const Request& request, const
     const Indexes running = survey.those(machines, [](const Machine& one) { return one.seen.running; });
     Words ids;
     for (const Index machine : managed) ids.push_back(std::to_string(survey[machine].seen.id));
-    Step pacemaker = step_for(
-        managed, {.verb = Verb::stop, .units = kPacemaker, .names = ids, .for_now = request.allows(Risk::drop_resources)},
-        "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + ".");
+    Step pacemaker =
+        step_for(managed, act::StopPacemaker{ids, request.allows(Risk::drop_resources)},
+                 "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + ".");
     pacemaker.shut_down = pacemaker_names(survey, managed);
-    return {pacemaker, step_for(running, {.verb = Verb::stop, .units = kEngine}, "Stopping Motet",
-                                "Stopped: " + survey.names(running) + ".")};
+    return {pacemaker, step_for(running, act::StopEngine{}, "Stopping Motet", "Stopped: " + survey.names(running) + ".")};
 }
 
 // No Pacemaker starts before all are in the ring, or it would fence those that it has not seen.
@@ -43,11 +39,11 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     Indexes started;
     for (const Restarting& node : nodes) {
         const Machine& one = survey[node.machine];
-        const Units units = engine_with_device(one, node.file);
+        const act::StartEngine action = engine_with_device(one, node.file);
         start.goal.watched.push_back(node.machine);
         start.goal.with.insert(node.id);
-        if (!all && one.seen.running && (!units.qdevice || one.seen.qdevice.active)) continue;
-        start.orders.emplace_back(node.machine, Order{.verb = Verb::start, .units = units});
+        if (!all && one.seen.running && (!action.with_device || one.seen.qdevice.active)) continue;
+        start.orders.emplace_back(node.machine, action);
         started.push_back(node.machine);
     }
     const ctl::Rule rule = ctl::rule_of(nodes.at(0).file.snapshot());
@@ -55,11 +51,11 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
         rule.wait_for_all ? start.goal.with.size() == rule.nodes.size() : ctl::is_quorum(rule, start.goal.with, false);
     start.done = "Started and in the ring: " + survey.names(started) + ".";
     std::vector<Step> steps{start};
-    append(steps, pacemaker_steps(survey, managed, false));
+    append(steps, pacemaker_steps(survey, managed, Boot::as_before));
     // Last, as they may need quorum, or pull Pacemaker in.
     const Indexes were_down = survey.those(
         start.goal.watched, [all](const Machine& one) { return all || !one.seen.running || !one.seen.unfinished.empty(); });
-    steps.push_back(step_for(were_down, {.verb = Verb::start, .units = {.others = true}}, "Starting dependent units"));
+    steps.push_back(step_for(were_down, act::StartDependents{}, "Starting dependent units"));
     return steps;
 }
 
@@ -72,31 +68,27 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
     if (node.member) others_stay.goal = {.watched = self, .with = ring, .device_votes = one.seen.device_votes};
     if (keeps_pacemaker(one) && one.seen.running) {
         stage.steps.push_back(others_stay);
-        stage.steps.push_back(
-            step_for(self, {.verb = Verb::stop, .units = kPacemaker}, "Moving the resources off " + one.called()));
-        stage.steps.back().emptied = pacemaker_names(survey, self);
-        stage.steps.back().returns = true;
+        stage.steps.push_back({.doing = "Moving the resources off " + one.called(),
+                               .orders = {{node.machine, act::StopPacemaker{}}},
+                               .emptied = pacemaker_names(survey, self),
+                               .returns = true});
         const auto other = std::ranges::find_if(nodes, [&](const Restarting& peer) {
             return peer.id != node.id && peer.member && survey[peer.machine].seen.pacemaker.active;
         });
         if (other != nodes.end())
-            stage.steps.push_back(
-                step_for({other->machine}, {.verb = Verb::settle, .flag = true}, "Waiting for the resources"));
+            stage.steps.push_back(step_for({other->machine}, act::Settle{.idle = true}, "Waiting for the resources"));
     }
     stage.steps.push_back(others_stay);
-    stage.steps.push_back(step_for(self, {.verb = Verb::restart}, "Restarting " + one.called()));
-    Step back = step_for(self, {.verb = Verb::start, .units = engine_with_device(one, node.file)},
-                         "Waiting for " + one.called() + " to come back");
+    stage.steps.push_back(step_for(self, act::RestartEngine{}, "Restarting " + one.called()));
+    Step back = step_for(self, engine_with_device(one, node.file), "Waiting for " + one.called() + " to come back");
     back.goal = {.watched = self, .with = ring, .quorate = survey.quorate(), .device_votes = one.seen.device_votes};
     back.goal.well = survey.quorate();
     stage.steps.push_back(back);
     if (keeps_pacemaker(one)) {
-        stage.steps.push_back(
-            step_for(self, {.verb = Verb::start, .units = kPacemaker}, "Starting Pacemaker on " + one.called()));
-        stage.steps.push_back(step_for(self, {.verb = Verb::settle, .flag = true}, "Waiting for the resources"));
+        stage.steps.push_back(step_for(self, act::StartPacemaker{}, "Starting Pacemaker on " + one.called()));
+        stage.steps.push_back(step_for(self, act::Settle{.idle = true}, "Waiting for the resources"));
     }
-    stage.steps.back().judged = true;
-    stage.steps.back().done = "Restarted: " + one.called() + ".";
+    stage.steps.push_back({.doing = "Looking at the cluster", .done = "Restarted: " + one.called() + ".", .judged = true});
     return stage;
 }
 
@@ -114,10 +106,9 @@ std::vector<Restarting> nodes_of(const Survey& survey, const Indexes& machines) 
 bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& plan) {
     const Seen& reference = survey[survey.reference].seen;
     const Settings& ours = survey.settings();
-    const std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
     const Indexes odd = survey.those(starting, [&](const Machine& one) {
         const File& disk = one.seen.disk;
-        if (!disk.settings || (disk.yaml && !disk.fault.empty()) || disk.key_fingerprint != key) return true;
+        if (!disk.settings || (disk.yaml && !disk.fault.empty()) || disk.key_fingerprint != survey.key()) return true;
         Settings own = *disk.settings;
         const bool current = own.version() == ours.version() && (!one.seen.running || agree(own, one.seen.loaded));
         for (const std::string& name : differing_keys(own, ours))
@@ -132,8 +123,21 @@ bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& pla
     return true;
 }
 
-void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
-    if (refuse_other_files(survey, survey.those(present, [](const Machine& one) { return !one.seen.running; }), plan))
+// The nodes that a command can start or stop; none if it is refused.
+Indexes nodes_at_hand(const Survey& survey, bool whole_ring, Plan& plan) {
+    plan.nodes = survey.machines_of(survey.settings());
+    if (refuse_unreached(survey, {}, whole_ring, plan)) return {};
+    Indexes present = survey.those(plan.nodes, &Machine::usable);
+    if (present.empty()) plan.refusal = "no node of the cluster can be reached";
+    return present;
+}
+
+}  // namespace
+
+void plan_start(const Survey& survey, Plan& plan) {
+    const Indexes present = nodes_at_hand(survey, false, plan);
+    if (present.empty() ||
+        refuse_other_files(survey, survey.those(present, [](const Machine& one) { return !one.seen.running; }), plan))
         return;
     const std::vector<Restarting> nodes = nodes_of(survey, present);
     const Indexes apart = survey.those(present, [&](const Machine& one) {
@@ -162,8 +166,8 @@ void plan_start(const Survey& survey, const Indexes& present, Plan& plan) {
                                     " waits for quorum, and could fence whichever of " + survey.names(stopped) +
                                     " comes last",
                                 Advice{kHere, {"cluster", "restart"}}});
-    plan.stages.push_back({.steps = start_steps(survey, nodes, false, managed)});
-    plan_device(survey, present, survey.settings(), survey.settings(), plan);
+    plan.append({.steps = start_steps(survey, nodes, false, managed)});
+    if (const auto device = device_stage(survey, present, survey.settings(), survey.settings(), plan)) plan.append(*device);
 }
 
 void plan_reset(const Survey& survey, Plan& plan) {
@@ -181,15 +185,14 @@ void plan_reset(const Survey& survey, Plan& plan) {
             plan.dangers.push_back({Risk::lose_quorum, "the other nodes would lose quorum: " +
                                                            ctl::count_of(rule, others, here.device_votes)});
     }
-    plan.stages.push_back(
+    Step stop = step_for({kHere}, act::StopEngine{.disables = true}, "Stopping Motet");
+    if (here.quorate && here.ring.size() > 1) stop.emptied = pacemaker_names(survey, {kHere});
+    plan.append(
         {.steps = {
-             step_for({kHere}, {.verb = Verb::stop, .flag = true, .units = kEngine}, "Stopping Motet"),
-             step_for({kHere}, {.verb = Verb::retire}, "Putting the files aside",
+             stop,
+             step_for({kHere}, act::Retire{}, "Putting the files aside",
                       "Stopped and disabled; the configuration and the CIB are put aside, and the key is deleted.")}});
-    if (here.quorate && here.ring.size() > 1) plan.stages.back().steps[0].emptied = pacemaker_names(survey, {kHere});
 }
-
-}  // namespace
 
 bool keeps_pacemaker(const Machine& one) {
     return one.seen.pacemaker.active || (may_run_pacemaker(one) && (!one.seen.running || !one.seen.unfinished.empty()));
@@ -216,17 +219,17 @@ Step await_resources(const Survey& survey, const Indexes& staying) {
         return survey.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
     });
     able.resize(std::min<std::size_t>(able.size(), 1));
-    Step step = step_for(able, {.verb = Verb::settle, .flag = true}, "Waiting for the resources");
+    Step step = step_for(able, act::Settle{.idle = true}, "Waiting for the resources");
     step.judged = true;
     return step;
 }
 
-std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable) {
+std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, Boot boot) {
     const Indexes watched = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker_tools; });
-    return {step_for(machines, {.verb = Verb::start, .flag = enable, .units = kPacemaker}, "Starting Pacemaker",
-                     watched == machines ? "" : "Pacemaker is started: " + survey.names(machines) + "."),
-            step_for(watched, {.verb = Verb::settle}, "Waiting for Pacemaker",
-                     "Pacemaker is online: " + survey.names(watched) + ".")};
+    return {
+        step_for(machines, act::StartPacemaker{boot}, "Starting Pacemaker",
+                 watched == machines ? "" : "Pacemaker is started: " + survey.names(machines) + "."),
+        step_for(watched, act::Settle{}, "Waiting for Pacemaker", "Pacemaker is online: " + survey.names(watched) + ".")};
 }
 
 bool go_one_by_one(const std::vector<Restarting>& nodes) {
@@ -240,7 +243,8 @@ bool go_one_by_one(const std::vector<Restarting>& nodes) {
 // Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
 // without Pacemaker, which can take resources afterwards. Primaries come last: they move once, and only when the replicas
 // are back.
-void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan) {
+std::vector<Stage> restart_stages(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes,
+                                  Plan& plan) {
     Indexes all;
     NodeIds ring;
     for (const Restarting& node : nodes) {
@@ -252,7 +256,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         !blind.empty()) {
         plan.refusal =
             "Pacemaker's tools are needed to watch the resources; install pacemaker-cli-utils on " + survey.names(blind);
-        return;
+        return {};
     }
     // Without quorum the first node to return could give it, and Pacemaker would fence the rest.
     if (!go_one_by_one(nodes) || !survey.quorate()) {
@@ -269,8 +273,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
                 {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
         Stage stage{.steps = stop_steps(survey, request, all)};
         append(stage.steps, start_steps(survey, nodes, true, managed));
-        plan.stages.push_back(stage);
-        return;
+        return {stage};
     }
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
@@ -282,6 +285,7 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
     if (!survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker.active; }).empty())
         start = Advice{kHere, {"cluster", "start"}};
     bool endangered = false;
+    std::vector<Stage> stages;
     for (const Restarting& node : order) {
         const ctl::Rule rule = ctl::rule_of(node.file.snapshot());
         const bool device = survey[survey.reference].seen.device_votes;
@@ -299,33 +303,29 @@ void plan_restarts(const Survey& survey, const Request& request, const std::vect
         if (const std::string why = about_other_name(restarted); !why.empty())
             plan.dangers.push_back({Risk::drop_resources, why, Advice{kHere, {"cluster", "stop"}}});
         ring.insert(node.id);
-        plan.stages.push_back(restart_of(survey, node, nodes, ring));
+        stages.push_back(restart_of(survey, node, nodes, ring));
     }
-    if (request.action == Action::restart)
+    if (request.verb == Verb::restart)
         plan.dangers.push_back(
             {.risk = Risk::stop_members, .why = survey.names(all) + " restart one after the other", .asked_for = true});
+    return stages;
 }
 
-void plan_services(const Survey& survey, const Request& request, Plan& plan) {
-    if (request.action == Action::reset) return plan_reset(survey, plan);
-    plan.nodes = survey.machines_of(survey.settings());
-    const Indexes present = survey.those(plan.nodes, &Machine::usable);
-    if (refuse_unreached(survey, {}, request.action != Action::start, plan)) return;
-    if (present.empty()) {
-        plan.refusal = "no node of the cluster can be reached";
-    } else if (request.action == Action::start) {
-        plan_start(survey, present, plan);
-    } else if (request.action == Action::restart) {
-        if (refuse_other_files(survey, present, plan)) return;
-        const Indexes running = survey.those(present, [](const Machine& one) { return one.seen.running; });
-        plan_device(survey, running, survey.settings(), survey.settings(), plan);
-        plan_restarts(survey, request, nodes_of(survey, present), plan);
-    } else {
-        if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
-            plan.dangers.push_back(
-                {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
-        plan.stages.push_back({.steps = stop_steps(survey, request, present)});
-    }
+void plan_stop(const Survey& survey, const Request& request, Plan& plan) {
+    const Indexes present = nodes_at_hand(survey, true, plan);
+    if (present.empty()) return;
+    if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
+        plan.dangers.push_back(
+            {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
+    plan.append({.steps = stop_steps(survey, request, present)});
+}
+
+void plan_restart(const Survey& survey, const Request& request, Plan& plan) {
+    const Indexes present = nodes_at_hand(survey, true, plan);
+    if (present.empty() || refuse_other_files(survey, present, plan)) return;
+    const Indexes running = survey.those(present, [](const Machine& one) { return one.seen.running; });
+    if (const auto device = device_stage(survey, running, survey.settings(), survey.settings(), plan)) plan.append(*device);
+    for (const Stage& stage : restart_stages(survey, request, nodes_of(survey, present), plan)) plan.append(stage);
 }
 
 // Without a disk sbd resets a node that lacks quorum, and does not trust the quorum that two_node gives to one node.
@@ -339,7 +339,7 @@ void guard_stops_under_sbd(const Survey& survey, Plan& plan) {
         return std::ranges::any_of(stage.steps,
                                    [&](const Step& step) { return std::ranges::count_if(step.orders, stops_member) == 1; });
     };
-    if (std::ranges::any_of(survey.machines, distrusts) && std::ranges::any_of(plan.stages, stops_one))
+    if (std::ranges::any_of(survey.machines, distrusts) && std::ranges::any_of(plan.stages(), stops_one))
         plan.dangers.push_back({Risk::allow_fencing,
                                 "sbd has no disk, and would reset the node of this pair that keeps running; run motetctl "
                                 "cluster stop first, or " +
@@ -353,15 +353,14 @@ void guard_stops_under_sbd(const Survey& survey, Plan& plan) {
 void guard_held_mounts(const Survey& survey, Plan& plan) {
     const auto stops = [](const Step& step) {
         return std::ranges::any_of(step.orders, [](const auto& each) {
-            const Order& order = each.second;
-            return order.verb == Verb::restart ||
-                   (order.verb == Verb::stop && (order.units.engine || order.units.pacemaker));
+            const Units stopped = after({}, each.second).stopped;
+            return stopped.engine || stopped.pacemaker;
         });
     };
-    if (std::ranges::none_of(plan.stages, [&](const Stage& stage) { return std::ranges::any_of(stage.steps, stops); }))
+    if (std::ranges::none_of(plan.stages(), [&](const Stage& stage) { return std::ranges::any_of(stage.steps, stops); }))
         return;
     for (const Machine& one : survey.machines)
-        if (one.ours && !one.seen.held_mounts.empty() && plan.refusal.empty())
+        if (one.ours && !one.seen.held_mounts.empty() && !plan.refusal)
             plan.refusal = "on " + one.called() + ", " + one.seen.held_mounts;
 }
 

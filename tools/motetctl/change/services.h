@@ -15,11 +15,14 @@ struct Restarting {
 
 // Whether each can come back to the ring of the others.
 bool go_one_by_one(const std::vector<Restarting>& nodes);
-// Adds a stage for each node, or one that stops and starts them all.
-void plan_restarts(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes, Plan& plan);
+// A stage for each node, or one that stops and starts them all. The plan gets only their dangers.
+std::vector<Stage> restart_stages(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes,
+                                  Plan& plan);
 
-// cluster start, stop and restart; node reset.
-void plan_services(const Survey& survey, const Request& request, Plan& plan);
+void plan_start(const Survey& survey, Plan& plan);
+void plan_stop(const Survey& survey, const Request& request, Plan& plan);
+void plan_restart(const Survey& survey, const Request& request, Plan& plan);
+void plan_reset(const Survey& survey, Plan& plan);
 
 // Names the danger if the plan stops a member and sbd would then reset others.
 void guard_stops_under_sbd(const Survey& survey, Plan& plan);
@@ -37,6 +40,6 @@ bool keeps_pacemaker(const Machine& one);
 Step await_resources(const Survey& survey, const Indexes& staying);
 
 // Starts Pacemaker there and sees it online.
-std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, bool enable);
+std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, Boot boot);
 
 }  // namespace motet::change

@@ -11,7 +11,7 @@ namespace {
 
 using Kind = Flaw::Kind;
 
-void add_of_units(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
+void add_of_units(const Seen& node, const State& expected, std::vector<Flaw>& out) {
     if (expected.running.engine && !node.running)
         out.push_back({Kind::stopped, {}, "Motet does not run; see systemctl status motet"});
     if (expected.running.pacemaker && !node.pacemaker.active)
@@ -24,7 +24,7 @@ void add_of_units(const Seen& node, const Expected& expected, std::vector<Flaw>&
                 {Kind::disabled, {}, std::string(name) + " would not start at boot; run systemctl enable " + name});
 }
 
-void add_of_device(const Seen& node, const Expected& expected, std::vector<Flaw>& out) {
+void add_of_device(const Seen& node, const State& expected, std::vector<Flaw>& out) {
     for (const std::string& key : stale_device_keys(node, node.loaded))
         out.push_back({Kind::device, "device-outdated",
                        "corosync-qdevice still runs with quorum.device." + key + " " + node.device.at(key) +
@@ -101,7 +101,7 @@ Words removal_from_stored_cib(const std::string& name) {
             "--xpath=/cib/configuration/nodes/node[@uname=\"" + name + "\"]"};
 }
 
-std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected) {
+std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const State& expected) {
     if (cluster.size() > 1 && node.unused())
         return {{Kind::files, "files-missing", "the node does not have the cluster's files; run motetctl apply"}};
     std::vector<Flaw> out;

@@ -5,11 +5,6 @@
 
 namespace motet::change {
 
-// Whether a unit runs or is enabled is the administrator's choice, so only a command expects anything of that.
-struct Expected {
-    Units running = {}, enabled = {};
-};
-
 struct Flaw {
     enum class Kind : std::uint8_t { files, stopped, disabled, fencing, pacemaker, loop, device } kind;
     TroubleName name;  // none for what only a command expects
@@ -18,8 +13,9 @@ struct Flaw {
 
 using Sights = std::vector<const Seen*>;
 
-// `cluster`: all of its nodes that were looked at, this one too.
-std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const Expected& expected = {});
+// `cluster`: all of its nodes that were looked at, this one too. Whether a unit runs or is enabled is the administrator's
+// choice, so only a command expects anything of that.
+std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const State& expected = {});
 
 // What is wrong with its Pacemaker, unless an ordinary start or election is under way.
 Troubles stalls_of(const Seen& node);

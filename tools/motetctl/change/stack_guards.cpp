@@ -6,10 +6,6 @@
 
 namespace motet::change {
 
-bool ends_engine(const Order& order) {
-    return order.verb == Verb::restart || (order.verb == Verb::stop && order.units.engine);
-}
-
 std::string about_lockspaces(const Machine& machine) {
     if (machine.seen.lockspaces.empty()) return "";
     return machine.called() + " would be fenced, as DLM ends with Motet and has the lockspaces " +
@@ -18,7 +14,7 @@ std::string about_lockspaces(const Machine& machine) {
 }
 
 void guard_lockspaces(const Survey& survey, Plan& plan) {
-    for (const Stage& stage : plan.stages)
+    for (const Stage& stage : plan.stages())
         for (const Step& step : stage.steps)
             for (const auto& [machine, order] : step.orders)
                 if (const std::string why = about_lockspaces(survey[machine]);

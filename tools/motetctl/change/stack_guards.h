@@ -4,7 +4,6 @@
 
 namespace motet::change {
 
-bool ends_engine(const Order& order);
 // Why the engine of this machine must not stop now, or "".
 std::string about_lockspaces(const Machine& machine);
 // For a plan that is complete. A lockspace that Pacemaker is going to end is looked at again before the stop.

@@ -143,6 +143,11 @@ std::string Survey::names(const Indexes& which) const {
     return joined(out);
 }
 
+const std::string& Survey::key() const {
+    const Seen& seen = machines.at(reference).seen;
+    return seen.running ? seen.key_in_force : seen.disk.key_fingerprint;
+}
+
 void Survey::look(Agents& agents, const Indexes& which, const std::string& waiting) {
     const Indexes known = those(which, [](const Machine& one) { return one.host.has_value(); });
     std::vector<Agents::Call> calls;
@@ -168,7 +173,7 @@ void Survey::examine(Agents& agents, const Request& request) {
     });
     std::vector<Agents::Call> calls;
     for (const Index index : asked)
-        calls.push_back({machines[index].host.value_or(""), {.names = {names.begin(), names.end()}}});
+        calls.push_back({machines[index].host.value_or(""), act::Look{.fenced = {names.begin(), names.end()}}});
     const std::vector<Reply> replies = agents.ask(calls, "Asking Pacemaker and the quorum device");
     for (std::size_t i = 0; i < asked.size(); ++i) {
         machines[asked[i]].seen.fencers = replies[i].seen.fencers;
@@ -187,10 +192,10 @@ Sights Survey::sights(Index with) const {
     return out;
 }
 
-std::vector<Reply> Survey::ask_each(Agents& agents, Verb verb, const std::string& waiting) const {
+std::vector<Reply> Survey::ask_each(Agents& agents, const Action& action, const std::string& waiting) const {
     const auto is_asked = [](const Machine& one) { return one.host && !one.stranger(); };
     std::vector<Agents::Call> calls;
-    for (const Index index : those(all(), is_asked)) calls.push_back({machines[index].host.value_or(""), {.verb = verb}});
+    for (const Index index : those(all(), is_asked)) calls.push_back({machines[index].host.value_or(""), action});
     std::vector<Reply> replies = agents.ask(calls, waiting), out;
     auto next = replies.begin();
     for (const Index index : all()) {
@@ -214,7 +219,7 @@ void Survey::add(const Node& node, bool may_be_here) {
 
 void Survey::discover(const Request& request) {
     const Seen local = here();
-    if (request.action == Action::create) {
+    if (request.verb == Verb::create) {
         for (const Node& node : local.given.settings.value_or(Settings()).nodes())
             add(node, node.has_any(local.addresses) && machines[kHere].node.addresses.empty());
         return;
@@ -227,10 +232,10 @@ void Survey::discover(const Request& request) {
         if (file->settings) lists.push_back(*file->settings);
     for (const Settings& list : lists)
         for (const Node& node : list.nodes())
-            if (request.action != Action::reset || node.id == self) add(node, node.id == self);
+            if (request.verb != Verb::reset || node.id == self) add(node, node.id == self);
     for (const config::NewNode& node : request.coming) add({0, node.name, node.addresses, node.addresses}, false);
     // A removal that was interrupted may have left its machine with the files.
-    const bool resumed = request.action == Action::apply && !local.unfinished.empty();
+    const bool resumed = request.verb == Verb::apply && !local.unfinished.empty();
     for (const Node& node : removed())
         if (resumed || std::ranges::any_of(request.leaving, [&](const std::string& word) { return node.is_called(word); }))
             add(node, false);
@@ -302,7 +307,7 @@ void Survey::classify(const Request& request) {
         return std::ranges::any_of(machines, [&](const Machine& known) {
             Seen lists = known.seen;
             if (lists.running) lists.disk.settings.reset();
-            if (request.action == Action::add) lists.disk.removed.clear();
+            if (request.verb == Verb::add) lists.disk.removed.clear();
             return known.ours && knows(lists, machine.seen);
         });
     };
@@ -329,7 +334,7 @@ Status Survey::lock(Agents& agents, const Request& request, const Indexes& which
     const std::string holder = "motetctl " + joined(request.words, " ") + " on " + machines[kHere].called();
     for (const Index index : order) {
         Machine& one = machines[index];
-        const Reply reply = agents.ask({{one.host.value_or(""), {.verb = Verb::lock, .text = holder}}},
+        const Reply reply = agents.ask({{one.host.value_or(""), act::Lock{holder}}},
                                        "Waiting for another change to end on " + one.called())[0];
         if (!reply.error.empty()) return Error{one.called() + ": " + reply.error};
         one.locked = true;
@@ -338,7 +343,7 @@ Status Survey::lock(Agents& agents, const Request& request, const Indexes& which
     std::vector<Agents::Call> calls;
     for (const Index index : locked)
         calls.push_back(
-            {machines[index].host.value_or(""), {.flag = true, .text = index == kHere ? request.text.value_or("") : ""}});
+            {machines[index].host.value_or(""), act::Look{true, index == kHere ? request.text.value_or("") : ""}});
     std::vector<Reply> replies = agents.ask(calls, "Looking at " + names(locked));
     for (std::size_t i = 0; i < locked.size(); ++i) {
         machines[locked[i]].failure = replies[i].failure;
@@ -349,12 +354,12 @@ Status Survey::lock(Agents& agents, const Request& request, const Indexes& which
 }
 
 Result<Survey> Survey::take(Agents& agents, const Request& request) {
-    Reply first = agents.ask({{"", {.text = request.text.value_or("")}}}, "Looking at this machine")[0];
+    Reply first = agents.ask({{"", act::Look{.given = request.text.value_or("")}}}, "Looking at this machine")[0];
     first.seen.problem = first.error;
     Survey survey;
     survey.machines.push_back({.node = {}, .host = "", .seen = std::move(first.seen), .ours = true});
     for (int round = 0; round < kRoundsMax; ++round) {
-        const bool changes = request.action != Action::look;
+        const bool changes = request.verb != Verb::look;
         if (changes && !survey.here().reached()) return Error{survey.here().problem};
         const std::size_t known = survey.machines.size();
         survey.discover(request);

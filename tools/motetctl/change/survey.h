@@ -48,6 +48,8 @@ public:
     // The ring of the reference, if that runs.
     const NodeIds& ring() const { return machines.at(reference).seen.ring; }
     bool quorate() const { return machines.at(reference).seen.quorate; }
+    // The fingerprint of the cluster's key.
+    const std::string& key() const;
     bool is_member(Index index) const;
     // Those that the comments of our files name.
     std::vector<Node> removed() const;
@@ -64,7 +66,7 @@ public:
     // The nodes of the cluster whose word on fencing counts, and this one.
     Sights sights(Index with) const;
     // A reply for each of all(), without touching the machines of other clusters.
-    std::vector<Reply> ask_each(Agents& agents, Verb verb, const std::string& waiting) const;
+    std::vector<Reply> ask_each(Agents& agents, const Action& action, const std::string& waiting) const;
 
 private:
     void add(const Node& node, bool may_be_here);

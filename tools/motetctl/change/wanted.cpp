@@ -25,26 +25,33 @@ void fit_two_node(Settings& settings, const Settings& before) {
         settings.set("quorum.two_node", "1");
 }
 
-class Course {
+class Editor {
 public:
-    Course(const Survey& survey, const Request& request, const Settings& before)
+    // `before` is in force.
+    Editor(const Survey& survey, const Request& request, const Settings& before)
         : survey_(survey), request_(request), before_(before) {}
-    Result<std::vector<Wanted>> run();
+    Course create();
+    Course apply();
+    Course add();
+    Course remove();
+    Course replace();
+    Course rotate();
+    Course change_witness();
 
 private:
+    enum class Rekey : std::uint8_t { never, first, last };  // with which reload a new key goes out
+
     const Settings& last() const { return all_.empty() ? before_ : all_.back().settings; }
     bool was_removed(const std::string& word) const;
     NodeId free_id() const;
     Result<Node> listed_as(const config::NewNode& node, NodeId id) const;
     void exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named);
 
-    Status apply();
     void move_to_udps(Settings target);
     Status add(const config::NewNode& node);
-    Status remove();
-    Status replace();
-    Status change_witness();
-    Status take_keys();
+    Course finish(Rekey rekey);
+    Course finish(std::string key, Rekey rekey);
+    void take_keys(std::string key, Rekey rekey);
     void take_versions();
 
     const Survey& survey_;
@@ -53,11 +60,11 @@ private:
     std::vector<Wanted> all_;
 };
 
-bool Course::was_removed(const std::string& word) const {
+bool Editor::was_removed(const std::string& word) const {
     return std::ranges::any_of(survey_.removed(), [&](const Node& node) { return node.is_called(word); });
 }
 
-NodeId Course::free_id() const {
+NodeId Editor::free_id() const {
     NodeId highest = 0;
     for (const Node& node : last().nodes()) highest = std::max(highest, node.id);
     for (const Node& node : survey_.removed()) highest = std::max(highest, node.id);
@@ -65,7 +72,7 @@ NodeId Course::free_id() const {
 }
 
 // With its addresses on the links that the cluster has.
-Result<Node> Course::listed_as(const config::NewNode& node, NodeId id) const {
+Result<Node> Editor::listed_as(const config::NewNode& node, NodeId id) const {
     Node out{id, node.name, last().nodes().at(0).addresses, {}};
     const auto links = out.written.size() - static_cast<std::size_t>(std::ranges::count(out.written, ""));
     if (links != node.addresses.size())
@@ -81,7 +88,7 @@ Result<Node> Course::listed_as(const config::NewNode& node, NodeId id) const {
     return out;
 }
 
-void Course::exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named) {
+void Editor::exchange(const std::optional<Node>& out, const std::optional<Node>& in, std::vector<Node> named) {
     Settings settings = last();
     if (out) settings.remove(out->id);
     if (out && settings.get("quorum.witness.prefer") == std::to_string(out->id))
@@ -95,7 +102,19 @@ void Course::exchange(const std::optional<Node>& out, const std::optional<Node>&
     all_.push_back({settings, "", false, std::move(named)});
 }
 
-Status Course::apply() {
+Course Editor::create() {
+    const File &given = survey_.here().given, &disk = survey_.here().disk;
+    if (!given.settings) return Error{given.fault};
+    // A command that is repeated has drawn another id for the witness.
+    Settings repeated = *given.settings;
+    if (disk.settings && has_witness(repeated)) repeated.set(kWitnessId, disk.settings->get(kWitnessId));
+    const bool is_repeated = disk.settings == repeated;
+    all_.push_back({is_repeated ? repeated : *given.settings, "", false, given.settings->nodes()});
+    take_keys(is_repeated ? disk.key : "", Rekey::never);
+    return all_;
+}
+
+Course Editor::apply() {
     const File& file = source_of(survey_, request_);
     if (!file.settings && file.fault.empty())
         return Error{"this node has no configuration file; run motetctl apply on another node, or restore the file"};
@@ -113,11 +132,13 @@ Status Course::apply() {
         if (seen.reached() && machine != kHere && (!old || seen.unused() || survey_.machine_of(*old) != machine))
             all_.front().named.push_back(node);
     }
-    return Done{};
+    const bool leaves =
+        !leaving_between(survey_, before_, all_[0]).empty() || !left_over(survey_, request_, before_).empty();
+    return finish(file.key, leaves ? Rekey::first : Rekey::never);
 }
 
 // Every node restarts twice: to speak udps beside knet, on other ports, and then to speak only that.
-void Course::move_to_udps(Settings target) {
+void Editor::move_to_udps(Settings target) {
     const Settings* knet = nullptr;
     bool alone = false;
     for (const Index index : survey_.all()) {
@@ -148,7 +169,7 @@ void Course::move_to_udps(Settings target) {
     all_.push_back({target, "", false, {}});
 }
 
-Status Course::add(const config::NewNode& node) {
+Status Editor::add(const config::NewNode& node) {
     const std::optional<Node> known = last().node_called(label_of(node));
     const Result<Node> wanted = listed_as(node, known ? known->id : free_id());
     if (!wanted) return wanted.error();
@@ -162,8 +183,14 @@ Status Course::add(const config::NewNode& node) {
     return Done{};
 }
 
+Course Editor::add() {
+    for (const config::NewNode& node : request_.coming)
+        if (const Status good = add(node); !good) return good.error();
+    return finish(Rekey::never);
+}
+
 // One at a time, so that the votes needed fall with the votes present: those that are gone already first, this one last.
-Status Course::remove() {
+Course Editor::remove() {
     Words words = request_.leaving;
     std::ranges::stable_sort(words, {}, [&](const std::string& word) {
         const std::optional<Node> node = before_.node_called(word);
@@ -176,11 +203,11 @@ Status Course::remove() {
         if (node) exchange(node, std::nullopt, {});
     }
     if (all_.empty()) exchange(std::nullopt, std::nullopt, {});
-    return Done{};
+    return finish(Rekey::last);
 }
 
 // In one reload, so that the votes needed never rise. A new name gets a new id: Pacemaker takes an id for a name.
-Status Course::replace() {
+Course Editor::replace() {
     const std::string& word = request_.leaving.at(0);
     const std::optional<Node> old = before_.node_called(word);
     const std::optional<Node> listed = request_.coming.empty() ? old : before_.node_called(label_of(request_.coming[0]));
@@ -196,55 +223,47 @@ Status Course::replace() {
         fresh->votes = old->votes;
         exchange(old, *fresh, {*fresh});
     }
-    return Done{};
+    return finish(Rekey::last);
 }
 
-Status Course::change_witness() {
+Course Editor::rotate() {
+    exchange(std::nullopt, std::nullopt, {});
+    if (last().needs_key()) return finish(Rekey::last);
+    return Error{"this cluster uses no key; set totem.crypto_cipher and totem.crypto_hash, or the transport udps"};
+}
+
+Course Editor::change_witness() {
     Result<std::vector<Settings>> course = witness_course(survey_, request_, before_);
     if (!course) return course.error();
     fit_two_node(course->back(), before_);
     for (const Settings& settings : *course) all_.push_back({settings, "", false, {}});
-    return Done{};
+    return finish(Rekey::never);
 }
 
 // A new key goes out with the last reload, when all who leave have left. Every run makes its own, so whatever keys an
 // interrupted one has left, all nodes end with this one.
-Status Course::take_keys() {
+void Editor::take_keys(std::string key, Rekey rekey) {
     const File& source = source_of(survey_, request_);
-    const bool from_file = request_.action == Action::apply;
-    std::string key = from_file ? source.key : key_on_a_disk(survey_, survey_[survey_.reference].seen.key_in_force);
-    if (key.empty()) key = source.key;
-    if (const File& disk = survey_.here().disk; request_.action == Action::create)
-        key = disk.settings == all_[0].settings ? disk.key : "";
     const bool as_text = std::ranges::any_of(survey_.machines, [](const Machine& one) { return one.seen.disk.inline_key; });
     const std::string made =
         as_text || source.inline_key ? "k" + hex(request_.random.substr(0, config::kKeyBytesMin)) : request_.random;
-    const bool leaves = from_file && (!leaving_between(survey_, before_, all_[0]).empty() ||
-                                      !left_over(survey_, request_, before_).empty());
-    const bool rotates = leaves || request_.action == Action::rotate || request_.action == Action::remove ||
-                         request_.action == Action::replace;
-    if (request_.action == Action::rotate && !last().needs_key())
-        return Error{"this cluster uses no key; set totem.crypto_cipher and totem.crypto_hash, or the transport udps"};
-    if (key.empty() && !rotates && request_.action != Action::create && before_.needs_key() && last().needs_key())
-        return Error{source.key_path + " cannot be read; motetctl key rotate makes a new key"};
     for (Wanted& one : all_) {
         if (!one.settings.needs_key()) continue;
-        one.rotated = key.empty() || (rotates && &one == (from_file ? all_.data() : &all_.back()));
+        one.rotated =
+            key.empty() || (rekey != Rekey::never && &one == (rekey == Rekey::first ? &all_.front() : &all_.back()));
         if (one.rotated) key = made;
         one.key = key;
     }
-    return Done{};
 }
 
 // Above every version that a node has, so that whoever has missed the change is known by a lower one.
-void Course::take_versions() {
+void Editor::take_versions() {
     std::uint64_t highest = 0;
     for (const Machine& one : survey_.machines)
         if (one.ours)
             highest = std::max({highest, one.seen.loaded.version(), one.seen.disk.settings.value_or(Settings()).version()});
     const Settings* before = &before_;
-    const Seen& reference = survey_[survey_.reference].seen;
-    std::string key = reference.running ? reference.key_in_force : reference.disk.key_fingerprint;
+    std::string key = survey_.key();
     for (Wanted& one : all_) {
         const bool differs = !agree(one.settings, *before) || fingerprint_of(one.key) != key;
         highest = std::max({highest, one.settings.version(), before->version() + (differs ? 1 : 0)});
@@ -258,26 +277,22 @@ void Course::take_versions() {
     }
 }
 
-Result<std::vector<Wanted>> Course::run() {
-    Status good = Done{};
-    if (const File& given = survey_.here().given; request_.action == Action::create) {
-        if (!given.settings) return Error{given.fault};
-        // A command that is repeated has drawn another id for the witness.
-        Settings repeated = *given.settings;
-        const std::optional<Settings>& found = survey_.here().disk.settings;
-        if (found && has_witness(repeated)) repeated.set(kWitnessId, found->get(kWitnessId));
-        all_.push_back({found == repeated ? repeated : *given.settings, "", false, given.settings->nodes()});
-    }
-    if (request_.action == Action::apply) good = apply();
-    if (request_.action == Action::remove) good = remove();
-    if (request_.action == Action::replace) good = replace();
-    if (request_.action == Action::witness) good = change_witness();
-    if (request_.action == Action::rotate) exchange(std::nullopt, std::nullopt, {});
-    for (const config::NewNode& node : request_.coming)
-        if (good && request_.action == Action::add) good = add(node);
-    if (good) good = take_keys();
-    if (!good) return good.error();
-    if (request_.action != Action::create) take_versions();
+Course Editor::finish(Rekey rekey) {
+    return finish(key_on_a_disk(survey_, survey_[survey_.reference].seen.key_in_force), rekey);
+}
+
+Course Editor::finish(std::string key, Rekey rekey) {
+    const File& source = source_of(survey_, request_);
+    if (key.empty()) key = source.key;
+    if (key.empty() && rekey == Rekey::never && before_.needs_key() && last().needs_key())
+        return Error{source.key_path + " cannot be read; motetctl key rotate makes a new key"};
+    take_keys(key, rekey);
+    take_versions();
+    // sbd does not notice that the key is deleted, and would go on distrusting a node that is alone.
+    if (std::ranges::any_of(survey_.machines, [](const Machine& one) { return one.ours && one.seen.sbd.active; }))
+        for (Wanted& wanted : all_)
+            if (before_.get("quorum.two_node") == "1" && wanted.settings.get("quorum.two_node").empty())
+                wanted.settings.set("quorum.two_node", "0");
     return all_;
 }
 
@@ -285,19 +300,29 @@ Result<std::vector<Wanted>> Course::run() {
 
 const File& source_of(const Survey& survey, const Request& request) {
     if (request.text) return survey.here().given;
-    return survey[request.action == Action::apply ? kHere : survey.reference].seen.disk;
+    return survey[request.verb == Verb::apply ? kHere : survey.reference].seen.disk;
 }
 
-Result<std::vector<Wanted>> wanted_by(const Survey& survey, const Request& request, const Settings& before) {
-    Result<std::vector<Wanted>> course = Course(survey, request, before).run();
-    if (!course ||
-        std::ranges::none_of(survey.machines, [](const Machine& one) { return one.ours && one.seen.sbd.active; }))
-        return course;
-    // sbd does not notice that the key is deleted, and would go on distrusting a node that is alone.
-    for (Wanted& wanted : *course)
-        if (before.get("quorum.two_node") == "1" && wanted.settings.get("quorum.two_node").empty())
-            wanted.settings.set("quorum.two_node", "0");
-    return course;
+Course course_of_create(const Survey& survey, const Request& request) {
+    return Editor(survey, request, Settings()).create();
+}
+Course course_of_apply(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).apply();
+}
+Course course_of_add(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).add();
+}
+Course course_of_remove(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).remove();
+}
+Course course_of_replace(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).replace();
+}
+Course course_of_rotate(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).rotate();
+}
+Course course_of_witness(const Survey& survey, const Request& request) {
+    return Editor(survey, request, survey.settings()).change_witness();
 }
 
 std::vector<Node> leaving_between(const Survey& survey, const Settings& before, const Wanted& after) {
@@ -311,7 +336,7 @@ std::vector<Node> leaving_between(const Survey& survey, const Settings& before, 
 }
 
 Indexes left_over(const Survey& survey, const Request& request, const Settings& before) {
-    if (request.action != Action::apply && request.leaving.empty()) return {};
+    if (request.verb != Verb::apply && request.leaving.empty()) return {};
     const Indexes listed = survey.machines_of(before);
     Indexes out;
     for (const Index index : survey.all()) {

@@ -16,8 +16,14 @@ struct Wanted {
 // The file that the settings come from, and whose text a new node gets.
 const File& source_of(const Survey& survey, const Request& request);
 
-// `before` is in force.
-Result<std::vector<Wanted>> wanted_by(const Survey& survey, const Request& request, const Settings& before);
+using Course = Result<std::vector<Wanted>>;
+Course course_of_create(const Survey& survey, const Request& request);
+Course course_of_apply(const Survey& survey, const Request& request);
+Course course_of_add(const Survey& survey, const Request& request);
+Course course_of_remove(const Survey& survey, const Request& request);
+Course course_of_replace(const Survey& survey, const Request& request);
+Course course_of_rotate(const Survey& survey, const Request& request);
+Course course_of_witness(const Survey& survey, const Request& request);
 
 // The nodes of `before` whose machines are not the same nodes of `after`.
 std::vector<Node> leaving_between(const Survey& survey, const Settings& before, const Wanted& after);

@@ -113,12 +113,12 @@ Words witness_command(const Settings& settings) {
 }
 
 void look_at_witness(Agents& agents, const Request& request, Survey& survey) {
-    const Action action = request.action;
-    if (action == Action::witness && !request.witness.empty()) {
+    const Verb verb = request.verb;
+    if (verb == Verb::witness && !request.witness.empty()) {
         survey.witness_addresses = agents.addresses_of(request.witness);
         if (request.witness == survey.settings().get(kWitnessHost))
             survey.knows_witness = leads_to_present_one(agents, request, survey);
-    } else if (action == Action::create || action == Action::apply || action == Action::add || action == Action::replace) {
+    } else if (verb == Verb::create || verb == Verb::apply || verb == Verb::add || verb == Verb::replace) {
         const std::string host = source_of(survey, request).settings.value_or(Settings()).get(kWitnessHost);
         if (!host.empty()) survey.witness_addresses = agents.addresses_of(host);
     }
@@ -216,15 +216,15 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
         plan.notes.emplace_back("The witness has no vote while the nodes have an odd number of votes.");
     if (new_key) {
         // Afterwards, as a key that the witness has got cannot be taken back.
-        plan.stages.push_back({.steps = {{.doing = "Giving the witness its key", .introduces = files}}});
+        plan.append({.steps = {{.doing = "Giving the witness its key", .introduces = files}}});
         if (!before.nodes().empty() && survey.quorate()) guard_new_key(survey, rule, present, plan);
     } else if (changes) {
         plan.witness = files;
         const Indexes voting = survey.those(survey.machines_of(after), [&](const Machine& one) {
             return rule.device_votes != 0 && survey.is_member(one.index);
         });
-        plan.stages.back().steps.push_back(
-            {.doing = "Waiting for the vote of the witness", .goal = {.watched = voting, .device_votes = true}});
+        plan.extend({.steps = {{.doing = "Waiting for the vote of the witness",
+                                .goal = {.watched = voting, .device_votes = true}}}});
     }
 }
 

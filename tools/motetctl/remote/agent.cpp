@@ -52,21 +52,59 @@ bool lacks_certificates(const Seen& seen) {
 class Agent {
 public:
     explicit Agent(const Invocation& invocation) : invocation_(invocation) {}
-    Reply serve(const Order& order);
+    Reply serve(const Action& action);
 
 private:
     Status look_at_engine(Seen& seen);
     Status look(Seen& seen);
-    Status lock(const std::string& holder);
-    Status check(const Order& order, const Seen& seen) const;
-    Status find_links(const Order& order, const Seen& seen);
-    Status try_links(Reply& reply) const;
-    Status write(const Order& order, const Seen& seen);
+    Status write(NodeId node, const Contents& contents, const Seen& seen, const Files* fetched);
     void remember_units(const Seen& seen);
-    Status stop(const Order& order, const Seen& seen);
-    Status start(const Order& order, const Seen& seen);
-    Status undo(const Order& order, const Seen& seen);
-    Status carry_out(const Order& order, Reply& reply);
+    static Status start(const char* unit, Boot boot);
+    static Status start_device(Boot boot, const Seen& seen);
+    static Status answer(const Result<Words>& names, Reply& reply) {
+        return names ? (reply.names = *names, Status(Done{})) : names.error();
+    }
+
+    // These answer.
+    Status run(const act::Look& action, Reply& reply);
+    Status run(const act::CollectReport& action, Reply& reply);
+    Status run(const act::CollectEvents& action, Reply& reply) const;
+    Status run(const act::Lock& action, Reply& reply);
+    static Status run(const act::PredictMove& action, Reply& reply);
+    static Status run(const act::PredictShutdown& action, Reply& reply);
+    Status run(const act::TryLinks& action, Reply& reply) const;
+    Status run(const act::Mark& action, Reply& reply) const;
+    Status run(const act::Reload& action, Reply&) const { return reload_ring(invocation_.runtime_dir, action.untried); }
+    Status run(const act::Commit&, Reply&) { return files_.commit(), units_.clear(), Done{}; }
+    Status run(const act::Undo& action, Reply& reply);
+    static Status run(const act::Fetch&, Reply& reply) { return reply.files = companion_files(), Done{}; }
+    Status run(const act::Settle& action, Reply&) const {
+        return pacemaker::settle(action.idle, action.earlier_resources ? resources_ : action.resources);
+    }
+    static Status run(const act::Forget& action, Reply& reply) {
+        return answer(pacemaker::forget(action.nodes, action.in_stored_cib), reply);
+    }
+
+    // These are refused if the machine cannot be looked at.
+    Status run(const act::Check& action, const Seen& seen) const;
+    Status run(const act::FindLinks& action, const Seen& seen);
+    static Status run(const act::Propose& action, const Seen& seen);
+    Status run(const act::Write& action, const Seen& seen) { return write(action.node, action.contents, seen, nullptr); }
+    Status run(const act::Join& action, const Seen& seen) {
+        return write(action.node, action.contents, seen, &action.fetched);
+    }
+    Status run(const act::StopEngine& action, const Seen& seen);
+    Status run(const act::StartEngine& action, const Seen& seen);
+    Status run(const act::RestartEngine&, const Seen& seen) {
+        return remember_units(seen), systemctl("restart", kEngineUnit);
+    }
+    static Status run(const act::StopDevice& action, const Seen& seen);
+    static Status run(const act::StartDevice&, const Seen& seen) { return start_device(Boot::as_before, seen); }
+    Status run(const act::StopPacemaker& action, const Seen& seen);
+    static Status run(const act::StartPacemaker& action, const Seen& seen);
+    static Status run(const act::StartDependents& action, const Seen& seen);
+    Status run(const act::Retire& action, const Seen& seen);
+    static Status run(const act::Purge&, const Seen& seen) { return purge(seen.disk); }
 
     const Invocation& invocation_;
     std::string path_, state_dir_;
@@ -174,7 +212,7 @@ Status Agent::look(Seen& seen) {
     return good;
 }
 
-Status Agent::lock(const std::string& holder) {
+Status Agent::run(const act::Lock& action, Reply&) {
     const std::string path = invocation_.runtime_dir + "/change.lock";
     (void)mkdir(invocation_.runtime_dir.c_str(), 0755);
     UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
@@ -184,13 +222,13 @@ Status Agent::lock(const std::string& holder) {
         if (const Result<std::string> other = read_file(path); ++tries == kLockTries)
             return Error{"another change is under way (" + (other ? *other : "") +
                          "); run this command when that change has ended"};
-    if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), holder.data(), holder.size(), 0);
+    if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), action.holder.data(), action.holder.size(), 0);
     lock_ = std::move(file);
     return Done{};
 }
 
-Status Agent::check(const Order& order, const Seen& seen) const {
-    const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
+Status Agent::run(const act::Check& action, const Seen& seen) const {
+    const Result<Prepared> files = prepare(seen.disk, action.contents, action.node);
     if (!files) return files.error();
     if (Status good = can_write(*files); !good) return good;
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
@@ -198,17 +236,17 @@ Status Agent::check(const Order& order, const Seen& seen) const {
     struct stat file {};
     const bool mends_key = !files->key.empty() && !key.empty() &&
                            (stat(key.c_str(), &file) != 0 || !config::key_file_fault(key, file, true).empty());
-    if (const auto here = compile(files->text, files->path, order.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
+    if (const auto here = compile(files->text, files->path, action.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
         !here)
         return here.error();
-    const Node self = Settings::of(files->snapshot).node(order.node).value_or(Node());
+    const Node self = Settings::of(files->snapshot).node(action.node).value_or(Node());
     const Node was =
-        (seen.state() != nullptr && !order.flag ? seen.state()->node(order.node) : std::nullopt).value_or(Node());
+        (seen.state() != nullptr && !action.starts ? seen.state()->node(action.node) : std::nullopt).value_or(Node());
     for (const std::string& address : self.addresses)
         if (!address.empty() && !was.has_any({address}) && !Node{0, "", {}, seen.addresses}.has_any({address}))
             return Error{"this machine (" + seen.host_name + ") does not have the address " + address};
-    if (order.flag) {
-        if (const NodeId taken = read_at_rest(files->text, files->path, false).self; taken != order.node && taken != 0)
+    if (action.starts) {
+        if (const NodeId taken = read_at_rest(files->text, files->path, false).self; taken != action.node && taken != 0)
             return Error{"this machine is called " + seen.host_name + ", so it would take itself for node " +
                          std::to_string(taken)};
         return systemctl("cat", kEngineUnit)
@@ -218,17 +256,17 @@ Status Agent::check(const Order& order, const Seen& seen) const {
     config::Snapshot fresh = files->snapshot;
     fresh.erase("totem.key");
     // A reload that follows a restart is judged by the reader when its turn comes.
-    if (seen.running && seen.id == order.node && fresh.get("totem.transport") == in_force_.get("totem.transport"))
+    if (seen.running && seen.id == action.node && fresh.get("totem.transport") == in_force_.get("totem.transport"))
         for (const config::Finding& finding : config::merge(in_force_, fresh).findings)
             if (!finding.warning) return Error{finding.key + ": " + finding.text};
     return Done{};
 }
 
 // Host names get the addresses that a reload would give them.
-Status Agent::find_links(const Order& order, const Seen& seen) {
-    const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), order.node);
+Status Agent::run(const act::FindLinks& action, const Seen& seen) {
+    const Result<Prepared> files = prepare(seen.disk, action.contents, action.node);
     const Result<config::Snapshot> next =
-        files ? as_reloaded(files->text, files->path, order.node, in_force_) : files.error();
+        files ? as_reloaded(files->text, files->path, action.node, in_force_) : files.error();
     if (!next) return next.error();
     links_ = config::LinkTable::of(config::derive(*next));
     const auto written = [](const Settings& settings) {
@@ -241,22 +279,22 @@ Status Agent::find_links(const Order& order, const Seen& seen) {
     return Done{};
 }
 
-Status Agent::try_links(Reply& reply) const {
+Status Agent::run(const act::TryLinks&, Reply& reply) const {
     const Result<std::string> failure = ctl::try_links(invocation_.runtime_dir, links_, links_digest_);
     if (failure && !failure->empty()) reply.names = {*failure};
     return failure ? Status(Done{}) : failure.error();
 }
 
-Status Agent::write(const Order& order, const Seen& seen) {
+// With `fetched` the machine becomes a new node.
+Status Agent::write(NodeId node, const Contents& contents, const Seen& seen, const Files* fetched) {
     if (text_ != known_text_) return Error{path_ + " has changed since motetctl read it; is somebody editing the file?"};
-    const Contents contents = order.contents.value_or(Contents());
-    const Result<Prepared> files = prepare(seen.disk, contents, order.node);
+    const Result<Prepared> files = prepare(seen.disk, contents, node);
     if (!files) return files.error();
     Status good = Done{};
-    if (order.verb == Verb::join) {
+    if (fetched != nullptr) {
         remember_units(seen);
         good = systemctl("stop", kEngineUnit);
-        if (good) good = files_.make_room(seen.disk, *files, order.files);
+        if (good) good = files_.make_room(seen.disk, *files, *fetched);
     }
     if (good) good = files_.write(*files, contents.old_text);
     known_text_ = files->text;
@@ -270,53 +308,71 @@ void Agent::remember_units(const Seen& seen) {
 }
 
 // Disabled first, so that a machine which boots half way stays quiet.
-Status Agent::stop(const Order& order, const Seen& seen) {
-    if (order.units.qdevice) {
-        const Status disabled = order.for_now ? Done{} : systemctl("disable", kDeviceUnit);
-        return disabled ? systemctl("stop", kDeviceUnit) : disabled;
-    }
+Status Agent::run(const act::StopEngine& action, const Seen& seen) {
     remember_units(seen);
     for (const auto& [unit, state] : units_)
-        if (Status good = order.flag ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
-    if (order.units.engine) return systemctl("stop", kEngineUnit);
+        if (Status good = action.disables ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
+    return systemctl("stop", kEngineUnit);
+}
+
+Status Agent::run(const act::StopDevice& action, const Seen&) {
+    const Status disabled = action.disables ? systemctl("disable", kDeviceUnit) : Done{};
+    return disabled ? systemctl("stop", kDeviceUnit) : disabled;
+}
+
+Status Agent::run(const act::StopPacemaker& action, const Seen& seen) {
+    remember_units(seen);
     if (const Result<Words> active = pacemaker::active()) resources_ = *active;
-    if (!order.names.empty()) pacemaker::stand_by(order.names);
-    if (Status good = order.names.empty() || order.for_now ? Done{} : pacemaker::await_stops(order.names); !good)
-        return good;
+    if (!action.together.empty()) {
+        pacemaker::stand_by(action.together);
+        if (Status good = action.even_if_it_hangs ? Done{} : pacemaker::await_stops(action.together); !good) return good;
+    }
     return systemctl("stop", kPacemakerUnit);
 }
 
-Status Agent::start(const Order& order, const Seen& seen) {
-    if (order.units.engine) remember_units(seen);
-    if (order.units.pacemaker && seen.pacemaker.active) pacemaker::end_standby();
-    Status good = Done{};
-    for (const auto& [wanted, unit] : {std::pair(order.units.engine, kEngineUnit),
-                                       {order.units.qdevice, kDeviceUnit},
-                                       {order.units.pacemaker, kPacemakerUnit}}) {
-        // A node that boots into the cluster needs its device's vote then, too.
-        const bool enable = order.flag || (wanted && std::string_view(unit) == kDeviceUnit &&
-                                           (unit_state(kEngineUnit).enabled || seen.pacemaker.enabled));
-        if (!good || !wanted) continue;
-        if (enable || order.for_now) good = systemctl(order.for_now ? "disable" : "enable", unit);
-        if (std::string_view(unit) == kDeviceUnit) (void)systemctl("reset-failed", unit);  // of its limit of starts
-        if (good) good = systemctl("start", unit);
-        if (!good && std::string_view(unit) == kDeviceUnit && lacks_certificates(seen))
-            good = Error{"corosync-qdevice does not start without certificates; see corosync-qdevice-net-certutil(8)"};
-    }
-    for (const std::string& unit : order.units.others ? units_needing_engine() : Words()) {
-        if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd")
-            continue;  // the last starts with the engine only
-        if (const Unit state = unit_state(unit); good && state.enabled && !state.active) good = systemctl("start", unit);
-    }
-    return good;
+Status Agent::start(const char* unit, Boot boot) {
+    const Status good = boot == Boot::as_before ? Done{} : systemctl(boot == Boot::enabled ? "enable" : "disable", unit);
+    return good ? systemctl("start", unit) : good;
 }
 
-Status Agent::undo(const Order& order, const Seen& seen) {
+// A node that boots into the cluster needs its device's vote then, too.
+Status Agent::start_device(Boot boot, const Seen& seen) {
+    if (boot == Boot::as_before && (unit_state(kEngineUnit).enabled || seen.pacemaker.enabled)) boot = Boot::enabled;
+    (void)systemctl("reset-failed", kDeviceUnit);  // of its limit of starts
+    if (Status good = start(kDeviceUnit, boot); good || !lacks_certificates(seen)) return good;
+    return Error{"corosync-qdevice does not start without certificates; see corosync-qdevice-net-certutil(8)"};
+}
+
+Status Agent::run(const act::StartEngine& action, const Seen& seen) {
+    remember_units(seen);
+    const Status good = start(kEngineUnit, action.boot);
+    return good && action.with_device ? start_device(action.boot, seen) : good;
+}
+
+Status Agent::run(const act::StartPacemaker& action, const Seen& seen) {
+    if (seen.pacemaker.active) pacemaker::end_standby();
+    return start(kPacemakerUnit, action.boot);
+}
+
+// sbd starts with the engine only.
+Status Agent::run(const act::StartDependents&, const Seen&) {
+    for (const std::string& unit : units_needing_engine()) {
+        if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd") continue;
+        const Unit state = unit_state(unit);
+        if (Status good = state.enabled && !state.active ? systemctl("start", unit) : Done{}; !good) return good;
+    }
+    return Done{};
+}
+
+// What was begun must be taken back also when Motet hangs.
+Status Agent::run(const act::Undo& action, Reply&) {
+    Seen seen;
+    (void)look(seen);
     Status good = units_.empty() ? Done{} : systemctl("stop", kEngineUnit);
     if (good) good = files_.undo();
-    if (const Result<std::string> text = read_file(seen.disk.path); good && text && order.contents) {
+    if (const Result<std::string> text = read_file(seen.disk.path); good && text && action.contents) {
         const Result<Prepared> files =
-            prepare(read_configuration(*text, seen.disk.path, order.node, true), *order.contents, order.node);
+            prepare(read_configuration(*text, seen.disk.path, action.node, true), *action.contents, action.node);
         good = files ? files_.write(*files, std::nullopt) : files.error();
     }
     for (const auto& [unit, state] : units_) {
@@ -328,95 +384,86 @@ Status Agent::undo(const Order& order, const Seen& seen) {
     return good;
 }
 
-Status Agent::carry_out(const Order& order, Reply& reply) {
-    Seen seen;
-    const auto answer = [&reply](Result<Words> names) {
-        return names ? (reply.names = *names, Status(Done{})) : names.error();
-    };
-    switch (order.verb) {
-        case Verb::lock: return lock(order.text);
-        case Verb::predict:
-            reply.obstacle = pacemaker::obstacle_to_stop(order.names, order.units.pacemaker);
-            return order.units.pacemaker ? Status(Done{})
-                                         : answer(pacemaker::stranded(order.names, order.flag, reply.resources));
-        case Verb::forget: return answer(pacemaker::forget(order.names, order.flag));
-        case Verb::settle: return pacemaker::settle(order.flag, order.names.empty() ? order.resources : resources_);
-        case Verb::reload: return reload_ring(invocation_.runtime_dir, order.flag);
-        case Verb::try_links: return try_links(reply);
-        case Verb::fetch: reply.files = companion_files(); return Done{};
-        case Verb::commit:
-            files_.commit();
-            units_.clear();
-            return Done{};
-        case Verb::mark:
-            if (!order.text.empty()) return replace_file(state_dir_ + kMark, order.text, 0644);
-            return unlink((state_dir_ + kMark).c_str()) == 0 || errno == ENOENT
-                       ? Status(Done{})
-                       : Error{state_dir_ + kMark + ": " + std::strerror(errno)};
-        case Verb::events: {
-            const Outcome events =
-                run_one({{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "--json", "events"}},
-                        std::chrono::seconds(10));
-            reply.files["events"] = events.output;
-            reply.files["fencing"] = fencing_history(invocation_);
-            return events.status == 0 ? Status(Done{}) : Error{events.complaint()};
-        }
-        default: break;
-    }
-    // A report is wanted most when Motet hangs, and what was begun must be taken back then too.
+Status Agent::run(const act::Look& action, Reply& reply) {
+    Seen& seen = reply.seen;
     Status good = look(seen);
-    if (order.verb == Verb::report) reply.files = collect_report(invocation_, path_);
-    if (order.verb == Verb::report) return Done{};
-    if (order.verb == Verb::undo) return undo(order, seen);
-    if (order.verb == Verb::look) {
-        if (!order.text.empty())
-            seen.given =
-                read_configuration(order.text, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
-                                   seen.loaded.nodes().size() == 2);
-        if (!order.names.empty()) examine(invocation_, seen, order.names, pacemaker::Depth::thorough);
-        seen.has_primary = seen.managed && seen.managed->primaries.contains(seen.id);
-        seen.pacemaker_ends_dlm = !order.names.empty() && seen.pacemaker.active && !seen.lockspaces.empty() &&
-                                  !unit_state("dlm").active && pacemaker::may_end_dlm(seen.id);
-        const bool secrets = order.flag && lock_;
-        if (secrets) known_text_ = text_;
-        for (File* file : {&seen.disk, &seen.given})
-            if (!secrets) file->text = file->key = "";
-        reply.seen = std::move(seen);
-        return good;
-    }
-    if (!good) return good;
-    switch (order.verb) {
-        case Verb::check: return check(order, seen);
-        case Verb::find_links: return find_links(order, seen);
-        case Verb::write:
-        case Verb::join: return write(order, seen);
-        case Verb::stop: return stop(order, seen);
-        case Verb::start: return start(order, seen);
-        case Verb::restart: remember_units(seen); return systemctl("restart", kEngineUnit);
-        case Verb::retire:
-            // It has the key for the witness.
-            unlink((state_dir_ + "/witness_" + std::to_string(seen.disk.self)).c_str());
-            return files_.retire(seen.disk);
-        case Verb::purge: return purge(seen.disk);
-        default: {
-            const Result<Prepared> files = prepare(seen.disk, order.contents.value_or(Contents()), 0);
-            return files ? propose(*files) : files.error();
-        }
-    }
+    if (!action.given.empty())
+        seen.given =
+            read_configuration(action.given, seen.disk.path.empty() || seen.unused() ? place_for_config(true) : path_, 0,
+                               seen.loaded.nodes().size() == 2);
+    if (!action.fenced.empty()) examine(invocation_, seen, action.fenced, pacemaker::Depth::thorough);
+    seen.has_primary = seen.managed && seen.managed->primaries.contains(seen.id);
+    seen.pacemaker_ends_dlm = !action.fenced.empty() && seen.pacemaker.active && !seen.lockspaces.empty() &&
+                              !unit_state("dlm").active && pacemaker::may_end_dlm(seen.id);
+    const bool secrets = action.secrets && lock_;
+    if (secrets) known_text_ = text_;
+    for (File* file : {&seen.disk, &seen.given})
+        if (!secrets) file->text = file->key = "";
+    return good;
 }
 
-Reply Agent::serve(const Order& order) {
+// A report is wanted most when Motet hangs.
+Status Agent::run(const act::CollectReport&, Reply& reply) {
+    Seen seen;
+    (void)look(seen);
+    reply.files = collect_report(invocation_, path_);
+    return Done{};
+}
+
+Status Agent::run(const act::CollectEvents&, Reply& reply) const {
+    const Outcome events = run_one({{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "--json", "events"}},
+                                   std::chrono::seconds(10));
+    reply.files = {{"events", events.output}, {"fencing", fencing_history(invocation_)}};
+    return events.status == 0 ? Status(Done{}) : Error{events.complaint()};
+}
+
+Status Agent::run(const act::PredictMove& action, Reply& reply) {
+    reply.obstacle = pacemaker::obstacle_to_stop(action.nodes, false);
+    return answer(pacemaker::stranded(action.nodes, action.they_return, reply.resources), reply);
+}
+
+Status Agent::run(const act::PredictShutdown& action, Reply& reply) {
+    reply.obstacle = pacemaker::obstacle_to_stop(action.nodes, true);
+    return Done{};
+}
+
+Status Agent::run(const act::Mark& action, Reply&) const {
+    const std::string path = state_dir_ + kMark;
+    if (!action.text.empty()) return replace_file(path, action.text, 0644);
+    return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{}) : Error{path + ": " + std::strerror(errno)};
+}
+
+Status Agent::run(const act::Propose& action, const Seen& seen) {
+    const Result<Prepared> files = prepare(seen.disk, action.contents, 0);
+    return files ? propose(*files) : files.error();
+}
+
+Status Agent::run(const act::Retire&, const Seen& seen) {
+    unlink((state_dir_ + "/witness_" + std::to_string(seen.disk.self)).c_str());  // it has the key for the witness
+    return files_.retire(seen.disk);
+}
+
+Reply Agent::serve(const Action& action) {
     Reply reply;
+    const auto carry_out = [&](const auto& one) {
+        if constexpr (requires { run(one, reply); }) {
+            return run(one, reply);
+        } else {
+            Seen seen;
+            const Status good = look(seen);
+            return good ? run(one, seen) : good;
+        }
+    };
     const Status good =
-        order.verb > Verb::lock && !lock_ ? Error{"the command does not hold this node's lock"} : carry_out(order, reply);
+        needs_lock(action) && !lock_ ? Error{"the command does not hold this node's lock"} : std::visit(carry_out, action);
     if (!good) reply.error = good.error().text;
     return reply;
 }
 
 }  // namespace
 
-std::function<Reply(const Order&)> make_agent(const Invocation& invocation) {
-    return [agent = std::make_shared<Agent>(invocation)](const Order& order) { return agent->serve(order); };
+std::function<Reply(const Action&)> make_agent(const Invocation& invocation) {
+    return [agent = std::make_shared<Agent>(invocation)](const Action& action) { return agent->serve(action); };
 }
 
 }  // namespace motet::ctl

@@ -1,5 +1,5 @@
 // motetctl agent: the part of a command that is done on one node. It answers each line of its input (messages.h) with one,
-// and ends with that input. The orders are those of change/agents.h.
+// and ends with that input. The orders are the actions of change/actions.h.
 #pragma once
 #include <chrono>
 #include <functional>
@@ -16,7 +16,7 @@ inline constexpr std::chrono::seconds kServiceLimit{1900};  // Pacemaker's unit 
 
 int run_agent(const Invocation& invocation);
 // Serves the orders of one connection. `invocation` has to outlive it.
-std::function<change::Reply(const change::Order&)> make_agent(const Invocation& invocation);
+std::function<change::Reply(const change::Action&)> make_agent(const Invocation& invocation);
 
 // The files of this node's part of a report, by name.
 std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file);

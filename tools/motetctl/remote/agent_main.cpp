@@ -44,7 +44,7 @@ int run_agent(const Invocation& invocation) {
     auto serve = make_agent(invocation);
     // To ask the engine all the same would leave a refusal in its audit log at every change.
     if (!able && !invocation.words.empty())
-        serve = [](const Order&) { return Reply{.error = "a change " + std::string(fixed::kNeedsRoot)}; };
+        serve = [](const Action&) { return Reply{.error = "a change " + std::string(fixed::kNeedsRoot)}; };
     AuditTrail trail(invocation);
     for (bool more = true; more;) {
         alarm(static_cast<unsigned>(kAgentIdleLimit.count()));
@@ -54,7 +54,7 @@ int run_agent(const Invocation& invocation) {
         alarm(0);
         more = c == '\n';
         if (line.empty()) continue;
-        const std::optional<Order> order = order_in(line);
+        const std::optional<Action> order = action_in(line);
         const Reply reply =
             order ? serve(*order) : Reply{.error = "its motetctl is of another release; upgrade all nodes first"};
         if (order) trail.served(*order, reply);

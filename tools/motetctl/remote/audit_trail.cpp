@@ -42,28 +42,28 @@ void AuditTrail::enter(const std::string& key) {
            geteuid(), person(), command_.c_str(), key.empty() ? "" : "; new key ", key.c_str(), typed_by_.c_str());
 }
 
-void AuditTrail::served(const change::Order& order, const change::Reply& reply) {
-    using change::Verb;
-    if (order.verb == Verb::lock && reply.error.empty()) {
+void AuditTrail::served(const change::Action& action, const change::Reply& reply) {
+    using namespace change;
+    if (const auto* const lock = std::get_if<act::Lock>(&action); lock != nullptr && reply.error.empty()) {
         // A command of release 0.5 has only the text.
-        const bool named = order.names.size() >= 2;
-        typed_by_ = as_audit_field(named ? order.names[0] : "", kPersonMax);
-        command_ = as_audit_field(named ? order.names[1] : order.text, kAuditedCommandMax);
+        const bool named = lock->credentials.size() >= 2;
+        typed_by_ = as_audit_field(named ? lock->credentials[0] : "", kPersonMax);
+        command_ = as_audit_field(named ? lock->credentials[1] : lock->holder, kAuditedCommandMax);
         locked_ = true;
         enter("");
     }
     if (!locked_) return;
-    if (order.verb == Verb::start || order.verb == Verb::restart)
+    if (is<act::StartEngine, act::RestartEngine, act::StartPacemaker, act::StartDependents>(action))
         std::erase_if(waiting_, [&](const std::string& request) {
             return static_cast<bool>(ask(invocation_.runtime_dir, request, invocation_.limit_ms));
         });
     if (!reply.error.empty()) return;
     // A look shows the key that was there at first, and one that was put back.
-    if (order.verb == Verb::look && !key_) key_ = reply.seen.disk.key_fingerprint;
-    const bool writes = order.verb == Verb::write || order.verb == Verb::join;
-    const std::string key = writes && order.contents && !order.contents->key.empty()
-                                ? change::fingerprint_of(order.contents->key)
-                                : reply.seen.disk.key_fingerprint;
+    if (is<act::Look>(action) && !key_) key_ = reply.seen.disk.key_fingerprint;
+    std::string written;
+    if (const auto* const write = std::get_if<act::Write>(&action)) written = write->contents.key;
+    if (const auto* const join = std::get_if<act::Join>(&action)) written = join->contents.key;
+    const std::string key = written.empty() ? reply.seen.disk.key_fingerprint : fingerprint_of(written);
     if (!key.empty() && std::exchange(key_, key) != key) enter(key);
 }
 

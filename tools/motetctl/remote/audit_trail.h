@@ -13,7 +13,7 @@ class AuditTrail {
 public:
     explicit AuditTrail(const Invocation& invocation) : invocation_(invocation) {}
     // Before the reply is sent.
-    void served(const change::Order& order, const change::Reply& reply);
+    void served(const change::Action& action, const change::Reply& reply);
 
 private:
     void enter(const std::string& key);

@@ -1,7 +1,5 @@
 #include "tools/motetctl/remote/messages.h"
 
-#include <array>
-
 #include "libs/config/changes.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/fixed_words.h"
@@ -12,11 +10,6 @@ namespace {
 using namespace change;
 
 constexpr int kProtocol = 1;
-constexpr std::array<std::string_view, 23> kVerbs{
-    "look",   "report", "events", "lock",        "try",        "predict",    "fetch",    "propose",
-    "mark",   "write",  "join",   "reload-ring", "stop-units", "start",      "restart",  "settle",
-    "retire", "forget", "purge",  "commit",      "undo",       "find-links", "try-links"};
-static_assert(kVerbs.size() == static_cast<std::size_t>(Verb::try_links) + 1);
 
 // One list of fields for both directions.
 struct Fields {
@@ -96,20 +89,6 @@ struct Fields {
         (*this)("removed", removed);
         file.removed = removed_in(removed);
     }
-    void order(Order& order) {
-        plain("flag", order.flag);
-        plain("engine", order.units.engine);
-        plain("qdevice", order.units.qdevice);
-        plain("pacemaker", order.units.pacemaker);
-        plain("others", order.units.others);
-        plain("node", order.node);
-        plain("names", order.names);
-        plain("resources", order.resources);
-        plain("for_now", order.for_now);
-        (*this)("contents", order.contents);
-        (*this)("text", order.text);
-        (*this)("files", order.files);
-    }
     void seen(Seen& seen) {
         file(seen.disk);
         Fields{json["given"], reading}.file(seen.given);
@@ -175,12 +154,88 @@ struct Fields {
     }
 };
 
+// The orders of protocol 1. They all have the same fields, and some of those mean something else in each. Each function
+// writes an action, or reads it and says whether the order is of that kind.
+struct OrderFields : Fields {
+    // `unit`: the field that is true in this kind of several with one name.
+    bool is(const char* name, const char* unit = nullptr) {
+        if (reading) return text_of(json, "do") == name && (unit == nullptr || flag_of(json, unit, false));
+        json["do"] = name;
+        if (unit != nullptr) json[unit] = true;
+        return true;
+    }
+    template <class T>
+    bool field(const char* name, T& value) {
+        return plain(name, value), true;
+    }
+    template <class T>
+    bool coded(const char* name, T& value) {
+        return (*this)(name, value), true;
+    }
+    bool boot(Boot& boot) {
+        bool enables = boot == Boot::enabled, disables = boot == Boot::disabled;
+        plain("flag", enables), plain("for_now", disables);
+        return boot = disables ? Boot::disabled : enables ? Boot::enabled : Boot::as_before, true;
+    }
+
+    bool code(act::Look& a) {
+        return is("look") && field("flag", a.secrets) && coded("text", a.given) && field("names", a.fenced);
+    }
+    bool code(act::CollectReport&) { return is("report"); }
+    bool code(act::CollectEvents&) { return is("events"); }
+    bool code(act::Lock& a) { return is("lock") && coded("text", a.holder) && field("names", a.credentials); }
+    bool code(act::Check& a) {
+        return is("try") && field("node", a.node) && coded("contents", a.contents) && field("flag", a.starts);
+    }
+    bool code(act::PredictShutdown& a) { return is("predict", "pacemaker") && field("names", a.nodes); }
+    bool code(act::PredictMove& a) { return is("predict") && field("names", a.nodes) && field("flag", a.they_return); }
+    bool code(act::FindLinks& a) { return is("find-links") && field("node", a.node) && coded("contents", a.contents); }
+    bool code(act::TryLinks&) { return is("try-links"); }
+    bool code(act::Propose& a) { return is("propose") && coded("contents", a.contents); }
+    bool code(act::Mark& a) { return is("mark") && coded("text", a.text); }
+    bool code(act::Reload& a) { return is("reload-ring") && field("flag", a.untried); }
+    bool code(act::Commit&) { return is("commit"); }
+    bool code(act::Undo& a) { return is("undo") && field("node", a.node) && coded("contents", a.contents); }
+    bool code(act::Fetch&) { return is("fetch"); }
+    bool code(act::Write& a) { return is("write") && field("node", a.node) && coded("contents", a.contents); }
+    bool code(act::Join& a) {
+        return is("join") && field("node", a.node) && coded("contents", a.contents) && coded("files", a.fetched);
+    }
+    bool code(act::StopEngine& a) { return is("stop-units", "engine") && field("flag", a.disables); }
+    bool code(act::StartEngine& a) { return is("start", "engine") && field("qdevice", a.with_device) && boot(a.boot); }
+    bool code(act::RestartEngine&) { return is("restart"); }
+    bool code(act::StartDevice&) { return is("start", "qdevice"); }
+    bool code(act::StopDevice& a) {
+        bool for_now = !a.disables && !reading;
+        return is("stop-units", "qdevice") && field("for_now", for_now) && (a.disables = !for_now, true);
+    }
+    bool code(act::StopPacemaker& a) {
+        return is("stop-units", "pacemaker") && field("names", a.together) && field("for_now", a.even_if_it_hangs);
+    }
+    bool code(act::StartPacemaker& a) { return is("start", "pacemaker") && boot(a.boot); }
+    bool code(act::StartDependents&) { return is("start", "others"); }
+    bool code(act::Settle& a) {
+        a.earlier_resources = !list_of(json, "names").empty();
+        return is("settle") && field("flag", a.idle) && field("resources", a.resources);
+    }
+    bool code(act::Forget& a) { return is("forget") && field("names", a.nodes) && field("flag", a.in_stored_cib); }
+    bool code(act::Retire&) { return is("retire"); }
+    bool code(act::Purge&) { return is("purge"); }
+
+    // The first kind that fits, in the order of the variant.
+    template <std::size_t kIndex = 0>
+    std::optional<Action> read() {
+        if (std::variant_alternative_t<kIndex, Action> action{}; code(action)) return action;
+        if constexpr (kIndex + 1 < std::variant_size_v<Action>) return read<kIndex + 1>();
+        return std::nullopt;
+    }
+};
+
 }  // namespace
 
-std::string line_of(const Order& order) {
-    Json json{{"protocol", kProtocol}, {"do", kVerbs.at(static_cast<std::size_t>(order.verb))}};
-    Order copy = order;
-    Fields{json, false}.order(copy);
+std::string line_of(Action action) {
+    Json json{{"protocol", kProtocol}};
+    std::visit([&](auto& one) { OrderFields{{json, false}}.code(one); }, action);
     return dumped(json, -1) + "\n";
 }
 
@@ -191,13 +246,9 @@ std::string line_of(const Reply& reply) {
     return "\n" + dumped(json, -1) + "\n";
 }
 
-std::optional<Order> order_in(const std::string& line) try {
+std::optional<Action> action_in(const std::string& line) try {
     Json json = Json::parse(line);
-    const auto* const verb = std::ranges::find(kVerbs, text_of(json, "do"));
-    if (number_of(json, "protocol") != kProtocol || verb == kVerbs.end()) return std::nullopt;
-    Order order{.verb = static_cast<Verb>(verb - kVerbs.begin())};
-    Fields{json, true}.order(order);
-    return order;
+    return number_of(json, "protocol") == kProtocol ? OrderFields{{json, true}}.read() : std::nullopt;
 } catch (const Json::exception&) {
     return std::nullopt;
 }

@@ -5,9 +5,9 @@
 
 namespace motet::ctl {
 
-std::string line_of(const change::Order& order);
+std::string line_of(change::Action action);
 std::string line_of(const change::Reply& reply);
-std::optional<change::Order> order_in(const std::string& line);
+std::optional<change::Action> action_in(const std::string& line);
 // Login scripts may have printed something in front of it.
 std::optional<change::Reply> reply_in(const std::string& line);
 

@@ -20,15 +20,17 @@ namespace motet::ctl {
 namespace {
 
 using namespace std::chrono_literals;
-using change::Reply;
-using change::Verb;
+using namespace change;
 
 constexpr std::chrono::milliseconds kTick = 250ms, kShownAfter = 3s;
 constexpr int kNotFound = 127, kBadUsage = 2;
 
-std::chrono::seconds limit_of(Verb verb) {
-    if (verb == Verb::look || verb == Verb::events) return 60s;
-    const bool services = verb == Verb::join || (verb >= Verb::stop && verb <= Verb::settle) || verb == Verb::undo;
+// What starts or stops a unit may have to wait for Pacemaker's resources.
+std::chrono::seconds limit_of(const Action& action) {
+    if (is<act::Look, act::CollectEvents>(action)) return 60s;
+    const State state = after({}, action);
+    const bool services = state.joined || state.running != Units() || state.stopped != Units() ||
+                          is<act::StartDependents, act::Settle, act::Undo>(action);
     return services ? 2 * kServiceLimit : 300s;
 }
 
@@ -113,9 +115,9 @@ void Sessions::tick(const std::string& waiting) {
 void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiting, Login login) {
     for (const Call& call : calls) {
         if (!lasting_ || login != Login::plain || !sessions_.contains(call.host)) open(call.host, login);
-        change::Order order = call.order;
-        if (order.verb == Verb::lock) order.names = credentials_of(command_);
-        sessions_[call.host].unsent = line_of(order);
+        Action action = call.action;
+        if (auto* const lock = std::get_if<act::Lock>(&action)) lock->credentials = credentials_of(command_);
+        sessions_[call.host].unsent = line_of(std::move(action));
         sessions_[call.host].reply.reset();
     }
     for (const auto began = now();; tick(login == Login::with_prompt ? "" : waiting)) {
@@ -124,7 +126,7 @@ void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiti
         for (const Call& call : calls) {
             const Session& session = sessions_[call.host];
             if (session.reply || !session.socket) continue;
-            if (const auto limit = limit_of(call.order.verb); now() - began > limit) {
+            if (const auto limit = limit_of(call.action); now() - began > limit) {
                 close(call.host, "no answer within " + std::to_string(limit.count()) + " s");
                 continue;
             }
@@ -144,11 +146,11 @@ void Sessions::repeat_as_root(const Call& call, const std::string& waiting) {
     if (!plain.reply || by_sudo_.contains(call.host) || (call.host.empty() && invocation_.runtime_dir != MOTET_RUNDIR))
         return;
     // Only the first look and the lock come before a lock is held.
-    const bool early = !plain.has_answered || call.order.verb == Verb::lock;
+    const bool early = !plain.has_answered || is<act::Lock>(call.action);
     if (!early || (!plain.lacks_root && plain.reply->error.find(fixed::kNeedsRoot) == std::string::npos)) return;
     // A user with the role read needs no password for what the engine tells.
     const bool usable = !lasting_ && plain.reply->error.empty();
-    if (usable && (plain.reply->seen.running || call.order.verb == Verb::events)) return;
+    if (usable && (plain.reply->seen.running || is<act::CollectEvents>(call.action))) return;
     by_sudo_[call.host] = plain.login;
     Session before = std::move(sessions_.extract(call.host).mapped());
     before.socket = UniqueFd();

@@ -59,7 +59,8 @@ int run_report(const Invocation& invocation) {
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey) return fail(survey.error().text);
     const change::Indexes machines = survey->all();
-    const std::vector<change::Reply> replies = survey->ask_each(sessions, change::Verb::report, "Collecting the report");
+    const std::vector<change::Reply> replies =
+        survey->ask_each(sessions, change::act::CollectReport{}, "Collecting the report");
 
     const Scratch scratch;
     const std::string top = scratch.path() + "/motet-report";

@@ -110,7 +110,7 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
     Sessions sessions(invocation, false);
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey) return;
-    std::vector<change::Reply> replies = survey->ask_each(sessions, change::Verb::events, "Asking the nodes");
+    std::vector<change::Reply> replies = survey->ask_each(sessions, change::act::CollectEvents{}, "Asking the nodes");
     for (std::size_t i = histories.size(); i < replies.size(); ++i) {
         const change::Machine& one = (*survey)[survey->all()[i]];
         const std::string host = i == 0 ? "this node" : one.host.value_or(one.node.first_address());
