@@ -41,7 +41,9 @@ for trs in logs:
         bad = 1
     if bad:
         print(f"FAIL {trs.with_suffix('')} (see {trs.with_suffix('.log')})")
-        print("\n".join(log.splitlines()[-30:]))
+        lines = log.splitlines()
+        earlier = [line for line in lines[:-30] if line.startswith(("not ok - ", "[  FAILED  ]"))]
+        print("\n".join(earlier[:10] + lines[-30:]))
     for text in skips:
         if options.skips and not any(trs.stem == test and text.startswith(start) for test, start in allowed):
             print(f"FAIL {trs.with_suffix('')}: a skip that {options.skips} does not list: {text}")
