@@ -102,6 +102,8 @@ public:
     virtual bool next(Condition& condition) = 0;
     // The interface of the own address has been deleted since open(), or the address has moved to another.
     virtual bool has_lost_interface() const = 0;
+    // Leaves the group, and goes on at the address's present interface. False: that needs another queue pair, or there is none.
+    virtual bool rebind() = 0;
 
     // False: at once impossible.
     virtual bool resolve_address(Ticket ticket, const std::string& peer) = 0;

@@ -168,12 +168,20 @@ void Link::doubt(NodeId id, Instant now) {
     if (Peer* const peer = find(id); peer != nullptr && !peer->path.theirs().direct) peer->query.on_doubt(now);
 }
 
+// Datagrams do not need the interface, so its loss may be found much later, when the subnet manager is away. A new queue pair
+// could not be made known then.
+void Link::follow_interface() {
+    if (!fabric_->has_lost_interface()) return;
+    if (fabric_->rebind()) join_soon();
+    else break_link("its interface has been deleted, or its address has moved");
+}
+
 void Link::act(Peer& peer, Query::Do what, Instant now) {
     bool possible = true;
     switch (what) {
         case Query::Do::nothing: return;
         case Query::Do::resolve_address:
-            if (fabric_->has_lost_interface()) break_link("its interface has been deleted, or its address has moved");
+            follow_interface();
             peer.ticket = ++tickets_;
             ++counters_.queries;
             possible = fabric_->resolve_address(peer.ticket, peer.address);
@@ -270,8 +278,9 @@ void Link::on_asked(const Event& event, Instant now) {
     const auto data = encode(kProtocol, answer, {.to = peer->id, .link = config_.number, .queue_pair = opened_.queue_pair}, secret(slot));
     if (data) fabric_->accept(event.asker, *data);
     else fabric_->reject(event.asker);
-    // What it says of itself proves nothing: a request can be replayed. It is a reason to ask.
-    if (request->incarnation != peer->incarnation || (!plaintext() && request->salt != peer->opener->session().salt)) peer->query.on_changed(now);
+    // What it says of itself proves nothing: a request can be replayed. It is a reason to ask, also after a refusal.
+    if (!peer->query.ready() || request->incarnation != peer->incarnation || (!plaintext() && request->salt != peer->opener->session().salt))
+        peer->query.on_changed(now);
 }
 
 std::optional<Greeting> Link::read(ByteView greeting, const Context& context, unsigned& slot) const {

@@ -130,6 +130,7 @@ private:
         bool refusal_said = false, ask_with_other = false;
     };
 
+    void follow_interface();
     void act(Peer& peer, Query::Do what, Instant now);
     void on_event(const Event& event, Instant now);
     void on_answered(Peer& peer, const Event& event, Instant now);

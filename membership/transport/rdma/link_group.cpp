@@ -28,6 +28,7 @@ void Link::keep_group(Instant now) {
         join_due_ = now + rejoin_;
     }
     if (now < join_due_) return;
+    follow_interface();
     fabric_->leave();
     joined_ = false;
     (void)fabric_->join(config_.group);

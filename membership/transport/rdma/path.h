@@ -20,7 +20,10 @@ public:
 
     void on_direct(Instant now) { direct_at_ = now; }
     void on_group_probe(Instant now) { group_at_ = now; }
-    void on_report(const Report& report) { theirs_ = report; }
+    // What ends a silence may be old: an adapter that has hung sends all that has queued up.
+    void on_report(const Report& report) {
+        if (heard()) theirs_ = report;
+    }
     // Returns whether ours() has changed.
     bool on_time(Instant now, Duration silence_max) {
         const auto lately = [&](Instant at) { return at != Instant{} && now - at <= silence_max; };

@@ -39,6 +39,7 @@ public:
     bool is_missing() const override { return missing_; }
     void close(bool removed) override;
     bool has_lost_interface() const override { return binding_.has_lost_interface(); }
+    bool rebind() override;
     std::span<const int> descriptors() const override { return descriptors_; }
     bool next(Event& event) override;
     bool next(Condition& condition) override;
@@ -65,6 +66,7 @@ public:
 private:
     Result<Opened> open_all();
     Error failed(const char* what) const;
+    Status listen();
     Status make_queues();
     Status start_queue_pair(ibv_qp_attr attributes, int mask);
     Status make_arena();
@@ -140,15 +142,28 @@ Result<Opened> Verbs::open_all() {
     if (!repost(all)) return failed("posting receives");
     if (!arm()) return failed("waiting for completions");
 
+    if (Status listens = listen(); !listens) return listens.error();
+    descriptors_ = {binding_.channel()->fd, completions_->fd, context_->async_fd};
+    return Opened{.device = device, .port = id->port_num, .mtu = mtu_, .queue_pair = queue_pair_->qp_num,
+                  .inline_max = inline_max_};
+}
+
+Status Verbs::listen() {
     Address service = binding_.own();
     service.set_port(config_.port);
     if (rdma_create_id(binding_.channel(), &listener_, nullptr, RDMA_PS_UDP) != 0) return failed("connection manager");
     if (rdma_bind_addr(listener_, reinterpret_cast<sockaddr*>(&service.storage)) != 0 || rdma_listen(listener_, kListenBacklog) != 0)
         return error("%s: port %u of the connection manager: %s; another program, perhaps another node on this machine, has the port",
                      config_.address.c_str(), config_.port, std::strerror(errno));
-    descriptors_ = {binding_.channel()->fd, completions_->fd, context_->async_fd};
-    return Opened{.device = device, .port = id->port_num, .mtu = mtu_, .queue_pair = queue_pair_->qp_num,
-                  .inline_max = inline_max_};
+    return Done{};
+}
+
+bool Verbs::rebind() {
+    const auto place = [this] { return std::pair(binding_.id()->verbs, binding_.id()->port_num); };
+    const auto before = place();
+    leave();
+    if (listener_ != nullptr) rdma_destroy_id(std::exchange(listener_, nullptr));
+    return binding_.bind(config_.address) && place() == before && !has_lost_partition() && listen();
 }
 
 Status Verbs::make_queues() {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <numeric>
 
 #include "libs/base/log.h"
 #include "tests/sim/fabric/faults.h"
@@ -250,14 +251,18 @@ int main(int argc, char** argv) {
         std::printf("%lld   node %u: %s\n", static_cast<long long>(world.now.ns / 1'000'000), world.current->id,
                     std::string(line).c_str());
     });
+    std::vector<std::uint64_t> seeds(count);
+    std::iota(seeds.begin(), seeds.end(), first);
+    // An interface that is replaced long before the manager changes, before a join or before a query; and a hung adapter's
+    // old reports.
+    if (argc == 1) seeds.insert(seeds.end(), {558, 3018, 675, 2416});
     std::uint64_t failed = 0;
-    for (std::uint64_t seed = first; seed < first + count; ++seed) {
+    for (const std::uint64_t seed : seeds) {
         const std::string failure = sim::fabric::Run(seed, traces).play();
         if (failure.empty()) continue;
         ++failed;
         std::printf("%s --seed %llu: %s\n", argv[0], static_cast<unsigned long long>(seed), failure.c_str());
     }
-    std::printf("%llu seeds, %llu failed\n", static_cast<unsigned long long>(count),
-                static_cast<unsigned long long>(failed));
+    std::printf("%zu seeds, %llu failed\n", seeds.size(), static_cast<unsigned long long>(failed));
     return failed == 0 ? 0 : 1;
 }

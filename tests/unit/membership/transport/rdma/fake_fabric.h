@@ -62,6 +62,7 @@ public:
     }
     bool is_missing() const override { return missing; }
     bool has_lost_interface() const override { return false; }
+    bool rebind() override { return false; }
     void close(bool removed) override {
         ++closes;
         last_close_removed = removed;
