@@ -1,6 +1,7 @@
 # For make check: on loopback, as any user, with the option UNHURRIED and without a limit under 30 s.
 quick_scripts = \
 	tests/integration/administration/config_files.py \
+	tests/integration/administration/help_pages.py \
 	tests/integration/confdb/short_clients.py \
 	tests/integration/libraries/abi_built.sh \
 	tests/integration/membership/ring.py \

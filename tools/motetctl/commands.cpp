@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 
 #include "libs/health/health.h"
@@ -12,11 +11,13 @@
 #include "tools/motetctl/confdb/confdb.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/help.h"
 #include "tools/motetctl/lock/command.h"
 #include "tools/motetctl/migrate/check.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/rsm/command.h"
+#include "tools/motetctl/sam/sam.h"
 #include "tools/motetctl/view/explain.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
@@ -28,7 +29,7 @@ namespace {
 using health::Diagnosis;
 using health::Health;
 
-constexpr int kOk = 0, kNoAnswer = 1, kUsage = 2;
+constexpr int kOk = 0, kNoAnswer = 1;
 
 int print(const Printed& printed) {
     std::fputs(printed.text.c_str(), printed.ok ? stdout : stderr);
@@ -39,12 +40,7 @@ int complain(const std::string& why, int status) {
     return std::fprintf(stderr, "motetctl: %s\n", printable(why).c_str()), status;
 }
 
-int refuse_words(const Invocation& invocation) {
-    return complain(invocation.words[0] + ": this command takes no arguments; see motetctl --help", kUsage);
-}
-
 int show(const Invocation& invocation, const char* request, Printed (*view)(const Answer&, bool json)) {
-    if (!invocation.words.empty()) return refuse_words(invocation);
     Result<Answer> answer =
         view == print_events ? events_here(invocation) : ask(invocation.runtime_dir, request, invocation.limit_ms);
     if (answer && view == print_status) answer->emplace("motetctl", own_flaws(invocation, *answer));
@@ -52,7 +48,6 @@ int show(const Invocation& invocation, const char* request, Printed (*view)(cons
 }
 
 int run_timing(const Invocation& invocation) {
-    if (!invocation.words.empty()) return refuse_words(invocation);
     const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
     const Result<Answer> values = status ? ask(invocation.runtime_dir, "values", invocation.limit_ms) : status;
     const Result<Answer> events = values ? ask(invocation.runtime_dir, "events", invocation.limit_ms) : values;
@@ -66,7 +61,6 @@ int run_timing(const Invocation& invocation) {
 
 // What keeps the probe from looking says nothing about the node.
 int run_health(const Invocation& invocation) {
-    if (!invocation.words.empty()) return refuse_words(invocation), static_cast<int>(Health::unknown);
     bool barred = false;
     Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
     if (answer) answer->emplace("motetctl", own_flaws(invocation, *answer));
@@ -78,123 +72,366 @@ int run_health(const Invocation& invocation) {
     return static_cast<int>(found.health);
 }
 
-int run_words(const Invocation& invocation);
-int run_synopsis(const Invocation& invocation);
-
-constexpr std::string_view kChanging =
-    "--dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key --force";
-constexpr std::string_view kApplying =
-    "--restart --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key --force";
-constexpr std::string_view kWitnessing =
-    "--prefer --port --dry-run --stop-members --lose-quorum --overwrite --drop-resources --allow-fencing --carry-key "
-    "--force";
-constexpr std::array kCommands{
-    Command{"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
-            "this node, its ring, members, processes, and what needs attention"},
-    Command{"health", run_health, "", "the status in one line; exit status 0 good, 1 warning, 2 critical, 3 unknown"},
-    Command{"explain", run_explain, "[NAME]", "what a message of Health means, how urgent it is, and what to do"},
-    Command{"members", [](const Invocation& i) { return show(i, "members", print_members); }, "", "the nodes of the ring"},
-    Command{"links", [](const Invocation& i) { return show(i, "members", print_links); }, "",
-            "every link to every other node: up or down and why, latency, loss, path MTU"},
-    Command{"groups", [](const Invocation& i) { return show(i, "groups", print_groups); }, "",
-            "the closed process groups and their members"},
-    Command{"top", run_top, "", "a live view of the node, its ring, links and groups", "", "--once --interval", true},
-    Command{"why", run_why, "[FILE]...", "who was away, for how long and why; the last change of the ring and of quorum",
-            "", "--all --hours", true},
-    Command{"timing", run_timing, "", "how long the token was waited for, and whether the token time is long enough"},
-    Command{"quorum", [](const Invocation& i) { return show(i, "status", print_quorum); }, "",
-            "who counts, whether this part may act, why, and what would change the decision"},
-    Command{"events", [](const Invocation& i) { return show(i, "events", print_events); }, "",
-            "what has happened on this node: starts, deaths and their causes, changes of the ring"},
-    Command{"metrics", [](const Invocation& i) { return show(i, "values", print_metrics); }, "",
-            "counters and gauges of all processes, as OpenMetrics text for Prometheus"},
-    Command{"report", run_report, "[FILE]", "one archive about all nodes for a request for help, without keys", "", "",
-            true},
-    Command{"create", run_create, "NODE...", "configuration and key of a new cluster; with --start the running cluster", "",
-            "--name --transport --witness --directory --replace --start --drop-resources --dry-run", true},
-    Command{"apply", run_apply, "[FILE]", "put an edited file into force on all nodes", "", kApplying, true},
-    Command{"node", run_node, "[NODE]...", "change the nodes of the cluster", "add remove replace reset", kChanging, true},
-    Command{"witness", run_witness, "", "give the cluster a witness, or take it away", "add remove key", kWitnessing, true},
-    Command{"key", run_key, "", "give all nodes a new key", "rotate", kChanging, true},
-    Command{"cluster", run_cluster, "", "all nodes at once, with their Pacemaker", "status start stop restart", kChanging,
-            true},
-    Command{"config", run_config, "[ARGUMENT]...", "explain keys, check and convert files",
-            "explain check needs convert default", "--node", true},
-    Command{"migrate", run_migrate, "", "whether this node of Corosync can move to Motet, and the steps", "", "--check",
-            true},
-    Command{"lock", run_lock, "NAME -- COMMAND", "run a command on one node at a time", "",
-            "--nonblock --conflict-exit-code --at-least --linger --lease --untraced --list", true},
-    Command{"rsm", run_rsm, "DIRECTORY...", "the directory of a replicated state machine", "show backup", "", true},
-    Command{"sam", nullptr, "[ARGUMENT]...", "applications under supervision", "list show restart fail forget data run", "",
-            true},
-    Command{"confdb", run_confdb, "[ARGUMENT]...", "the object database", "get set create delete watch dump load"},
-    Command{"agent", run_agent, "", ""},
-    Command{"list-words", run_words, "", ""},
-    Command{"list-synopsis", run_synopsis, "", ""},
-};
-
-std::string replaced(std::string_view text, char old, std::string_view fresh) {
-    std::string out;
-    for (const char c : text) out += c == old ? fresh : std::string_view(&c, 1);
-    return out;
+template <change::Verb verb>
+int run_verb(const Invocation& invocation) {
+    return run_change_command(invocation, verb);
 }
 
-// "node add|remove|replace NODE..."
-std::string usage_of(const Command& command) {
-    std::string out(command.name);
-    if (!command.words.empty()) out += " " + replaced(command.words, ' ', "|");
-    return command.operands.empty() ? out : out.append(" ").append(command.operands);
+using Options = std::vector<Option>;
+
+Options operator+(Options first, const Options& second) {
+    first.insert(first.end(), second.begin(), second.end());
+    return first;
 }
 
-// For the shell's completion: the commands; behind one its words and options; behind one of those the options.
-int run_words(const Invocation& invocation) {
-    std::string out = "--json --runtime-dir --timeout --help";
-    for (const Command& command : kCommands) {
-        if (command.about.empty()) continue;
-        if (invocation.words.empty()) out.append(" ").append(command.name);
-        if (invocation.words.empty() || invocation.words[0] != command.name) continue;
-        if (invocation.words.size() == 1) out.append(" ").append(command.words);
-        out.append(" ").append(command.options);
-    }
-    return print({out + (invocation.words.empty() ? " --version\n" : "\n")});
+Options unlisted(Options options) {
+    for (Option& one : options) one.about.clear();
+    return options;
 }
 
-// As it stands in motetctl(8).
-int run_synopsis(const Invocation&) {
-    std::string out;
-    for (const Command& command : kCommands) {
-        if (command.about.empty()) continue;
-        out += ".TP\n.B motetctl " + replaced(usage_of(command), '-', "\\-") + "\n" + replaced(command.about, '-', "\\-") +
-               "\n";
-        if (!command.options.empty()) out += ".br\nOptions: " + replaced(command.options, '-', "\\-") + "\n";
-    }
-    return print({out});
+std::vector<Command> viewing_commands() {
+    return {
+        {"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
+         "show this node, its ring, members, processes, and what needs attention", "--json"},
+        {.name = "health",
+         .run = run_health,
+         .about = "show the status in one line; exit status 0 good, 1 warning, 2 critical, 3 unknown",
+         .example = "--timeout 10",
+         .usage_status = static_cast<int>(Health::unknown)},
+        {"explain",
+         run_explain,
+         "[NAME]",
+         "tell what a message of Health means, how urgent it is, and what to do",
+         "link-down",
+         "Each message ends with its name in brackets. Without NAME, the names are listed.",
+         {},
+         Offer::message},
+        {"members", [](const Invocation& i) { return show(i, "members", print_members); }, "", "show the nodes of the ring",
+         "--json"},
+        {"links", [](const Invocation& i) { return show(i, "members", print_links); }, "",
+         "show every link to every other node: up or down and why, latency, loss, path MTU", "--json"},
+        {"groups", [](const Invocation& i) { return show(i, "groups", print_groups); }, "",
+         "show the closed process groups and their members", "--json"},
+        {"top",
+         run_top,
+         "",
+         "show a live view of the node, its ring, links and groups",
+         "--interval 5",
+         "The keys stand in the last line of the view.",
+         {{"once", "", "print the view once"}, {"interval", "SECONDS", "the time between two looks (default: 1)"}}},
+        {"why",
+         run_why,
+         "[FILE]...",
+         "tell who was away, for how long and why, and the last change of the ring and of quorum",
+         "--all --hours 72",
+         "It gives the evidence, what to do, a timeline of all nodes, and the last client that was disconnected. It works "
+         "while Motet is down. FILE is what motetctl --json events printed on another node. It may also be the archive of "
+         "motetctl report, packed or not, which is then read in the place of this node.",
+         {{"all", "", "ask the other nodes too, over ssh"}, {"hours", "N", "how far back to list incidents (default: 24)"}},
+         Offer::file},
+        {"timing", run_timing, "", "tell how long the token was waited for, and whether the token time is long enough",
+         "--json"},
+        {"quorum", [](const Invocation& i) { return show(i, "status", print_quorum); }, "",
+         "tell who counts, whether this part may act, why, and what would change the decision", "--json"},
+        {"events", [](const Invocation& i) { return show(i, "events", print_events); }, "",
+         "show what has happened on this node: starts, deaths and their causes, changes of the ring", "--json"},
+        {"metrics", [](const Invocation& i) { return show(i, "values", print_metrics); }, "",
+         "print counters and gauges of all processes, as OpenMetrics text for Prometheus"},
+        {"report",
+         run_report,
+         "[FILE]",
+         "write one archive about all nodes for a request for help, without keys",
+         "outage.tar.gz",
+         "The archive (default: motet-report-DATE.tar.gz) has the configuration, status, events, flight recorder and logs "
+         "of every node that ssh reaches. It holds no key, but names and addresses.",
+         {},
+         Offer::file},
+    };
+}
+
+std::vector<Command> changing_commands() {
+    using change::Verb;
+    const Options risks{
+        {"dry-run", "", "show the change and check it on every node, but change nothing"},
+        {"stop-members", "", "allow a change that stops members of the ring, and do not ask first"},
+        {"lose-quorum", "", "allow a change that costs quorum, or could leave two quorate parts"},
+        {"overwrite", "", "allow a change that replaces a newer file, edits, or a node's own settings"},
+        {"drop-resources", "", "allow a change that stops resources which cannot move, or drops a machine's own resources"},
+        {"allow-fencing", "", "allow a change that gets a node fenced or reset, or adds a node that nothing can fence"},
+        {"carry-key", "", "allow a new key that ssh cannot deliver to the witness, so that you have to carry it there"},
+        {"force", "", "allow all six"}};
+    const std::string node = "NODE is NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link. ";
+    const std::string ssh =
+        "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.";
+    return {
+        {"create",
+         run_create,
+         "NODE...",
+         "write configuration and key of a new cluster, and with --start run it",
+         "--name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3",
+         node + "The command tells what to do next.",
+         {{"name", "NAME", "the name of the cluster (default: motet)"},
+          {"transport", "udps|knet", "udps is for Motet nodes (default); Corosync nodes can join over knet",
+           Offer::choices},
+          {"directory", "DIR",
+           "write the files there, if this machine is not one of the nodes (default: " MOTET_SYSCONFDIR "/motet)",
+           Offer::directory},
+          {"start", "", "give the files to all nodes over ssh, start Motet there, and wait for quorum"},
+          {"witness", "HOST", "a machine with motet-witness, which decides between the halves of a split"},
+          {"dry-run", "", "show what would be done"},
+          {"replace", "", "replace files that are there already, and keep the old files as *.old"},
+          {"drop-resources", "", "with --start: take a machine whose Pacemaker has resources, and put its CIB aside"},
+          {"overwrite"},
+          {"stop-members"}}},
+        {"apply", run_verb<Verb::apply>, "[FILE]", "put an edited file into force on all nodes", "--dry-run edited.yaml",
+         "Every node gets this node's configuration file, or FILE, and the cluster's key. " + ssh,
+         Options{{"restart", "", "also restart the nodes, if a setting needs a restart"}} + risks, Offer::configuration},
+        {"node", nullptr, "", "change the nodes of the cluster"},
+        {"node add", run_verb<Verb::add>, "NODE...", "give machines the cluster's files, and start them as nodes",
+         "delta=192.0.2.4", node + ssh, risks},
+        {"node remove", run_verb<Verb::remove>, "NAME-or-ID...", "stop nodes, take them off the list, and renew the key",
+         "gamma", ssh, risks, Offer::node},
+        {"node replace", run_verb<Verb::replace>, "NAME-or-ID [NODE]", "put a new machine in the place of a node",
+         "gamma delta=192.0.2.4",
+         node + "Without it, the new machine gets the name and the addresses of the old one. " + ssh, risks, Offer::node},
+        {"node reset", run_verb<Verb::reset>, "", "take this machine out of service, so that it can join a cluster",
+         "--dry-run", "The other nodes are not told.", risks},
+        {"witness", nullptr, "", "give the cluster a witness, or take it away"},
+        {"witness add", run_verb<Verb::witness>, "HOST", "give the cluster the witness on HOST", "--prefer alpha 192.0.2.9",
+         "It takes the place of two_node, a quorum device or another witness. " + ssh,
+         Options{{"prefer", "NODE", "the node whose half goes on after a split (default: the lowest id)", Offer::node},
+                 {"port", "PORT", "the UDP port of the witness (default: 5402)"}} +
+             risks},
+        {"witness remove", run_verb<Verb::witness>, "", "take the witness away", "--dry-run",
+         "A pair gets two_node. " + ssh, risks},
+        {"witness key", print_witness_key, "", "print the secret line that motet-witness --add takes",
+         "| ssh 192.0.2.9 motet-witness --add -", "The line is for the witness in this node's file."},
+        {"key", nullptr, "", "give all nodes a new key"},
+        {"key rotate", run_verb<Verb::rotate>, "", "put a new key into force on every node, and delete the earlier keys",
+         "--dry-run", "No node leaves the ring. " + ssh, risks},
+        {"cluster", nullptr, "", "show, start or stop all nodes at once, with their Pacemaker"},
+        {"cluster status", run_cluster_status, "", "show release, file, key, Pacemaker and health of all nodes", "--json",
+         "Other nodes are reached by ssh.", unlisted(risks)},
+        {"cluster start", run_verb<Verb::start>, "", "start Motet on all nodes, and then Pacemaker", "--dry-run", ssh,
+         risks},
+        {"cluster stop", run_verb<Verb::stop>, "", "stop Pacemaker on all nodes, and then Motet", "--stop-members", ssh,
+         risks},
+        {"cluster restart", run_verb<Verb::restart>, "", "restart node by node, each after its resources have moved",
+         "--stop-members", ssh, risks},
+        {"config", nullptr, "", "explain keys, check and convert files"},
+        {"config explain",
+         run_config,
+         "[KEY]...",
+         "tell what a key means, its range, default and when a change takes effect",
+         "totem.token",
+         "A section stands for all its keys. Without KEY, the sections are listed.",
+         {},
+         Offer::key},
+        {"config check",
+         run_config,
+         "[FILE]",
+         "tell everything that is wrong with a file, and what this machine lacks for a start",
+         "--node beta edited.yaml",
+         "",
+         {{"node", "NAME-or-ID", "check it for another node than this machine", Offer::node}},
+         Offer::configuration},
+        {"config needs",
+         run_config,
+         "[FILE]",
+         "tell what a file needs on this node to come into force",
+         "edited.yaml",
+         "The exit status is 0 for nothing, 10 for a reload, 11 for a restart, and 1 for a correction.",
+         {},
+         Offer::configuration},
+        {"config convert",
+         run_config,
+         "FILE",
+         "print corosync.conf as motet.yaml, or motet.yaml as corosync.conf",
+         "/etc/corosync/corosync.conf",
+         "",
+         {},
+         Offer::configuration},
+        {"config default", run_config, "", "print a commented file with every default", "> defaults.yaml"},
+        {"migrate",
+         run_migrate,
+         "",
+         "tell whether this node of Corosync can move to Motet, and the steps",
+         "--check",
+         "It looks at the file and the key, the quorum without this node, and what runs on Corosync's libraries. The exit "
+         "status is 0 if the node can be moved, and 1 if not yet.",
+         {{"check", "", "print the steps, and change nothing; this option is required"}}},
+    };
+}
+
+std::vector<Command> service_commands() {
+    const Options supervision{{"policy", "restart|quit", "what follows a failure (default: restart)", Offer::choices},
+                              {"always", "", "restart after exit status 0 too"},
+                              {"health", "COMMAND", "asked once per interval, by /bin/sh; status 0 is healthy"},
+                              {"interval", "SECONDS", "the time between health checks (default: 5 with --health)"},
+                              {"warn-signal", "NUMBER", "sent to the program before it is killed (default: 15)"},
+                              {"quorum", "", "run the program in a quorate partition only"},
+                              {"publish", "", "keep the keys resources.process.PID.* in cmap"},
+                              {"timeout", "SECONDS"}};
+    const Options ignored = unlisted(supervision);
+    const std::string path = "PATH is names joined by dots; name[1] is the second of several objects of one name.";
+    return {
+        {.name = "lock",
+         .run = run_lock,
+         .operands = "NAME -- COMMAND [ARGUMENT]...",
+         .about = "run a command on one node at a time",
+         .example = "--nonblock backup -- /usr/local/bin/backup",
+         .details =
+             "COMMAND runs while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN. The exit "
+             "status is the command's, or 75 if it was ended because the lock may be lost.",
+         .options = {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
+                     {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
+                     {"conflict-exit-code",
+                      "STATUS",
+                      "exit status if -n or -w fails because the lock is held (default: 1)",
+                      {},
+                      'E'},
+                     {"at-least", "SECONDS", "keep the lock so long, also if the command ends sooner"},
+                     {"linger", "SECONDS|forever",
+                      "time for the processes that the command leaves running; then they are killed (default: 10)"},
+                     {"lease", "SECONDS", "end the command if the node does not answer for so long (default: 20)"},
+                     {"untraced", "", "do not attach to the command, as debuggers and sanitizers need"},
+                     {"list", "", "show who holds and who waits; give neither NAME nor COMMAND"},
+                     {"serve"},
+                     {"nodes", "NODES"},
+                     {"directory", "DIR"}},
+         .verbatim_from = 2,
+         .counts_operands = true},
+        {"rsm", nullptr, "", "show or copy the directory of a replicated state machine"},
+        {"rsm show",
+         run_rsm,
+         "DIRECTORY...",
+         "show the directories of replicas, also while those run",
+         "/var/lib/counter",
+         "Of directories with the same origin, the most recent has the highest term, and among those the highest index. "
+         "rsm_overview(3) says how to recover from it.",
+         {},
+         Offer::directory},
+        {"rsm backup",
+         run_rsm,
+         "DIRECTORY NEW-DIRECTORY",
+         "copy the directory of a replica, also while that runs",
+         "/var/lib/counter /var/backups/counter",
+         "rsm_overview(3) says how to recover from the copy.",
+         {},
+         Offer::directory},
+        {"sam", nullptr, "", "show, control and run applications under supervision"},
+        {.name = "sam list",
+         .run = run_sam,
+         .about = "list the applications under supervision on this node",
+         .example = "--json",
+         .options = ignored,
+         .counts_operands = true},
+        {"sam show", run_sam, "ID|PID", "show all that is known of one application", "4711", "", ignored},
+        {"sam restart", run_sam, "ID|PID", "warn the instance, end it after the health interval, and start a new instance",
+         "4711", "", ignored},
+        {"sam fail", run_sam, "ID|PID", "end the application at once, without a restart", "4711", "", ignored},
+        {"sam forget", run_sam, "ID|PID", "no longer list an application that has ended", "4711", "", ignored},
+        {"sam data", run_sam, "ID|PID", "write the application's stored data to standard output", "4711 > saved", "",
+         ignored},
+        {.name = "sam run",
+         .run = run_sam,
+         .operands = "-- PROGRAM [ARGUMENT]...",
+         .about = "put a program under supervision",
+         .example = "--health 'test -e /run/mail.ok' -- /usr/local/bin/mail",
+         .details = "Motet need not run. The exit status is the program's, or 128 and the signal that ended it.",
+         .options = supervision,
+         .verbatim_from = 1},
+        {"confdb", nullptr, "", "read and change the object database"},
+        {"confdb get", run_confdb, "PATH...", "print keys, or everything below objects", "totem.cluster_name", path},
+        {"confdb set", run_confdb, "PATH=VALUE...", "set a key of an object that is there", "shop.mode=open",
+         "A key that is there keeps its type, and a new one is a string. " + path},
+        {"confdb create", run_confdb, "PATH[=VALUE]...", "create the objects that are missing along a path, and the key",
+         "shop.mode=closed", path},
+        {"confdb delete", run_confdb, "PATH...", "delete a key, or an object with everything below it", "shop", path},
+        {"confdb watch", run_confdb, "PATH...", "print the changes below objects, until q or the end of input", "shop",
+         path},
+        {"confdb dump", run_confdb, "[PATH]", "print everything, or everything below an object", "nodelist", path},
+        {"confdb load",
+         run_confdb,
+         "FILE",
+         "create what the lines PATH=VALUE of a file name",
+         "shop.keys",
+         "A comment begins with #, and the FILE - is standard input. " + path,
+         {},
+         Offer::file},
+    };
+}
+
+std::vector<Command> own_commands() {
+    return {
+        {"help",
+         run_help,
+         "[COMMAND] [VERB]",
+         "show the options of a command, and an example",
+         "node add",
+         "",
+         {},
+         Offer::command},
+        {"agent", run_agent, "[session]"},
+        {"list-words", run_completion, "[WORD]..."},
+        {"list-synopsis", run_synopsis},
+    };
+}
+
+const Command* find_command(const std::string& name) {
+    const auto found = std::ranges::find(commands(), name, &Command::name);
+    return found == commands().end() ? nullptr : &*found;
 }
 
 }  // namespace
 
-const Command* find_command(std::string_view name) {
-    const auto* const found = std::ranges::find(kCommands, name, &Command::name);
-    return found == kCommands.end() ? nullptr : found;
+const std::vector<Command>& commands() {
+    static const std::vector<Command> all = [] {
+        std::vector<Command> out;
+        for (const auto part : {viewing_commands, changing_commands, service_commands, own_commands})
+            std::ranges::move(part(), std::back_inserter(out));
+        return out;
+    }();
+    return all;
 }
 
-std::string help() {
-    constexpr std::size_t kColumn = 19;
-    std::string out = "Usage: motetctl [OPTION]... COMMAND\n";
-    for (const Command& command : kCommands) {
-        if (command.about.empty()) continue;
-        const std::string usage = usage_of(command);
-        out += "  " + (usage.size() > kColumn ? usage + "\n  " + padded("", kColumn) : padded(usage, kColumn));
-        out.append(command.about).append("\n");
-    }
-    return out +
-           "Options:\n"
-           "  --json              print JSON (schema: motetctl-json(5))\n"
-           "  --runtime-dir DIR   the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR
-           ")\n"
-           "  --timeout SECONDS   how long to wait for the daemon (default: 2.5)\n"
-           "  --version, --help   after a command, --help lists the options of that command\n"
-           "Exit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
+const std::vector<Option>& common_options() {
+    static const Options all{
+        {"json", "", "print JSON (schema: motetctl-json(5))"},
+        {"runtime-dir", "DIR", "the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")",
+         Offer::directory, 0, true},
+        {"timeout", "SECONDS", "how long to wait for the daemon (default: 2.5)", {}, 0, true},
+        {"version", "", "print the version"},
+        {"help", "", "print this page, or with a command the page of that", {}, 'h', true}};
+    return all;
+}
+
+CommandLine read_command_line(const std::vector<std::string>& words) {
+    CommandLine line{.before = parse(words, common_options(), 1), .given = {}};
+    const std::vector<std::string> operands = line.before.operands;
+    const bool one_word = !operands.empty() && operands[0].find(' ') == std::string::npos;
+    line.command = one_word ? find_command(operands[0]) : nullptr;
+    if (line.command == nullptr) return line;
+    // Options may stand before the verb, so the verb is found with the options of all verbs.
+    Options options = line.command->options;
+    for (const Command& one : commands())
+        if (one.is_verb_of(*line.command)) options = options + one.options;
+    options = options + common_options();
+    // An option of the command that takes no separate value may even stand before the command's name.
+    std::vector<std::string> rest;
+    std::erase_if(line.before.refused, [&](const std::string& word) {
+        const bool known = parse({word}, options).refused.empty();
+        if (known) rest.push_back(word);
+        return known;
+    });
+    rest.insert(rest.end(), operands.begin() + 1, operands.end());
+    const std::vector<std::string> first = parse(rest, options, 1).operands;
+    const Command* const verb = first.empty() ? nullptr : find_command(operands[0] + " " + first[0]);
+    if (verb != nullptr) line.command = verb;
+    const std::size_t verbatim_from = line.command->verbatim_from;
+    line.given = parse(rest, options, verb != nullptr && verbatim_from != SIZE_MAX ? verbatim_from + 1 : verbatim_from);
+    if (verb != nullptr) line.given.operands.erase(line.given.operands.begin());
+    return line;
 }
 
 }  // namespace motet::ctl

@@ -7,23 +7,22 @@
 
 namespace motet::ctl {
 
-struct Invocation {
-    std::vector<std::string> words;  // behind the command's name: operands, and options that are not common to all
-    std::string runtime_dir;
-    bool json = false;
-    int limit_ms = 0;
-};
+// What the shell offers in the place of an operand or of an option's value.
+enum class Offer : std::uint8_t { nothing, file, configuration, directory, node, message, key, command, choices };
 
 struct Option {
-    const char* name;  // without its dashes
-    bool has_value = false;
-    char letter = 0;  // of its short form, if it has one
+    const char* name;        // without its dashes
+    std::string value = {};  // what the help calls it, or its choices between bars; empty: it takes none
+    std::string about = {};  // empty: it is accepted for the scripts that pass it, and listed nowhere
+    Offer offer = Offer::nothing;
+    char letter = 0;            // of its short form, if it has one
+    bool owns_initial = false;  // --t means it, although other options begin with t
 };
 
 struct Arguments {
     std::map<std::string, std::string> options;
     std::vector<std::string> operands;
-    std::string refused;  // the first option that is unknown or lacks its value
+    std::vector<std::string> refused;  // the options that are unknown or lack their value
 
     bool has(const std::string& name) const { return options.contains(name); }
     std::string value(const std::string& name, const std::string& otherwise = "") const {
@@ -31,8 +30,19 @@ struct Arguments {
     }
 };
 
-// A command's own words, read by getopt_long. Behind operand number `verbatim_from` all words are operands.
-Arguments parse(std::vector<std::string> words, std::initializer_list<Option> options,
-                std::size_t verbatim_from = SIZE_MAX);
+struct Invocation {
+    std::string command = {};  // with its verb: "node add"
+    Arguments given = {};      // only options of that command, and as many operands as it takes
+    std::string runtime_dir;
+    bool json = false;
+    int limit_ms = 0;
+};
+
+// Reads words with getopt_long. Behind operand number `verbatim_from` all words are operands. Of two options with one
+// name the first counts.
+Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from = SIZE_MAX);
+
+// Prints one line that points to the command's help, and returns the exit status for bad usage.
+int bad_usage(const Invocation& invocation, const std::string& why);
 
 }  // namespace motet::ctl

@@ -63,7 +63,7 @@ motetctl_SOURCES += libs/client/confdb/connection.cpp libs/client/confdb/keys.cp
 motetctl_LDADD += libs/client/libcorosync_common.la -lpthread
 motetctl_SOURCES += tools/motetctl/sam/sam.cpp tools/motetctl/sam/sam.h tools/motetctl/sam/sam_run.cpp tools/motetctl/sam/sam_run.h libs/client/sam/api.cpp
 motetctl_LDADD += libs/client/sam/libparts.la libs/client/libquorum.la libs/client/libcmap.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
-motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h \
+motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h tools/motetctl/help.cpp tools/motetctl/help.h \
 	tools/motetctl/files.cpp tools/motetctl/files.h \
 	tools/motetctl/change/commands.cpp tools/motetctl/change/commands.h \
 	tools/motetctl/remote/agent.cpp tools/motetctl/remote/agent.h tools/motetctl/remote/agent_main.cpp \

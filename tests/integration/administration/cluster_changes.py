@@ -7,7 +7,6 @@ from __future__ import annotations
 import re
 import sys
 import tarfile
-from pathlib import Path
 from subprocess import CompletedProcess
 
 sys.path[0] += "/.."
@@ -225,13 +224,7 @@ def tolerated(site: Site) -> None:
     health(site, 2, 0)
 
 
-def lists(site: Site) -> None:
-    page = (Path(__file__).parents[3] / "docs/man/motetctl.8").read_text()
-    checks.that("motetctl(8) has the synopsis of motetctl list-synopsis", site.ctl(1, "list-synopsis").stdout + ".SH DESCRIPTION" in page)
-    checks.that("completion knows the words of a command", "replace" in site.ctl(1, "list-words", "node").stdout.split())
-
-
 with Site(5) as machines:
-    for part in (lists, grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes, tolerated):
+    for part in (grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes, tolerated):
         part(machines)
 checks.end()

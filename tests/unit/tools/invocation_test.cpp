@@ -6,20 +6,28 @@
 namespace motet::ctl {
 namespace {
 
+using Words = std::vector<std::string>;
+
 TEST(Arguments, OptionsAreFoundWhereverTheyStand) {
     const Arguments got = parse({"alpha", "--name", "demo", "--replace", "beta", "--transport=knet"},
-                                {{"name", true}, {"transport", true}, {"directory", true}, {"replace"}, {"help"}});
+                                {{"name", "VALUE"}, {"transport", "VALUE"}, {"directory", "VALUE"}, {"replace"}, {"help"}});
     EXPECT_EQ(got.value("name") + got.value("transport", "udps") + got.value("directory", "here"), "demoknethere");
     EXPECT_TRUE(got.has("replace"));
     EXPECT_FALSE(got.has("help"));
-    EXPECT_EQ(got.operands, (std::vector<std::string>{"alpha", "beta"}));
-    EXPECT_EQ(got.refused, "");
+    EXPECT_EQ(got.operands, (Words{"alpha", "beta"}));
+    EXPECT_TRUE(got.refused.empty());
 }
 
 TEST(Arguments, WhatIsUnknownOrHasNoValueIsRefused) {
-    EXPECT_EQ(parse({"alpha", "--name"}, {{"name", true}}).refused, "--name");
-    EXPECT_EQ(parse({"alpha", "--nmae=x", "--other"}, {{"name", true}}).refused, "--nmae=x");
-    EXPECT_EQ(parse({"alpha", "-xy"}, {}).refused, "-xy");
+    EXPECT_EQ(parse({"alpha", "--name"}, {{"name", "VALUE"}}).refused, Words{"--name"});
+    EXPECT_EQ(parse({"alpha", "--nmae=x", "--other"}, {{"name", "VALUE"}}).refused, (Words{"--nmae=x", "--other"}));
+    EXPECT_EQ(parse({"alpha", "-xy"}, {}).refused.at(0), "-xy");
+}
+
+TEST(Arguments, AnOptionKeepsItsInitialBesideOthers) {
+    const std::vector<Option> options{{"transport", "NAME"}, {.name = "timeout", .value = "SECONDS", .owns_initial = true}};
+    const Arguments got = parse({"--t", "1", "--tr", "knet"}, options);
+    EXPECT_EQ(got.value("timeout") + got.value("transport"), "1knet");
 }
 
 }  // namespace

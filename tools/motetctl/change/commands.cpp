@@ -22,42 +22,6 @@ using change::Words;
 
 constexpr int kUsage = 2;
 constexpr std::chrono::minutes kAnswerLimit{5};  // the nodes are locked meanwhile
-constexpr const char* kOptions =
-    "  --dry-run         show the change and check it on every node, but change nothing\n"
-    "  --stop-members    allow a change that stops members of the ring, and do not ask first\n"
-    "  --lose-quorum     allow a change that costs quorum, or could leave two quorate parts\n"
-    "  --overwrite       allow a change that replaces a newer file, edits, or a node's own settings\n"
-    "  --drop-resources  allow a change that stops resources which cannot move, or drops a machine's own resources\n"
-    "  --allow-fencing   allow a change that gets a node fenced or reset, or adds a node that nothing can fence\n"
-    "  --carry-key       allow a new key that ssh cannot deliver to the witness, so that you have to carry it there\n"
-    "  --force           allow all six\n"
-    "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.\n";
-constexpr const char* kApplyHelp =
-    "Usage: motetctl apply [OPTION]... [FILE]\n"
-    "Copies this node's configuration file, or FILE, and the cluster's key to every node, and puts both into force.\n"
-    "  --restart         also restart the nodes, if a setting needs a restart\n";
-constexpr const char* kNodeHelp =
-    "Usage: motetctl node add [OPTION]... NODE...\n"
-    "       motetctl node remove [OPTION]... NAME-or-ID...\n"
-    "       motetctl node replace [OPTION]... NAME-or-ID [NODE]\n"
-    "       motetctl node reset [OPTION]...\n"
-    "  NODE              NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link.\n"
-    "                    Without NODE, replace gives the new machine the name and the addresses of the old machine\n"
-    "reset takes this machine out of service without telling the other nodes, so that the machine can join a cluster.\n";
-constexpr const char* kKeyHelp =
-    "Usage: motetctl key rotate [OPTION]...\n"
-    "Gives every node a new key, puts it into force, and deletes the earlier keys. No node leaves the ring.\n";
-constexpr const char* kWitnessHelp =
-    "Usage: motetctl witness add [OPTION]... HOST\n"
-    "       motetctl witness remove [OPTION]...\n"
-    "       motetctl witness key\n"
-    "add gives the cluster the witness on HOST, in the place of two_node, a quorum device or another witness.\n"
-    "key prints the line that motet-witness --add takes, for the witness in this node's file.\n"
-    "  --prefer NODE     the node whose half goes on after a split (default: the lowest id)\n"
-    "  --port PORT       the UDP port of the witness (default: 5402)\n";
-constexpr const char* kClusterHelp =
-    "Usage: motetctl cluster status|start|stop|restart [OPTION]...\n"
-    "Shows, starts or stops all nodes with their Pacemaker. restart goes node by node, and moves the resources first.\n";
 
 class Terminal final : public change::Console {
 public:
@@ -127,36 +91,19 @@ int refuse(const Invocation& invocation, const std::string& command, const std::
     return Terminal(nullptr, command, invocation.json).end({Verdict::Kind::refused, why});
 }
 
-// The words that fit are those for which `verb_of` has an answer.
-int run(const Invocation& invocation, const std::string& name, const char* help,
-        std::optional<Verb> (*verb_of)(const Words&)) {
-    const Arguments given = parse(invocation.words, {{"dry-run"},
-                                                     {"force"},
-                                                     {"restart"},
-                                                     {"prefer", true},
-                                                     {"port", true},
-                                                     {"lose-quorum"},
-                                                     {"overwrite"},
-                                                     {"stop-members"},
-                                                     {"drop-resources"},
-                                                     {"allow-fencing"},
-                                                     {"carry-key"},
-                                                     {"help"}});
+}  // namespace
+
+int run_change_command(const Invocation& invocation, Verb verb) {
+    const std::string& command = invocation.command;
+    const Arguments& given = invocation.given;
     const Words& words = given.operands;
-    const std::optional<Verb> found = verb_of(words);
-    const Verb verb = found.value_or(Verb::look);
-    const bool adds_witness = verb == Verb::witness && words.size() == 2;
-    if (given.has("help") || !found || ((given.has("prefer") || given.has("port")) && !adds_witness) ||
-        !given.refused.empty() || (given.has("restart") && verb != Verb::apply)) {
-        std::fprintf(given.has("help") ? stdout : stderr, "%s%s", help, kOptions);
-        return given.has("help") ? 0 : kUsage;
-    }
-    if (verb == Verb::look) return run_cluster_status(invocation);
+    // A --dry-run behind -- must not be taken for a node, while the other nodes are really changed.
+    for (const std::string& word : words)
+        if (word.starts_with("--")) return bad_usage(invocation, word + ": options have to stand before --");
     Request request{.verb = verb, .words = words, .dry_run = given.has("dry-run"), .restart = given.has("restart")};
     for (std::size_t risk = 0; risk < change::kRiskOptions.size(); ++risk)
         if (given.has("force") || given.has(change::kRiskOptions.at(risk)))
             request.allowed.insert(static_cast<change::Risk>(risk));
-    const std::string command = verb == Verb::apply ? name : name + " " + words[0];
     if (verb == Verb::apply && !words.empty()) {
         const Result<std::string> text = read_file(words[0]);
         if (!text || text->empty()) return refuse(invocation, command, text ? words[0] + " is empty" : text.error().text);
@@ -164,15 +111,16 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
         request.text = *text;
         request.words = {std::filesystem::absolute(words[0], ignored)};
     }
-    if (adds_witness) {
-        request.witness = words[1];
+    if (verb == Verb::witness && !words.empty()) {
+        if (!is_host(words[0])) return bad_usage(invocation, words[0] + " is neither a host name nor an address");
+        request.witness = words[0];
         request.witness_port = given.value("port", "");
         request.prefer = given.value("prefer", "");
         for (const char* option : {"port", "prefer"})
             if (given.has(option)) request.words.push_back(std::string("--") + option + "=" + given.value(option, ""));
     }
-    for (std::size_t i = 1; i < words.size() && !adds_witness; ++i) {
-        if (verb == Verb::remove || (verb == Verb::replace && i == 1)) {
+    for (std::size_t i = 0; i < words.size() && verb != Verb::witness && verb != Verb::apply; ++i) {
+        if (verb == Verb::remove || (verb == Verb::replace && i == 0)) {
             request.leaving.push_back(words[i]);
         } else if (const Result<config::NewNode> node = node_with_address(words[i])) {
             request.coming.push_back(*node);
@@ -181,7 +129,9 @@ int run(const Invocation& invocation, const std::string& name, const char* help,
             return kUsage;
         }
     }
-    request.words.insert(request.words.begin(), name);
+    const std::size_t blank = command.find(' ');
+    if (blank != std::string::npos) request.words.insert(request.words.begin(), command.substr(blank + 1));
+    request.words.insert(request.words.begin(), command.substr(0, blank));
     return run_change(invocation, command, request);
 }
 
@@ -209,8 +159,6 @@ int print_witness_key(const Invocation& invocation) {
     return std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0 ? 0 : 1;
 }
 
-}  // namespace
-
 int run_change(const Invocation& invocation, const std::string& command, Request request) {
     const Result<std::string> random = new_key();
     if (!random) return refuse(invocation, command, random.error().text);
@@ -220,43 +168,6 @@ int run_change(const Invocation& invocation, const std::string& command, Request
                       change::joined(request.with_options(), " ") + (request.dry_run ? " --dry-run" : ""));
     Terminal terminal(&sessions, command, invocation.json);
     return terminal.end(change::carry_out(sessions, terminal, std::move(request)));
-}
-
-int run_apply(const Invocation& invocation) {
-    return run(invocation, "apply", kApplyHelp,
-               [](const Words& words) { return words.size() <= 1 ? std::optional(Verb::apply) : std::nullopt; });
-}
-
-int run_node(const Invocation& invocation) {
-    return run(invocation, "node", kNodeHelp, [](const Words& words) -> std::optional<Verb> {
-        if (words == Words{"reset"}) return Verb::reset;
-        if (words.size() < 2) return std::nullopt;
-        if (words[0] == "add") return Verb::add;
-        if (words[0] == "remove") return Verb::remove;
-        return words[0] == "replace" && words.size() <= 3 ? std::optional(Verb::replace) : std::nullopt;
-    });
-}
-
-int run_key(const Invocation& invocation) {
-    return run(invocation, "key", kKeyHelp,
-               [](const Words& words) { return words == Words{"rotate"} ? std::optional(Verb::rotate) : std::nullopt; });
-}
-
-int run_witness(const Invocation& invocation) {
-    if (invocation.words == Words{"key"}) return print_witness_key(invocation);
-    return run(invocation, "witness", kWitnessHelp, [](const Words& words) {
-        const bool fits = words == Words{"remove"} || (words.size() == 2 && words[0] == "add" && is_host(words[1]));
-        return fits ? std::optional(Verb::witness) : std::nullopt;
-    });
-}
-
-int run_cluster(const Invocation& invocation) {
-    return run(invocation, "cluster", kClusterHelp, [](const Words& words) -> std::optional<Verb> {
-        for (const auto& [word, verb] :
-             {std::pair("status", Verb::look), {"start", Verb::start}, {"stop", Verb::stop}, {"restart", Verb::restart}})
-            if (words == Words{word}) return verb;
-        return std::nullopt;
-    });
 }
 
 }  // namespace motet::ctl

@@ -5,11 +5,8 @@
 
 namespace motet::ctl {
 
-int run_apply(const Invocation& invocation);
-int run_node(const Invocation& invocation);
-int run_key(const Invocation& invocation);
-int run_witness(const Invocation& invocation);
-int run_cluster(const Invocation& invocation);
+int run_change_command(const Invocation& invocation, change::Verb verb);
+int print_witness_key(const Invocation& invocation);
 int run_cluster_status(const Invocation& invocation);
 
 // Prints the outcome and returns the exit status. `command` is for messages: "node add".

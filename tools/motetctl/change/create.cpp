@@ -29,20 +29,6 @@ namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kFailed = 1, kUsage = 2;
-constexpr const char* kCreateHelp =
-    "Usage: motetctl create [OPTION]... NODE...\n"
-    "Writes motet.yaml and the cluster's key for a new cluster, and tells what to do next.\n"
-    "  NODE                NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link\n"
-    "  --name NAME         the name of the cluster (default: motet)\n"
-    "  --transport NAME    udps, for Motet nodes (default), or knet, which Corosync nodes can join\n"
-    "  --directory DIR     write the files there, if this machine is not one of the nodes (default: " MOTET_SYSCONFDIR
-    "/motet)\n"
-    "  --start             give the files to all nodes over ssh, start Motet there, and wait for quorum\n"
-    "  --witness HOST      a machine with motet-witness, which decides between the halves of a split\n"
-    "  --dry-run           show what would be done\n"
-    "  --replace           replace files that are there already, and keep the old files as *.old\n"
-    "  --drop-resources    with --start: take a machine whose Pacemaker has resources, and put its CIB aside\n"
-    "Example: motetctl create --name demo alpha=192.0.2.1 beta=192.0.2.2 gamma=192.0.2.3\n";
 
 struct CreateOptions {
     std::vector<std::string> nodes;  // as config::parse_new_node() takes them
@@ -203,20 +189,7 @@ Result<config::NewNode> node_with_address(const std::string& word) {
 
 int run_create(const Invocation& invocation) {
     CreateOptions options;
-    const Arguments given = parse(invocation.words, {{"name", true},
-                                                     {"transport", true},
-                                                     {"directory", true},
-                                                     {"witness", true},
-                                                     {"replace"},
-                                                     {"start"},
-                                                     {"dry-run"},
-                                                     {"drop-resources"},
-                                                     {"overwrite"},
-                                                     {"stop-members"},
-                                                     {"help"}});
-    if (given.has("help")) return std::fputs(kCreateHelp, stdout) < 0 ? kFailed : kOk;
-    if (!given.refused.empty())
-        return complain(kUsage, given.refused + ": no such option, or its value is missing; see motetctl create --help");
+    const Arguments& given = invocation.given;
     options.nodes = given.operands;
     options.name = given.value("name", options.name);
     options.transport = given.value("transport", options.transport);
@@ -231,9 +204,7 @@ int run_create(const Invocation& invocation) {
     options.replace = options.replace || (options.start && given.has("overwrite"));
     if (options.start && given.has("directory"))
         return complain(kUsage, "--start puts the files where Motet reads them; leave --directory out");
-    if (!options.nodes.empty()) return create(options, invocation);
-    std::fputs(kCreateHelp, stderr);
-    return kUsage;
+    return create(options, invocation);
 }
 
 }  // namespace motet::ctl

@@ -19,42 +19,24 @@
 namespace motet::ctl {
 namespace {
 
-constexpr int kOk = 0, kNothing = 1, kUsage = 2;
+constexpr int kOk = 0, kNothing = 1;
 // Of a watch. The notice of a deletion has no handle, so paths pile up; after so many new ones all are noted afresh.
 constexpr std::size_t kNewPathsMax = 1 << 18;
-constexpr const char* kHelp =
-    "Usage: motetctl confdb COMMAND\n"
-    "  dump [PATH]            everything, or everything below an object\n"
-    "  get PATH...            keys, or everything below objects\n"
-    "  set PATH=VALUE...      a key of an object that is there; a key that is there keeps its type, a new one is a string\n"
-    "  create PATH[=VALUE]... objects along the path that are missing, and the key\n"
-    "  delete PATH...         a key, or an object with everything below it\n"
-    "  watch PATH...          changes of objects and everything below, until q or the end of input\n"
-    "  load FILE              lines PATH=VALUE, # begins a comment; - is stdin. As create\n"
-    "PATH is names joined by dots; name[1] is the second of several objects of one name.\n";
 
 class Run {
 public:
-    explicit Run(const Invocation& invocation) : words_(invocation.words), json_(invocation.json) {}
+    explicit Run(const Invocation& invocation) : command_(invocation.command.substr(invocation.command.find(' ') + 1)), words_(invocation.given.operands), json_(invocation.json) {}
 
     int run() {
-        const std::string command = words_.empty() ? "" : words_[0];
-        const std::size_t operands = words_.empty() ? 0 : words_.size() - 1;
-        const bool known = command == "dump" || command == "get" || command == "set" || command == "create" || command == "delete" || command == "watch" ||
-                           command == "load";
-        if (!known || (command == "dump" ? operands > 1 : command == "load" ? operands != 1 : operands == 0)) {
-            std::fputs(kHelp, stderr);
-            return kUsage;
-        }
-        if (!connect(command == "watch")) return kNothing;
+        if (!connect(command_ == "watch")) return kNothing;
         int result = kOk;
-        if (command == "dump") result = print(operands == 1 ? words_[1] : "", false);
-        else if (command == "load") result = load(words_[1]);
-        else if (command == "watch") result = watch();
+        if (command_ == "dump") result = print(words_.empty() ? "" : words_[0], false);
+        else if (command_ == "load") result = load(words_[0]);
+        else if (command_ == "watch") result = watch();
         else
-            for (std::size_t i = 1; i < words_.size() && result == kOk; ++i) {
+            for (std::size_t i = 0; i < words_.size() && result == kOk; ++i) {
                 patience_.step();
-                result = command == "get" ? print(words_[i], true) : command == "delete" ? erase(words_[i]) : assign(words_[i], command == "create");
+                result = command_ == "get" ? print(words_[i], true) : command_ == "delete" ? erase(words_[i]) : assign(words_[i], command_ == "create");
             }
         flush_json();
         patience_.step();
@@ -97,7 +79,7 @@ private:
         entries_ += (entries_.empty() ? "" : ",\n ") + entry.close().str();
     }
     void flush_json() {
-        if (json_ && (words_[0] == "dump" || words_[0] == "get")) std::printf("[%s]\n", entries_.c_str());
+        if (json_ && (command_ == "dump" || command_ == "get")) std::printf("[%s]\n", entries_.c_str());
     }
 
     int print(const std::string& path, bool key_too) {
@@ -163,7 +145,7 @@ private:
     int watch() {
         watching = this;
         note_paths();
-        for (std::size_t i = 1; i < words_.size(); ++i) {
+        for (std::size_t i = 0; i < words_.size(); ++i) {
             hdb_handle_t object = 0;
             if (!tree().find(words_[i], object)) return fail(words_[i], "there is no such object");
             if (const cs_error_t error = confdb_track_changes(handle_, object, CONFDB_TRACK_DEPTH_RECURSIVE); error != CS_OK) return fail(words_[i], error);
@@ -193,7 +175,7 @@ private:
     // A notice names its object by handle, and the object may be gone when the notice is read. So paths are noted beforehand.
     void note_paths() {
         std::vector<std::pair<hdb_handle_t, std::string>> open;
-        for (std::size_t i = 1; i < words_.size(); ++i) {
+        for (std::size_t i = 0; i < words_.size(); ++i) {
             hdb_handle_t top = 0, parent = 0;
             if (!tree().find(words_[i], top)) continue;
             open.emplace_back(top, path_of(top));
@@ -245,6 +227,7 @@ private:
     ConfdbTree tree() const { return ConfdbTree(handle_); }
 
     static inline Run* watching = nullptr;
+    const std::string command_;
     const std::vector<std::string> words_;
     const bool json_;
     std::string entries_;

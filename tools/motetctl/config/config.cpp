@@ -16,16 +16,7 @@
 namespace motet::ctl {
 namespace {
 
-constexpr int kOk = 0, kNothing = 1, kUsage = 2;
-constexpr const char* kHelp =
-    "Usage: motetctl config COMMAND\n"
-    "  explain [KEY]...   what a key means, its range, default and when a change takes effect; a section: all its keys\n"
-    "  check [FILE] [--node NAME-or-ID]\n"
-    "                     tell everything that is wrong with a file, and what this machine lacks for a start;\n"
-    "                     with --node for another node than this machine\n"
-    "  needs [FILE]       what the file needs on this node: exit status 0 nothing, 10 a reload, 11 a restart, 1 a correction\n"
-    "  convert FILE       print corosync.conf as motet.yaml, or motet.yaml as corosync.conf\n"
-    "  default            a commented file with every default\n";
+constexpr int kOk = 0, kNothing = 1;
 
 // Becomes motet-config; returns only if that is not possible.
 int become_reader(std::vector<std::string> arguments) {
@@ -79,9 +70,8 @@ std::string nearest(const std::string& section, const std::string& name) {
     return "";
 }
 
-int explain(const std::vector<std::string>& words, bool json) {
-    if (words.size() == 1 && !json) return std::fputs(overview().c_str(), stdout) < 0 ? kNothing : kOk;
-    std::vector<std::string> names(words.begin() + 1, words.end());
+int explain(std::vector<std::string> names, bool json) {
+    if (names.empty() && !json) return std::fputs(overview().c_str(), stdout) < 0 ? kNothing : kOk;
     if (names.empty())
         for (const config::Section& section : config::sections())
             if (!section.path.empty()) names.emplace_back(section.path);
@@ -121,24 +111,15 @@ Explained explain_key(const std::string& name, bool json) {
 }
 
 int run_config(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"node", true}, {"help"}});
-    const std::vector<std::string>& words = given.operands;
-    const std::string node = given.value("node");
-    const bool for_node = given.has("node"), help = given.has("help");
-    if (help) return std::fputs(kHelp, stdout) < 0 ? kNothing : kOk;
-    const std::string what = words.empty() || !given.refused.empty() || (for_node && words[0] != "check") ? "" : words[0];
-    if (what == "explain") return explain(words, invocation.json);
-    if (what == "check" && words.size() <= 2) {
-        std::vector<std::string> arguments = {"--check"};
-        if (words.size() == 2) arguments.insert(arguments.end(), {"--config", words[1]});
-        if (for_node) arguments.insert(arguments.end(), {"--node", node});
-        return become_reader(arguments);
-    }
-    if (what == "needs" && words.size() <= 2) return tell_needs(invocation, words.size() == 2 ? words[1] : "");
-    if (what == "convert" && words.size() == 2) return become_reader({"--convert", "--config", words[1]});
-    if (what == "default" && words.size() == 1) return become_reader({"--print-default"});
-    std::fputs(kHelp, stderr);
-    return kUsage;
+    const std::vector<std::string>& words = invocation.given.operands;
+    if (invocation.command == "config explain") return explain(words, invocation.json);
+    if (invocation.command == "config needs") return tell_needs(invocation, words.empty() ? "" : words[0]);
+    if (invocation.command == "config convert") return become_reader({"--convert", "--config", words[0]});
+    if (invocation.command == "config default") return become_reader({"--print-default"});
+    std::vector<std::string> arguments = {"--check"};
+    if (!words.empty()) arguments.insert(arguments.end(), {"--config", words[0]});
+    if (invocation.given.has("node")) arguments.insert(arguments.end(), {"--node", invocation.given.value("node")});
+    return become_reader(arguments);
 }
 
 }  // namespace motet::ctl

@@ -14,19 +14,6 @@ namespace {
 
 constexpr int kUsage = 2, kSignalled = 128;
 constexpr Duration kSayAfter = seconds(5), kSettle = milliseconds(20), kLookAgain = milliseconds(250);
-constexpr const char* kHelp =
-    "Usage: motetctl lock [OPTION]... NAME -- COMMAND [ARGUMENT]...\n"
-    "       motetctl lock --list\n"
-    "Runs COMMAND while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN.\n"
-    "  -n, --nonblock            fail if the lock is held or the node has no quorum\n"
-    "  -w, --timeout SECONDS     wait at most so long\n"
-    "  -E, --conflict-exit-code STATUS  exit status if -n or -w fails because the lock is held (1)\n"
-    "  --at-least SECONDS        keep the lock so long, also if the command ends sooner\n"
-    "  --linger SECONDS|forever  time for the processes that the command leaves running; then they are killed (10)\n"
-    "  --lease SECONDS           end the command if the node does not answer for so long (20)\n"
-    "  --untraced                do not attach to the command, as debuggers and sanitizers need\n"
-    "  --list                    show who holds and who waits\n"
-    "Exit status: the command's; 75 if it was ended because the lock may be lost.\n";
 
 struct Waiting {
     std::optional<Duration> timeout;  // zero: only for what ends by itself
@@ -120,30 +107,12 @@ bool read_number(const Arguments& given, const char* option, double least, doubl
 Duration duration_of(double seconds) { return microseconds(static_cast<std::int64_t>(seconds * 1e6)); }
 
 int run(const Invocation& invocation) {
-    // --nodes and --directory have no effect; they are accepted for the scripts that pass them.
-    const Arguments given = parse(invocation.words,
-                                  {{"nonblock", false, 'n'},
-                                   {"timeout", true, 'w'},
-                                   {"conflict-exit-code", true, 'E'},
-                                   {"at-least", true},
-                                   {"linger", true},
-                                   {"lease", true},
-                                   {"untraced"},
-                                   {"list"},
-                                   {"serve"},
-                                   {"nodes", true},
-                                   {"directory", true},
-                                   {"json"},
-                                   {"runtime-dir", true},
-                                   {"help", false, 'h'}},
-                                  2);
-    if (given.has("help")) return std::fputs(kHelp, stdout), 0;
-    if (!given.refused.empty())
-        return say(printable(given.refused) + ": no such option, or its value is missing; see motetctl lock --help",
-                   kUsage);
+    const Arguments& given = invocation.given;
     const std::vector<std::string>& words = given.operands;
     const bool named = words.size() >= 2 && !words[0].empty() && words[0].size() <= kNameMax;
-    if (given.has("serve") || given.has("list") ? !words.empty() : !named) return std::fputs(kHelp, stderr), kUsage;
+    if (given.has("serve") || given.has("list") ? !words.empty() : !named)
+        return bad_usage(invocation,
+                         "give a NAME of 1 to " + std::to_string(kNameMax) + " bytes and a COMMAND, or --list alone");
     constexpr double kDay = 86400, kYear = 365 * kDay;
     double lease = 20, timeout = 0, at_least = 0, linger = 10, conflict = kFailed;
     const bool lingers_forever = given.value("linger") == "forever";
@@ -154,12 +123,12 @@ int run(const Invocation& invocation) {
         return kUsage;
 
     // The command is to reach the same node.
-    const std::string runtime_dir = given.value("runtime-dir", invocation.runtime_dir);
+    const std::string& runtime_dir = invocation.runtime_dir;
     setenv("MOTET_RUNTIME_DIR", runtime_dir.c_str(), 1);
     if (given.has("serve")) return serve();
     Waiting waiting{{}, static_cast<int>(conflict), milliseconds(invocation.limit_ms)};
     if (given.has("list")) {
-        const cs_error_t result = print_locks(invocation.json || given.has("json"), waiting.patience);
+        const cs_error_t result = print_locks(invocation.json, waiting.patience);
         return result == CS_OK ? 0 : say(why(result, runtime_dir));
     }
     if (given.has("timeout")) waiting.timeout = duration_of(timeout);

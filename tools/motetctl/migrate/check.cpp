@@ -21,12 +21,6 @@ namespace motet::ctl {
 namespace {
 
 constexpr std::chrono::seconds kLookLimit{80};
-constexpr const char* kMigrateHelp =
-    "Usage: motetctl migrate --check\n"
-    "Looks at this node of Corosync: its file and key, the quorum without this node, and what runs on Corosync's "
-    "libraries.\n"
-    "Prints the steps that move the node to Motet, and changes nothing. Exit status 0: the node can be moved; 1: not "
-    "yet.\n";
 
 bool has_client_library(const std::filesystem::path& process) {
     constexpr std::array kLibraries{"/libcpg.so",    "/libcmap.so",       "/libcfg.so",
@@ -107,10 +101,7 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
 }  // namespace
 
 int run_migrate(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"check"}, {"help"}});
-    if (given.has("help")) return std::fputs(kMigrateHelp, stdout) < 0 ? 1 : 0;
-    if (!given.has("check") || !given.operands.empty() || !given.refused.empty())
-        return std::fputs(kMigrateHelp, stderr), 2;
+    if (!invocation.given.has("check")) return bad_usage(invocation, "--check is missing");
     if (geteuid() != 0)
         return std::fputs("motetctl: only root sees the key and all processes; run this command as root\n", stderr), 1;
     migrate::Steps steps;

@@ -33,7 +33,8 @@ bool become_root(const Invocation& invocation) {
 }  // namespace
 
 int run_agent(const Invocation& invocation) {
-    if ((!invocation.words.empty() && invocation.words != Words{"session"}) || isatty(STDIN_FILENO) != 0) {
+    const Words& words = invocation.given.operands;
+    if ((!words.empty() && words != Words{"session"}) || isatty(STDIN_FILENO) != 0) {
         std::fputs("motetctl: agent is run by motetctl on another node, not by hand\n", stderr);
         return 2;
     }
@@ -43,7 +44,7 @@ int run_agent(const Invocation& invocation) {
     for (const int ignored : {SIGINT, SIGHUP}) std::signal(ignored, [](int) {});
     auto serve = make_agent(invocation);
     // To ask the engine all the same would leave a refusal in its audit log at every change.
-    if (!able && !invocation.words.empty())
+    if (!able && !words.empty())
         serve = [](const Action&) { return Reply{.error = "a change " + std::string(fixed::kNeedsRoot)}; };
     AuditTrail trail(invocation);
     for (bool more = true; more;) {

@@ -16,14 +16,6 @@
 namespace motet::ctl {
 namespace {
 
-constexpr const char* kRsmHelp =
-    "Usage: motetctl rsm show DIRECTORY...\n"
-    "       motetctl rsm backup DIRECTORY NEW-DIRECTORY\n"
-    "Shows or copies the directory of a replica of libmotet-rsm, also while that runs. Of directories with the same "
-    "origin,\n"
-    "the most recent has the highest term, and among those the highest index. rsm_overview(3) says how to recover from "
-    "it.\n";
-
 struct ReplicaDirectory {
     std::string path;
     bool damaged = false, in_use = false, set_aside = false, recover = false;
@@ -117,14 +109,9 @@ int back_up_directory(const std::string& from, const std::string& to, bool json)
 }  // namespace
 
 int run_rsm(const Invocation& invocation) try {
-    const Arguments given = parse(invocation.words, {{"help"}});
-    if (given.has("help")) return std::fputs(kRsmHelp, stdout) < 0 ? 1 : 0;
-    const std::span<const std::string> words = given.operands;
-    if (given.refused.empty() && words.size() >= 2 && words[0] == "show")
-        return show_directories(words.subspan(1), invocation.json);
-    if (given.refused.empty() && words.size() == 3 && words[0] == "backup")
-        return back_up_directory(words[1], words[2], invocation.json);
-    return std::fputs(kRsmHelp, stderr), 2;
+    const std::span<const std::string> words = invocation.given.operands;
+    return invocation.command == "rsm show" ? show_directories(words, invocation.json)
+                                            : back_up_directory(words[0], words[1], invocation.json);
 } catch (const std::bad_alloc&) {
     return rsm_failure("the directory's log does not fit into memory");
 }

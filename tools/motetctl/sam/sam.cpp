@@ -1,6 +1,5 @@
 #include "tools/motetctl/sam/sam.h"
 
-#include <getopt.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -24,54 +23,14 @@ namespace {
 namespace wire = motet::wire::sam_client;
 using Json = nlohmann::ordered_json;
 
-constexpr int kOk = 0, kNoAnswer = 1, kUsage = 2;
+constexpr int kOk = 0, kNoAnswer = 1;
 constexpr std::size_t kReplyMax = 64 * 1024;
 constexpr std::size_t kPagesMax = 1000;   // of a list or of data; far more than the worker keeps
 
-constexpr const char* kHelp =
-    "Usage: motetctl sam [OPTION]... COMMAND\n"
-    "  list                        the applications under supervision on this node\n"
-    "  show ID|PID                 all that is known of one application\n"
-    "  restart ID|PID              warn the instance, end it after the health interval, start a new instance\n"
-    "  fail ID|PID                 end the application at once, without a restart\n"
-    "  forget ID|PID               no longer list an application that has ended\n"
-    "  data ID|PID                 write the application's stored data to standard output\n"
-    "  run [RUN-OPTION]... -- PROGRAM [ARGUMENT]...\n"
-    "                              put a program under supervision; motet need not run\n"
-    "Options:\n"
-    "  --json                      print JSON (schema: motetctl-json(5))\n"
-    "  --runtime-dir DIR           the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")\n"
-    "  --help\n"
-    "Options of run:\n"
-    "  --policy restart|quit       what follows a failure (default: restart)\n"
-    "  --always                    restart after exit status 0 too\n"
-    "  --health COMMAND            asked once per interval, by /bin/sh; status 0 is healthy\n"
-    "  --interval SECONDS          the time between health checks (default: 5 with --health)\n"
-    "  --warn-signal NUMBER        sent to the program before it is killed (default: 15)\n"
-    "  --quorum                    run the program in a quorate partition only\n"
-    "  --publish                   keys resources.process.PID.* in cmap\n"
-    "Exit codes: 0 done, 1 no answer or nothing there, 2 bad usage; of run: the program's, or 128 and the signal that ended it.\n";
-
-struct Line {
-    bool json = false;
-    std::string runtime_dir;
-    std::vector<std::string> words;
-    RunOptions run;
-    bool interval_given = false;
-};
-
-int usage(const std::string& why) {
-    std::fprintf(stderr, "motetctl: %s; see motetctl sam --help\n", why.c_str());
-    return kUsage;
-}
-
-// The daemon's directory is found by the client library in the environment.
-std::unique_ptr<ipc::ClientLink> connect(const Line& line) {
-    if (!line.runtime_dir.empty()) setenv("MOTET_RUNTIME_DIR", line.runtime_dir.c_str(), 1);
+std::unique_ptr<ipc::ClientLink> connect(const Invocation& line) {
     std::unique_ptr<ipc::ClientLink> link;
     const ipc::Outcome outcome = ipc::ClientLink::connect("sam", sizeof(wire::TargetRequest), link);
-    const char* directory = std::getenv("MOTET_RUNTIME_DIR");
-    const std::string where = std::string(directory != nullptr ? directory : MOTET_RUNDIR) + "/sam.sock";
+    const std::string where = line.runtime_dir + "/sam.sock";
     if (outcome == ipc::Outcome::access)
         std::fprintf(stderr, "motetctl: %s: not permitted. Run motetctl as root or as a user listed under uidgid.\n", where.c_str());
     else if (outcome != ipc::Outcome::ok)
@@ -111,7 +70,7 @@ std::string age_of(const Json& app, const char* key) {
     return s < 172'800 ? std::to_string(s / 3600) + " h" : std::to_string(s / 86'400) + " d";
 }
 
-int list(const Line& line) {
+int list(const Invocation& line) {
     const auto link = connect(line);
     if (!link) return kNoAnswer;
     Json apps = Json::array();
@@ -151,17 +110,17 @@ bool target_of(const std::string& word, wire::TargetRequest& out) {
     return errno == 0 && !word.empty() && *end == '\0' && word[0] != '-';
 }
 
-int about_one(const Line& line, wire::Request type) {
+int about_one(const Invocation& line, wire::Request type) {
     wire::TargetRequest wanted;
-    if (line.words.size() != 2 || !target_of(line.words[1], wanted)) return usage("sam " + line.words[0] + " wants one id or pid");
+    if (!target_of(line.given.operands[0], wanted)) return bad_usage(line, line.given.operands[0] + " is neither an id nor a pid");
     const auto link = connect(line);
     if (!link) return kNoAnswer;
     wire::Reply head;
     std::string body, data;
     do {
         if (!ask(*link, type, wanted, head, body)) return kNoAnswer;
-        if (head.error == 12) return std::fprintf(stderr, "motetctl: no application has the id or pid %s, or nobody supervises it; see motetctl sam list\n", line.words[1].c_str()), kNoAnswer;
-        if (head.error == 11) return std::fprintf(stderr, "motetctl: application %s belongs to another user. Run motetctl as root.\n", line.words[1].c_str()), kNoAnswer;
+        if (head.error == 12) return std::fprintf(stderr, "motetctl: no application has the id or pid %s, or nobody supervises it; see motetctl sam list\n", line.given.operands[0].c_str()), kNoAnswer;
+        if (head.error == 11) return std::fprintf(stderr, "motetctl: application %s belongs to another user. Run motetctl as root.\n", line.given.operands[0].c_str()), kNoAnswer;
         if (head.error != 1) return std::fprintf(stderr, "motetctl: the sam service answers with error %u\n", head.error), kNoAnswer;
         if (type == wire::Request::data_of) data += body;
         wanted.offset += body.size();
@@ -184,84 +143,46 @@ int about_one(const Line& line, wire::Request type) {
     return std::fflush(stdout) == 0 ? kOk : kNoAnswer;
 }
 
-int start(Line& line, char** program) {
-    if (line.words.size() != 1 || program == nullptr || program[0] == nullptr) return usage("sam run wants -- and a program");
-    if (!line.run.health.empty() && !line.interval_given) line.run.interval_ms = 5000;
-    if (!line.runtime_dir.empty()) setenv("MOTET_RUNTIME_DIR", line.runtime_dir.c_str(), 1);
-    line.run.command = program;
-    return run(line.run);
+int start(const Invocation& line) {
+    const Arguments& given = line.given;
+    RunOptions options;
+    const std::string policy = given.value("policy", "restart");
+    if (policy != "restart" && policy != "quit") return bad_usage(line, "--policy " + policy + ": restart or quit");
+    options.restart = policy == "restart";
+    options.always = given.has("always");
+    options.quorum = given.has("quorum");
+    options.publish = given.has("publish");
+    options.health = given.value("health");
+    if (given.has("interval") || !options.health.empty()) {
+        const std::string interval = given.value("interval", "5");
+        char* end = nullptr;
+        const double seconds = std::strtod(interval.c_str(), &end);
+        if (*end != '\0' || !(seconds >= 0.01 && seconds <= 86400)) return bad_usage(line, "--interval " + interval + ": 0.01 to 86400 seconds");
+        options.interval_ms = static_cast<int>(seconds * 1000);
+    }
+    if (given.has("warn-signal")) options.warn_signal = std::atoi(given.value("warn-signal").c_str());
+    if (options.warn_signal < 1 || options.warn_signal > 64)
+        return bad_usage(line, "--warn-signal " + given.value("warn-signal") + ": a signal number from 1 to 64");
+    std::vector<std::string> words = given.operands;
+    std::vector<char*> program;
+    for (std::string& word : words) program.push_back(word.data());
+    program.push_back(nullptr);
+    options.command = program.data();
+    return run(options);
 }
 
 }  // namespace
 
-bool is_sam_command(int argc, char** argv) {
-    for (int i = 1; i < argc; ++i) {
-        const std::string word = argv[i];
-        if (word == "--") return false;
-        if (word == "--runtime-dir" || word == "--timeout") ++i;
-        else if (word[0] != '-') return word == "sam";
-    }
-    return false;
-}
-
-int sam_command(int argc, char** argv) {
-    static const option known[] = {{"json", no_argument, nullptr, 'j'},         {"runtime-dir", required_argument, nullptr, 'r'},
-                                   {"timeout", required_argument, nullptr, 't'}, {"help", no_argument, nullptr, 'h'},
-                                   {"policy", required_argument, nullptr, 'p'},  {"always", no_argument, nullptr, 'a'},
-                                   {"health", required_argument, nullptr, 'c'},  {"interval", required_argument, nullptr, 'i'},
-                                   {"warn-signal", required_argument, nullptr, 's'}, {"quorum", no_argument, nullptr, 'q'},
-                                   {"publish", no_argument, nullptr, 'P'},       {nullptr, 0, nullptr, 0}};
-    Line line;
-    char** program = nullptr;
-    for (int c; (c = getopt_long(argc, argv, "-h", known, nullptr)) != -1;) {
-        switch (c) {
-        case 1: line.words.emplace_back(optarg); break;
-        case 'j': line.json = true; break;
-        case 'r': line.runtime_dir = optarg; break;
-        case 't': break;
-        case 'h': return std::fputs(kHelp, stdout) < 0 ? kNoAnswer : kOk;
-        case 'p':
-            if (std::strcmp(optarg, "restart") != 0 && std::strcmp(optarg, "quit") != 0) return usage(std::string("--policy ") + optarg + ": restart or quit");
-            line.run.restart = optarg[0] == 'r';
-            break;
-        case 'a': line.run.always = true; break;
-        case 'c': line.run.health = optarg; break;
-        case 'i': {
-            char* end = nullptr;
-            const double seconds = std::strtod(optarg, &end);
-            if (*optarg == '\0' || *end != '\0' || !(seconds >= 0.01 && seconds <= 86400)) return usage(std::string("--interval ") + optarg + ": 0.01 to 86400 seconds");
-            line.run.interval_ms = static_cast<int>(seconds * 1000);
-            line.interval_given = true;
-            break;
-        }
-        case 's':
-            line.run.warn_signal = std::atoi(optarg);
-            if (line.run.warn_signal < 1 || line.run.warn_signal > 64) return usage(std::string("--warn-signal ") + optarg + ": a signal number from 1 to 64");
-            break;
-        case 'q': line.run.quorum = true; break;
-        case 'P': line.run.publish = true; break;
-        default: return kUsage;
-        }
-        // The program's own options are not ours, with or without "--".
-        if (c == 1 && line.words.size() == 3 && line.words[1] == "run") {
-            line.words.pop_back();
-            program = argv + optind - 1;
-            break;
-        }
-    }
-    if (program == nullptr && optind < argc) program = argv + optind;
-    if (line.words.empty()) return usage("sam is missing");
-    line.words.erase(line.words.begin());
-    if (line.words.empty()) return std::fputs(kHelp, stderr), kUsage;
-    const std::string& word = line.words[0];
-    if (word == "list") return list(line);
-    if (word == "show") return about_one(line, wire::Request::show);
-    if (word == "restart") return about_one(line, wire::Request::restart);
-    if (word == "fail") return about_one(line, wire::Request::fail);
-    if (word == "forget") return about_one(line, wire::Request::forget);
-    if (word == "data") return about_one(line, wire::Request::data_of);
-    if (word == "run") return start(line, program);
-    return usage("sam " + word + ": no such command");
+int run_sam(const Invocation& line) {
+    // The client library looks there for the daemon. A supervised program inherits the variable, so it is set only at need.
+    if (line.runtime_dir != MOTET_RUNDIR || std::getenv("MOTET_RUNTIME_DIR") != nullptr) setenv("MOTET_RUNTIME_DIR", line.runtime_dir.c_str(), 1);
+    if (line.command == "sam list") return list(line);
+    if (line.command == "sam show") return about_one(line, wire::Request::show);
+    if (line.command == "sam restart") return about_one(line, wire::Request::restart);
+    if (line.command == "sam fail") return about_one(line, wire::Request::fail);
+    if (line.command == "sam forget") return about_one(line, wire::Request::forget);
+    if (line.command == "sam data") return about_one(line, wire::Request::data_of);
+    return start(line);
 }
 
 }  // namespace motet::ctl

@@ -37,13 +37,12 @@ std::string explanation(std::string_view name) {
 }
 
 int run_explain(const Invocation& invocation) {
-    if (invocation.words.size() > 1) return std::fputs("motetctl explain: give one name\n", stderr), 2;
-    if (invocation.words.empty()) {
+    if (invocation.given.operands.empty()) {
         std::string lines;
         for (const std::string_view name : kTroubleNames) lines.append(name).append("\n");
         return print_explained(invocation.json ? dumped({{"schema", kSchema}, {"names", kTroubleNames}}) + "\n" : lines);
     }
-    std::string name = invocation.words[0];
+    std::string name = invocation.given.operands[0];
     std::erase_if(name, [](char c) { return c == '[' || c == ']'; });  // as Health prints it
     const std::string text = explanation(name);
     if (!text.empty())

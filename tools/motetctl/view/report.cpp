@@ -17,13 +17,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int kOk = 0, kFailed = 1, kUsage = 2;
+constexpr int kOk = 0, kFailed = 1;
 constexpr std::size_t kPartsMax = 32;
-constexpr const char* kHelp =
-    "Usage: motetctl report [FILE]\n"
-    "Writes one archive (default: motet-report-DATE.tar.gz) with the configuration, status, events, flight recorder and "
-    "logs of\n"
-    "every node that ssh reaches. It holds no key, but names and addresses.\n";
 
 std::string default_name() {
     std::string stamp = when(std::int64_t{std::time(nullptr)} * 1000).substr(0, sizeof "2000-01-01 00:00:00" - 1);
@@ -46,9 +41,7 @@ Status unpack(const change::Reply& reply, const std::string& folder) {
 }  // namespace
 
 int run_report(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"help"}});
-    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
-    if (!given.refused.empty() || given.operands.size() > 1) return std::fputs(kHelp, stderr), kUsage;
+    const Arguments& given = invocation.given;
     const std::string archive = given.operands.empty() ? default_name() : given.operands[0];
     const auto fail = [](const std::string& why) {
         return std::fprintf(stderr, "motetctl report: %s\n", printable(why).c_str()), kFailed;

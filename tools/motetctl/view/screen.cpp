@@ -21,11 +21,6 @@ constexpr double kIntervalMin = 0.2, kIntervalMax = 3600;
 constexpr int kFirstRatesMs = 500;     // --once: between its two samples
 constexpr int kFlawsEveryMs = 10'000;  // they come from other programs
 constexpr const char* kKeys = "o overview  m members  s services  g groups  e events  p pause  q quit";
-constexpr const char* kHelp =
-    "Usage: motetctl top [--once] [--interval SECONDS]\n"
-    "A live view of this node and its cluster; the keys stand in its last line.\n"
-    "  --once       prints the view once\n"
-    "  --interval   seconds between two looks (default: 1)\n";
 
 volatile std::sig_atomic_t g_ended = 0;
 
@@ -133,9 +128,7 @@ void live(const Invocation& invocation, std::int64_t interval_ms) {
 }  // namespace
 
 int run_top(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"once"}, {"interval", true}, {"help"}});
-    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
-    if (!given.refused.empty() || !given.operands.empty()) return std::fputs(kHelp, stderr), kUsage;
+    const Arguments& given = invocation.given;
     const bool once = given.has("once");
     const std::string every = given.value("interval", "1");
     char* end = nullptr;

@@ -20,6 +20,8 @@ struct Present {
 std::string explain(const std::vector<History>& histories, const Names& names = {}, const Present& present = {});
 Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present);
 
+// The section "membership" of the status, as far as the configuration file tells it.
+Json members_at_rest();
 // The answer to "events", from the state directory while motet is down.
 Result<Answer> events_here(const Invocation& invocation);
 

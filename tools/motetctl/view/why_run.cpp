@@ -21,15 +21,6 @@ namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
-constexpr const char* kHelp =
-    "Usage: motetctl why [--all] [--hours N] [FILE]...\n"
-    "Who was away lately and why, with the evidence, what to do, and a timeline of all nodes. Before that, the last "
-    "change\n"
-    "of the ring and of quorum, and the last client that was disconnected. It works while Motet is down.\n"
-    "  --hours  how far back to list incidents (default: 24)\n"
-    "  --all    asks the other nodes too, over ssh\n"
-    "  FILE     what `motetctl --json events` printed on another node; or the archive of `motetctl report`, packed or\n"
-    "           not, which is read in the place of this node\n";
 constexpr std::chrono::seconds kFencerLimit{3}, kUnpackLimit{60};
 constexpr std::size_t kEventFileMax = std::size_t{16} << 20;
 
@@ -130,6 +121,8 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
 }
 
 // The nodes of the file, in the shape in which membership tells them.
+}  // namespace
+
 Json members_at_rest() {
     Json members = Json::array();
     const Result<std::string> text = read_file(config_at_rest());
@@ -140,8 +133,6 @@ Json members_at_rest() {
                 {{"id", node.id}, {"name", node.name}, {"address", node.addresses.empty() ? "" : node.addresses[0]}});
     return {{"members", members}};
 }
-
-}  // namespace
 
 Result<Answer> events_here(const Invocation& invocation) {
     Result<Answer> answer = ask(invocation.runtime_dir, "events", invocation.limit_ms);
@@ -165,11 +156,10 @@ std::string fencing_history(const Invocation& invocation) {
 }
 
 int run_why(const Invocation& invocation) {
-    const Arguments given = parse(invocation.words, {{"all"}, {"hours", true}, {"help"}});
-    if (given.has("help")) return std::fputs(kHelp, stdout), kOk;
+    const Arguments& given = invocation.given;
     const std::string hours = given.value("hours", "24");
     const bool number = !hours.empty() && hours.size() <= 5 && hours.find_first_not_of("0123456789") == std::string::npos;
-    if (!given.refused.empty() || !number) return std::fputs(kHelp, stderr), kUsage;
+    if (!number) return bad_usage(invocation, "--hours " + hours + ": a whole number up to 99999 is needed");
     const std::vector<std::string>& files = given.operands;
     std::vector<History> histories;
     Names names;
