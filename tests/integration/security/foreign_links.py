@@ -44,6 +44,10 @@ def log_in_report(site: Site) -> bytes:
 def state(site: Site, private: Path) -> None:
     folder = open_directory(site.dir / "1/state")
     site.ctl(1, "create", "--start", "a=10.9.0.1").check_returncode()
+    (folder / "change.unfinished").symlink_to(private)
+    done = site.ctl(1, "key", "rotate")
+    checks.that("a change goes on beside a link in the place of its mark", done.returncode == 0, done)
+    checks.that("and leaves the link's target alone", private.read_text() == SECRET)
     site.run(1, "systemctl", "stop")
     (folder / "events.log").unlink()
     (folder / "events.log").symlink_to(private)

@@ -73,7 +73,7 @@ private:
     static Status run(const act::PredictMove& action, Reply& reply);
     static Status run(const act::PredictShutdown& action, Reply& reply);
     Status run(const act::TryLinks& action, Reply& reply) const;
-    Status run(const act::Mark& action, Reply& reply) const;
+    Status run(const act::Mark& action, Reply& reply);
     Status run(const act::Reload& action, Reply&) const { return reload_ring(invocation_.runtime_dir, action.untried); }
     Status run(const act::Commit&, Reply&) { return files_.commit(), units_.clear(), Done{}; }
     Status run(const act::Undo& action, Reply& reply);
@@ -107,7 +107,7 @@ private:
     static Status run(const act::Purge&, const Seen& seen) { return purge(seen.disk); }
 
     const Invocation& invocation_;
-    std::string path_, state_dir_;
+    std::string path_, state_dir_, mark_path_;
     config::Snapshot in_force_;
     UniqueFd lock_;
     std::string text_, known_text_;  // on the disk; as the command has seen or written it
@@ -203,7 +203,7 @@ Status Agent::look(Seen& seen) {
          seen.disk.settings&& seen.running ? differing_keys(*seen.disk.settings, seen.loaded) : Words())
         if (key.starts_with("uidgid.") && (!seen.file_changed || (whole && whole->get_or(key, "") == seen.loaded.get(key))))
             for (Settings* settings : {&seen.loaded, &seen.in_force}) settings->set(key, seen.disk.settings->get(key));
-    if (const Result<std::string> mark = read_file(state_dir_ + kMark)) seen.unfinished = *mark;
+    if (const Result<std::string> mark = read_state_file(state_dir_ + kMark)) seen.unfinished = *mark;
     pacemaker::look(seen);
     seen.engine = unit_state(kEngineUnit);
     seen.qdevice = unit_state(kDeviceUnit);
@@ -427,9 +427,11 @@ Status Agent::run(const act::PredictShutdown& action, Reply& reply) {
     return Done{};
 }
 
-Status Agent::run(const act::Mark& action, Reply&) const {
+Status Agent::run(const act::Mark& action, Reply&) {
     const std::string path = state_dir_ + kMark;
-    if (!action.text.empty()) return replace_file(path, action.text, 0644);
+    // A restart may have brought another state directory.
+    if (const std::string earlier = std::exchange(mark_path_, path); earlier != path) unlink(earlier.c_str());
+    if (!action.text.empty()) return replace_state_file(path, action.text, 0644);
     return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{}) : Error{path + ": " + std::strerror(errno)};
 }
 

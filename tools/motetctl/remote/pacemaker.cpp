@@ -157,7 +157,7 @@ Result<Cib> live_cib(std::chrono::seconds limit) {
 }  // namespace
 
 Result<Cib> current_cib(const change::Seen& seen, std::chrono::seconds limit) {
-    const Result<std::string> text = read_file(kCibFile, kCibMax);
+    const Result<std::string> text = read_state_file(kCibFile, kCibMax);
     Result<Cib> cib = text ? read_cib(*text) : text.error();
     return (!cib || !cib->complete) && seen.pacemaker_tools && seen.pacemaker.active ? live_cib(limit) : cib;
 }
