@@ -447,6 +447,7 @@ void Compiler::one_access(const Setting& s, const config::Rights& rights) {
         id = number;
     } else if (!s.value.empty() && s.value.size() <= kNameMax) {
         id = user ? names_.user(s.value) : names_.group(s.value);
+        if (id) snapshot_.set(std::string(config::kWrittenName) + "uidgid.config." + s.name + "." + std::to_string(*id), s.value);
     }
     if (!id) {
         problems_.fail(s.at, "uidgid." + s.name, "The '" + s.value.substr(0, 60) + "' " + (user ? "user" : "group") + " is not found in " +

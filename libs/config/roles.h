@@ -25,6 +25,8 @@ inline constexpr std::size_t kGrantsMax = 4096;
 // In a snapshot for a reload: the ids of hacluster and haclient.
 inline constexpr const char *kPacemakerUser = "motet.pacemaker_user", *kPacemakerGroup = "motet.pacemaker_group";
 inline constexpr const char* kSparedUser = "motet.spared_user";  // whose item is not the file's
+// With the key of an item behind it, as in uidgid.config.uid.N: the name by which the file calls that user or group.
+inline constexpr std::string_view kWrittenName = "motet.written.";
 std::optional<Role> role_of_item(std::string_view word);
 
 struct Rights {

@@ -21,6 +21,7 @@ cluster_scripts = \
 	tests/integration/administration/on_disk.py \
 	tests/integration/administration/unattended.py \
 	tests/integration/administration/hardened.py \
+	tests/integration/administration/users.py \
 	tests/integration/administration/witness_commands.py \
 	tests/integration/compatibility/corosync_program.py \
 	tests/integration/compatibility/corosync_starts_last.py \

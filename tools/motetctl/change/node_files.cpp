@@ -8,6 +8,7 @@ namespace motet::change {
 namespace {
 
 constexpr std::size_t kShownMax = 6;  // settings in one line
+constexpr const char* kUsersChanged = "Users changed by motetctl while a node was away: ";
 
 std::string some_of(Words words) {
     if (words.size() <= kShownMax) return joined(words, "; ");
@@ -101,10 +102,21 @@ void NodeFiles::guard(Plan& plan) const {
 // The node where the edit was made has only the edit; another may have the text from before.
 std::string NodeFiles::text_in_force_here() const {
     for (const Machine& one : survey_.machines)
-        if (one.usable() && one.seen.disk.settings == survey_.here().loaded &&
+        if (one.usable() && one.seen.disk.settings == survey_.here().loaded.with_ids_of(one.seen.loaded) &&
             one.seen.disk.yaml == survey_.here().disk.yaml)
             return one.seen.disk.text;
     return "";
+}
+
+// Only by lacking this comment does a node that has missed a change of users differ from one with users of its own.
+std::string NodeFiles::comment_on_users() const {
+    const std::string& text = source_of(survey_, request_).text;
+    const Settings &from = earlier_than(course_[0]), &to = course_[0].settings;
+    const auto is_away = [&](Index machine) { return !survey_[machine].usable(); };
+    if ((revokes(from, to) || revokes(to, from)) && std::ranges::any_of(survey_.machines_of(to), is_away))
+        return kUsersChanged + fingerprint_of(survey_.here().disk.text + text);
+    const std::size_t at = text.rfind(kUsersChanged);
+    return at == std::string::npos ? "" : text.substr(at, text.find_first_of("\r\n", at) - at);
 }
 
 Contents NodeFiles::whole(Index machine, const Wanted& wanted, const Words& comments) {
@@ -114,31 +126,43 @@ Contents NodeFiles::whole(Index machine, const Wanted& wanted, const Words& comm
     return contents;
 }
 
-std::optional<Contents> NodeFiles::next(Index machine, const Wanted& wanted, const Words& comments, Words& lines,
-                                        Plan& plan) {
+std::optional<Contents> NodeFiles::next(Index machine, const Wanted& wanted, Words comments, Words& lines, Plan& plan) {
     const Machine& one = survey_[machine];
     const File &disk = one.seen.disk, &source = source_of(survey_, request_);
     const bool first = !written_.contains(machine), applies = request_.verb == Verb::apply;
+    const std::string on_users = applies && first ? comment_on_users() : "";
+    if (!on_users.empty()) comments.push_back(on_users);
     if (first && !disk.settings) return whole(machine, wanted, comments);
     const Held own = first ? Held{disk.settings.value_or(Settings()), disk.key_fingerprint} : written_.at(machine);
-    const Settings& earlier = earlier_than(wanted);
-    Contents contents{{}, carried_over(own.settings, earlier, as_seen_by(machine, wanted.settings)), wanted.key, comments};
+    const Settings earlier = earlier_than(wanted).with_ids_of(own.settings),
+                   target = wanted.settings.with_ids_of(own.settings);
+    Contents contents{{}, carried_over(own.settings, earlier, as_seen_by(machine, target)), wanted.key, comments};
+    const bool missed_users =
+        source.text.find(on_users) != std::string::npos && disk.text.find(on_users) == std::string::npos;
+    for (const std::string& key : missed_users ? differing_keys(contents.settings, target) : Words())
+        if (key.starts_with("uidgid.")) contents.settings.set(key, target.get(key));
 
-    const bool has_own = contents.settings != wanted.settings, editable = is_editable(own.settings, contents.settings);
+    // A role that the edit takes away must not live on as a setting of the node's own.
+    const bool keeps_role = applies && revokes(earlier, target) && revokes(contents.settings, target);
+    const bool has_own = contents.settings != target,
+               editable = is_editable(own.settings, contents.settings) && !keeps_role;
     const bool replaced = machine == kHere || !has_own || request_.allows(Risk::overwrite) || !editable;
     if (applies && first && replaced && (disk.yaml == source.yaml || !editable)) {
         if (has_own && machine != kHere)
             plan.dangers.push_back({Risk::overwrite, one.called() + " would lose settings of its own (" +
-                                                         some_of(differences(contents.settings, wanted.settings)) + ")"});
+                                                         some_of(differences(contents.settings, target)) + ")"});
         contents.text = source.text;
-        contents.settings = wanted.settings;
+        contents.settings = target;
     } else if (applies && first && has_own) {
-        lines.push_back(one.called() + " keeps its own " + some_of(differing_keys(contents.settings, wanted.settings)));
+        Words kept = differing_keys(contents.settings, target);
+        for (std::string& key : kept) key = target.as_written(own.settings.as_written(key));
+        lines.push_back(one.called() + " keeps its own " + some_of(kept));
     }
     if (applies && first && &disk == &source && !one.seen.settled()) contents.old_text = text_in_force_here();
 
     const Settings common = as_seen_by(machine, &wanted == course_.data() ? before_ : earlier);
-    if (!agree(own.settings, common) && !agree(own.settings, contents.settings) && &disk != &source)
+    const bool catches_up = !agree(own.settings, common) && !agree(own.settings, contents.settings);
+    if ((catches_up || (missed_users && own.settings != contents.settings)) && &disk != &source)
         lines.push_back("on " + one.called() + ": " + some_of(differences_but_version(own.settings, contents.settings)));
     written_[machine] = {contents.settings, fingerprint_of(wanted.key)};
     const bool has_comments = std::ranges::all_of(comments, [&](const std::string& comment) {

@@ -14,7 +14,7 @@ public:
     void guard(Plan& plan) const;
 
     // For each reload in turn. Nothing: the machine has these files. `lines` gets what differs from the other nodes.
-    std::optional<Contents> next(Index machine, const Wanted& wanted, const Words& comments, Words& lines, Plan& plan);
+    std::optional<Contents> next(Index machine, const Wanted& wanted, Words comments, Words& lines, Plan& plan);
     // For a machine that joins.
     Contents whole(Index machine, const Wanted& wanted, const Words& comments);
     // What a machine has after the reloads so far.
@@ -32,6 +32,7 @@ private:
     const Settings& earlier_than(const Wanted& wanted) const;
     void guard_origin(Plan& plan) const;
     std::string text_in_force_here() const;
+    std::string comment_on_users() const;
 
     const Survey& survey_;
     const Request& request_;

@@ -1,12 +1,14 @@
 #include "tools/motetctl/change/settings.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <set>
 
 #include "libs/base/text.h"
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
+#include "libs/config/roles.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::change {
@@ -26,6 +28,15 @@ std::optional<std::pair<NodeId, std::string>> of_a_node(std::string_view key) {
     if (!key.starts_with(kNodePrefix)) return std::nullopt;
     key.remove_prefix(kNodePrefix.size());
     return std::pair(static_cast<NodeId>(number_in(key)), std::string(key.substr(key.find('.') + 1)));
+}
+
+bool is_access(std::string_view key) { return key.starts_with("uidgid."); }
+
+// "uidgid.config.uid.801.role" is "uidgid.config.uid.", "801" and ".role".
+std::array<std::string, 3> parts_of_access(const std::string& key) {
+    const std::size_t id = std::min(key.size(), sizeof "uidgid.config.uid." - 1),
+                      rest = std::min(key.size(), key.find('.', id));
+    return {key.substr(0, id), key.substr(id, rest - id), key.substr(rest)};
 }
 
 std::string link_key(std::size_t link) { return "ring" + std::to_string(link) + "_addr"; }
@@ -90,6 +101,7 @@ Settings Settings::of(const config::Snapshot& snapshot) {
     const std::vector<config::NodeSettings>& listed = totem.nodes;
     Settings out;
     for (const auto& [key, value] : snapshot.entries()) {
+        if (key.starts_with(config::kWrittenName)) out.user_names[key.substr(config::kWrittenName.size())] = value;
         if (key.starts_with("motet.") || key == config::kLocalPosition || key == "totem.key") continue;
         // Every corosync.conf implies it, and it must not spread from there to the files of an encrypted cluster.
         if (key == "allow_unencrypted" && totem.encrypted) continue;
@@ -107,6 +119,7 @@ Settings Settings::of(const config::Snapshot& snapshot) {
 
 config::Snapshot Settings::snapshot() const {
     config::Snapshot out;
+    for (const auto& [item, name] : user_names) out.set(std::string(config::kWrittenName) + item, name);
     std::map<NodeId, NodeId> places;
     for (const Node& one : nodes()) {
         const auto place = static_cast<NodeId>(places.size());
@@ -138,6 +151,31 @@ void Settings::set(const std::string& key, const std::string& value) {
 std::uint64_t Settings::version() const { return number_in(get("totem.config_version")); }
 
 bool Settings::needs_key() const { return config::derive(snapshot()).needs_key(); }
+
+std::string Settings::as_written(const std::string& key) const {
+    const auto [kind, id, rest] = parts_of_access(key);
+    return user_names.contains(kind + id) ? kind + user_names.at(kind + id) + rest : key;
+}
+
+Settings Settings::with_ids_of(const Settings& other) const {
+    Keys items;  // of the other machine, by what is written
+    for (const auto& [item, name] : other.user_names) items[other.as_written(item)] = item;
+    Settings out = *this;
+    std::erase_if(out.keys, [](const auto& entry) { return is_access(entry.first); });
+    out.user_names.clear();
+    for (const auto& [key, value] : keys) {
+        if (!is_access(key)) continue;
+        const auto [kind, id, rest] = parts_of_access(key);
+        const std::string own = kind + id, written = as_written(own);
+        // A name that is new there keeps its id, unless another name has that.
+        const std::string item = items.contains(written)          ? items.at(written)
+                                 : other.user_names.contains(own) ? written
+                                                                  : own;
+        out.keys[item + rest] = value;
+        if (user_names.contains(own)) out.user_names[item] = user_names.at(own);
+    }
+    return out;
+}
 
 std::vector<Node> Settings::nodes() const {
     std::map<NodeId, Node> all;
@@ -222,6 +260,11 @@ Settings carried_over(const Settings& own, const Settings& before, const Setting
     return out;
 }
 
+bool revokes(const Settings& from, const Settings& to) {
+    return std::ranges::any_of(from.keys,
+                               [&](const auto& one) { return is_access(one.first) && to.get(one.first) != one.second; });
+}
+
 bool is_editable(const Settings& from, const Settings& to) {
     return std::ranges::all_of(differing_keys(from, to),
                                [](const std::string& key) { return of_a_node(key) || config::is_editable(key); });
@@ -237,6 +280,7 @@ config::Edits edits_between(const config::Snapshot& from, const Settings& to) {
     }
     std::map<NodeId, config::Edits::Node> added;
     for (const std::string& key : differing_keys(Settings::of(from), to)) {
+        if (is_access(key)) continue;
         const auto part = of_a_node(key);
         const std::optional<std::string> value = to.get(key).empty() ? std::nullopt : std::optional(to.get(key));
         if (!part)
@@ -279,7 +323,9 @@ Words differences(const Settings& before, const Settings& after) {
             out.push_back("node " + std::to_string(id) + ": " + text + (is.contains(id) ? " -> " + is.at(id) : " (gone)"));
     for (const auto& [id, text] : is)
         if (!was.contains(id)) out.push_back("node " + std::to_string(id) + ": " + text + " (new)");
-    for (const config::Change& one : config::changes(before.snapshot(), after.snapshot())) {
+    const Settings alike = before.with_ids_of(after);
+    for (config::Change& one : config::changes(alike.snapshot(), after.snapshot())) {
+        one.key = (one.after ? after : alike).as_written(one.key);
         const bool later =
             !before.keys.empty() && (one.when == config::Reload::restart || one.when == config::Reload::never);
         if (!one.key.starts_with("nodelist.")) out.push_back(config::describe(one) + (later ? ", at a restart" : ""));

@@ -38,6 +38,8 @@ struct Settings {
     // As in a snapshot, but a node's keys have its id in the place of its position, and the cluster's key is left out.
     Keys keys;
     Keys resolved;  // host names
+    // The keys of uidgid have the ids of one machine. These are the names in its file; release 0.6 does not tell them.
+    Keys user_names;
 
     static Settings of(const config::Snapshot& snapshot);
     config::Snapshot snapshot() const;
@@ -48,6 +50,10 @@ struct Settings {
     void set(const std::string& key, const std::string& value);
     std::uint64_t version() const;
     bool needs_key() const;
+    // The same users and groups, with the ids that their names have on the machine of `other`.
+    Settings with_ids_of(const Settings& other) const;
+    // For people: the key with the name of its user or group in the place of the id.
+    std::string as_written(const std::string& key) const;
 
     std::vector<Node> nodes() const;
     std::optional<Node> node(NodeId id) const;
@@ -64,8 +70,11 @@ Words differing_keys(const Settings& one, const Settings& other);
 bool agree(const Settings& one, const Settings& other);
 // `own` with the shared settings of `after`, and with its other changes since `before` where `own` was as `before`.
 Settings carried_over(const Settings& own, const Settings& before, const Settings& after);
+// Whether an item of uidgid in the first is missing from the second, or differs. Both have the ids of one machine.
+bool revokes(const Settings& from, const Settings& to);
 // Whether the editor can make the one of the other.
 bool is_editable(const Settings& from, const Settings& to);
+// Without uidgid, whose items travel only with the whole text: the ids in `to` may be those of another machine.
 config::Edits edits_between(const config::Snapshot& from, const Settings& to);
 
 // Whether nodes that run with these hear each other, and count each other for quorum.
