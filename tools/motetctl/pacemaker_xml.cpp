@@ -205,6 +205,10 @@ Result<ClusterStatus> read_status(std::string_view xml) {
     }
     for (const Element one : descendants(first_child(status, "resources"), "resource"))
         out.resources.push_back(resource_in(one));
+    for (const Element one : children(first_child(status, "failures"), "failure")) {
+        const std::string key = property(one, "op_key"), action = property(one, "task");  // as in db_start_0
+        out.failures.push_back({key.substr(0, key.rfind("_" + action + "_")), action});
+    }
     return out;
 }
 

@@ -45,9 +45,14 @@ struct ClusterStatus {
         bool active = false, managed = false, failed = false, blocked = false, pending = false;
     };
 
+    struct Failure {
+        std::string resource, action;
+    };
+
     std::optional<std::string> coordinator;  // empty during an election; a simulation tells none
     std::vector<Node> nodes;
     std::vector<Resource> resources;
+    std::vector<Failure> failures;  // until they are cleaned up, or expire
 };
 
 // The status section of the CIB.

@@ -131,6 +131,16 @@ TEST(PacemakerStatus, CountsWhatRunsOnNodesThatAreAlive) {
     EXPECT_TRUE(status.disabled.contains("mail"));
 }
 
+TEST(PacemakerStatus, NamesWhatHasFailedAndIsMeantToRun) {
+    const change::Managed status = status_in(readable(read_status(R"(<pacemaker-result><summary/><resources>
+        <resource id="my_start_db"/><resource id="store:0"/><resource id="idle"/><resource id="off" target_role="Stopped"/>
+        </resources><failures>
+        <failure op_key="my_start_db_start_0" task="start"/><failure op_key="store_promote_0" task="promote"/>
+        <failure op_key="off_start_0" task="start"/><failure op_key="deleted_monitor_10000" task="monitor"/>
+        </failures></pacemaker-result>)")));
+    EXPECT_EQ(status.failed, (std::set<std::string>{"my_start_db", "the primary of store"}));
+}
+
 TEST(PacemakerStatus, OnlyAStartThatIsTriedAgainAndAgainIsALoop) {
     const auto failed = [](const std::string& action, const std::string& count) {
         return readable(read_operations("<status><nvpair name='fail-count-db#" + action + "' value='" + count +

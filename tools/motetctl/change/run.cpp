@@ -104,6 +104,7 @@ private:
     bool may_take_back(const Stage& stage) const;
     Verdict take_back(const Stage& stage, bool is_first, const std::string& why);
     Verdict execute();
+    void tell_failures();
     void tell_rest();
 
     Agents& agents_;
@@ -527,6 +528,7 @@ Status Run::look_back() {
             !was.seen.unfinished.ends_with("\n" + line_of(request_.words) + "\n") || request_.allows(Risk::drop_resources);
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
             const bool borne = flaw.kind == Flaw::Kind::pacemaker || (flaw.kind == Flaw::Kind::loop && bears_loop) ||
+                               (flaw.kind == Flaw::Kind::files && request_.verb == Verb::stop) ||
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
         }
@@ -589,6 +591,23 @@ Verdict Run::execute() {
     if (unmarked) unmarked = mark(true, false);
     if (unmarked) unmarked = take(plan_.last);
     return unmarked ? end(Kind::done, "") : end(Kind::unfinished, unmarked.error().text, again);
+}
+
+// A start has nothing to compare with. The nodes stay up, as the resource is mended there.
+void Run::tell_failures() {
+    const Managed* const status = status_before(now_);
+    if (status == nullptr) {
+        if (!pacemaker_names(now_, plan_.nodes).empty())
+            plan_.notes.emplace_back("The resources were not checked; see crm_mon -1.");
+        return;
+    }
+    Words stopped, moved;
+    for (const std::string& name : status->failed) (status->instances.contains(name) ? moved : stopped).push_back(name);
+    if (!moved.empty()) plan_.notes.push_back("These resources run, but have failed on a node: " + joined(moved) + ".");
+    if (!stopped.empty())
+        plan_.left.emplace_back("the nodes are started, but these resources have failed and run nowhere: " +
+                                    joined(stopped) + "; see crm_mon -1, fix the cause, and run crm_resource --cleanup",
+                                Advice{kHere, request_.with_options()});
 }
 
 void Run::tell_rest() {
@@ -667,6 +686,7 @@ Verdict Run::go() {
     const bool was_marked =
         !survey_.those(marked_, [](const Machine& one) { return !one.seen.unfinished.empty(); }).empty();
     if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
+    if (verdict.kind == Kind::done && request_.verb == Verb::start) tell_failures();
     if (verdict.error.empty()) tell_rest();
     if (plan_.left.empty() || verdict.kind == Kind::refused || verdict.kind == Kind::undone) return verdict;
     if (plan_.left.size() == 1 && verdict.kind == Kind::done)

@@ -48,6 +48,7 @@ struct Managed {
     // The nodes of each resource but fence devices, and of its primaries under a name of their own; 0 is a remote node.
     std::map<std::string, std::vector<NodeId>> instances = {};
     std::set<std::string> disabled = {};  // of those names
+    std::set<std::string> failed = {};    // of those names, on any node; release 0.6 does not tell them
     bool starting = false;                // a node or a Pacemaker has come or gone lately
 };
 

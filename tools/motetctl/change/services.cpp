@@ -166,7 +166,10 @@ void plan_start(const Survey& survey, Plan& plan) {
                                     " waits for quorum, and could fence whichever of " + survey.names(stopped) +
                                     " comes last",
                                 Advice{kHere, {"cluster", "restart"}}});
-    plan.append({.steps = start_steps(survey, nodes, false, managed)});
+    Stage start{.steps = start_steps(survey, nodes, false, managed)};
+    const Indexes able = survey.those(managed, [](const Machine& one) { return one.seen.pacemaker_tools; });
+    if (!able.empty()) start.steps.push_back(step_for({able[0]}, act::Settle{.idle = true}, "Waiting for the resources"));
+    plan.append(start);
     if (const auto device = device_stage(survey, present, survey.settings(), survey.settings(), plan)) plan.append(*device);
 }
 

@@ -57,6 +57,7 @@ struct Fields {
         in.plain("unclean", managed.unclean);
         in.plain("instances", managed.instances);
         in.plain("disabled", managed.disabled);
+        in.plain("failed", managed.failed);
         in.plain("starting", managed.starting);
     }
     void operator()(const char* name, Unit& unit) {

@@ -88,6 +88,8 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         // The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
         const std::string name = !one.bundle.empty() && id.starts_with(one.bundle + "-") ? one.bundle : id;
         if (one.target_role == "Stopped" || one.target_role == "stopped") out.disabled.insert({name, primary});
+        for (const auto& [resource, action] : status.failures)
+            if (resource == id && !out.disabled.contains(name)) out.failed.insert(action == "promote" ? primary : name);
         if (!one.active || one.failed || (managed_only && !one.managed) || out.unclean.contains(one.node_name)) continue;
         const NodeId node = member_id(one.node_id);
         out.instances[name].push_back(node);
