@@ -46,13 +46,16 @@ class Cluster:
         self.machines = [f"n{number}" for number in range(1, SHAPES[self.shape] + 2)]
         self.listed = self.machines[:-1]
         self.remote = self.machines[-1] if self.has_remote else None
+        self.first_role, self.has_comments = random.choice((None, "read", "read")), random.random() < 0.6
+        self.unfenced = self.machines[-1] if not self.remote and random.random() < 0.25 else None  # no fence device knows it
         self.path = "/etc/motet/motet.yaml" if self.yaml else "/etc/corosync/corosync.conf"
         self.key_path = self.path.rsplit("/", 1)[0] + "/authkey"
         self.last_look = None
         self.on, self.course, self.ended = set(), Course(), threading.Event()
 
     def __str__(self):
-        more = ["a lockspace"] * self.has_lockspace + ["a remote node"] * self.has_remote
+        more = ["a lockspace"] * self.has_lockspace + ["a remote node"] * self.has_remote + ["a user"] * bool(self.first_role)
+        more += ["comments in the CIB"] * self.has_comments + [f"no fence device for {self.unfenced}"] * bool(self.unfenced)
         return ", ".join([self.shape, self.path.rsplit("/", 1)[1], self.transport, self.login, *more])
 
     def each(self, machines, command):
@@ -67,6 +70,9 @@ class Cluster:
         text, key = files.first_file(self), random.randbytes(256)
         for machine in self.machines:
             run(machine, f"ip address add 10.78.0.{self.number[machine]}/24 dev eth0")
+            # System users get their numbers in the order of installation.
+            uid, gid = random.randrange(801, 804), random.randrange(801, 804)
+            run(machine, f"groupadd -g {gid} watcher && useradd -r -u {uid} -g watcher watcher")
         for machine in self.listed:
             self.disk(machine, "/etc/motet/motet.yaml").unlink(missing_ok=True)
             self.disk(machine, self.path).write_text(text)
@@ -92,7 +98,15 @@ class Cluster:
         return [machine for machine in self.listed if machine in self.on]
 
     def text(self):
-        return self.disk(self.living()[0], self.path).read_text()
+        return next(filter(None, (contents(self.disk(machine, self.path)) for machine in self.living()))).decode()
+
+    def unable_to_start(self):
+        """The services that are broken, and do not run."""
+        flags = {path.name.removeprefix("broken-") for path in self.lab_file(self.living()[0], "").glob("broken-*")}
+        return frozenset(flags) - self.services()
+
+    def services(self):
+        return frozenset(service for machine in self.on for service in self.services_on(machine))
 
     def power_off(self, machine):
         self.on = self.on - {machine}
@@ -168,7 +182,7 @@ class Cluster:
                     request.unlink(missing_ok=True)
 
     def node_in(self, machine, said):
-        pids, quorum, links = (said + "@@@@").split("@@")[:3]
+        pids, quorum, links, watched = (said + "@@" * 3).split("@@")[:4]
         engine, pacemaker = map(int, pids.split() or (0, 0))
         rows = re.findall(r"^ +(\d+) +(\d+ )?.*?(10\.\d+\.0\.\d+)", quorum, re.M)  # only votequorum has votes
         ring = {node: self.machine_at(address) for node, _, address in rows}
@@ -186,6 +200,7 @@ class Cluster:
             links=frozenset((ring[node], link) for node, link in up if node in ring),
             outside_vote=sum(map(int, re.findall(r"Total votes: +(\d+)", quorum))) > sum(int(votes or 0) for _, votes, _ in rows),
             services=self.services_on(machine),
+            admits_watcher="totem.cluster_name (str)" in watched,
         )
 
     def look(self):
@@ -225,5 +240,6 @@ class Cluster:
             and not look.unclean
             and look.members() == set(self.listed) <= look.online
             and look.services() == Counter(expected)
+            and all(look.nodes[name].admits_watcher == ("uid: watcher" in self.text()) for name in self.listed)
             and all(len(look.nodes[name].links) >= links * all_links and look.nodes[name].outside_vote >= voter for name in self.listed)
         )

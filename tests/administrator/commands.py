@@ -85,10 +85,16 @@ def stop(cluster, state, random):
     return Command("cluster stop", safe=state.may_stop and reaches, needed=state.unclean and reaches, stops_all=True)
 
 
+def bringing_in(cluster, command):
+    if cluster.unfenced in command.comes:
+        command.unfenced, command.safe, command.needed = True, False, False
+    return command
+
+
 def add(cluster, state, random):
     machine, word = newcomer(cluster)
     safe, vote = not state.dead and machine != cluster.remote, vote_with(cluster, len(cluster.listed) + 1)
-    return machine and Command(f"node add {word}", safe=safe, comes=frozenset([machine]), outside_vote=vote)
+    return machine and bringing_in(cluster, Command(f"node add {word}", safe=safe, comes=frozenset([machine]), outside_vote=vote))
 
 
 def remove(cluster, state, random):
@@ -105,7 +111,8 @@ def replace(cluster, state, random):
     safe = new != cluster.remote and (state.may_remove or (old == state.dead and not state.unclean))
     needed = new != cluster.remote and old == state.dead
     words = f"node replace {name_of(cluster, old)} {word}"
-    return new and Command(words, safe=safe, needed=needed, leaves=frozenset([old]), comes=frozenset([new]), new_key=True)
+    command = Command(words, safe=safe, needed=needed, leaves=frozenset([old]), comes=frozenset([new]), new_key=True)
+    return new and bringing_in(cluster, command)
 
 
 def witness(cluster, state, random):
@@ -125,7 +132,13 @@ def wrong_place(cluster, state, random):
 
 def applying(text, random, **about):
     restarts = random.random() < 0.4
-    return Command(f"apply {GIVEN}" + " --restart" * restarts, text=text, restarts=restarts, **about)
+    return Command(f"apply {GIVEN}" + " --restart" * restarts, text=text, restarts=restarts, admits_watcher="uid: watcher" in text, **about)
+
+
+def users(cluster, state, random):
+    """A role is given, changed or taken away."""
+    role = random.choice((None, None, "admin") if "uid: watcher" in cluster.text() else ("read", "member"))
+    return applying(files.with_watcher(cluster.text(), role), random, safe=True)
 
 
 def harmless_key(cluster, state, random):
@@ -160,8 +173,8 @@ def any_key(cluster, path, key, random):
     return applying(files.with_node_key(cluster.text(), cluster.number[machine], name, value), random, outside_vote=vote)
 
 
-COMMANDS = (rotate, rotate, restart, stop, add, add, remove, remove, replace, witness, witness)
-COMMANDS += (wrong_place, harmless_key, rename, links)
+COMMANDS = (rotate, rotate, restart, stop, stop, add, add, remove, remove, replace, witness, witness)
+COMMANDS += (wrong_place, harmless_key, rename, links, users, users)
 
 
 def draw(cluster, state, random, first):

@@ -48,6 +48,12 @@ def with_node_key(text, number, name, value):
     return "".join(parts)
 
 
+def with_watcher(text, role):
+    """The user watcher becomes the only item of uidgid. Without a role there is none."""
+    text = re.sub(r"(?m)^uidgid.*\n( .*\n)*(}\n)?", "", text)
+    return with_key(with_key(text, "uidgid.uid", "watcher"), "uidgid.role", role) if role else text
+
+
 def first_file(cluster):
     text = "totem:\n  version: 2\nnodelist:\n" if cluster.yaml else "totem {\n  version: 2\n}\nnodelist {\n"
     for machine in cluster.listed:
@@ -65,11 +71,15 @@ def first_file(cluster):
         keys["quorum.two_node"] = 1
     for key, value in keys.items():
         text = with_key(text, key, value)
-    return text
+    return with_watcher(text, cluster.first_role)
 
 
 def first_cib(cluster):
     """A group, a single resource, a clone and a primary; and what else the cluster has drawn."""
+
+    def remark(xml):
+        """What an administrator has switched off by making it a comment."""
+        return f"<!-- until 2020: {xml} -->" * cluster.has_comments
 
     def values(kind, owner, **pairs):
         each = [(name if name.startswith("pcmk") else name.replace("_", "-"), value) for name, value in pairs.items()]
@@ -84,8 +94,10 @@ def first_cib(cluster):
         return f'<rsc_location id="{name}-place" rsc="{name}"><rule id="{name}-rule" score="-INFINITY">{rule}</rule></rsc_location>'
 
     clones = ["web", "store"] + ["locking"] * cluster.has_lockspace
-    targets = values("instance_attributes", "targets", pcmk_host_list=" ".join(f"{name} {name}-new" for name in cluster.machines))
-    resources = f'<primitive id="power" class="stonith" type="fence_lab">{targets}</primitive>'
+    hosts = " ".join(f"{name} {name}-new" for name in cluster.machines if name != cluster.unfenced)
+    targets = remark(values("instance_attributes", "earlier", pcmk_host_list=" ".join(cluster.machines)))
+    targets += values("instance_attributes", "targets", pcmk_host_list=hosts)
+    resources = remark(service("ghost")) + f'<primitive id="power" class="stonith" type="fence_lab">{targets}</primitive>'
     resources += f'<group id="stack">{service("disk")}{service("database")}</group>{service("single")}'
     for name in clones:
         promotable = values("meta_attributes", f"{name}-meta", promotable=str(name == "store").lower())
@@ -96,9 +108,11 @@ def first_cib(cluster):
         places += keep_off("distant", "cluster")
     # Shorter than Pacemaker's own times, which are 20 s and 20 minutes.
     options = values("cluster_property_set", "cib-bootstrap-options", dc_deadtime="6s", shutdown_escalation="90s", load_threshold="5000%")
+    options = remark(values("cluster_property_set", "first", stonith_enabled="false", maintenance_mode="true")) + options
+    nodes = remark('<node id="1" uname="ghost"/>')
     return (
         '<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration>'
-        f"<crm_config>{options}</crm_config><nodes/><resources>{resources}</resources><constraints>{places}</constraints>"
+        f"<crm_config>{options}</crm_config><nodes>{nodes}</nodes><resources>{resources}</resources><constraints>{places}</constraints>"
         f'<rsc_defaults>{values("meta_attributes", "sticky", resource_stickiness=100)}</rsc_defaults>'
         f'<op_defaults>{values("meta_attributes", "patient", timeout="60s")}</op_defaults></configuration><status/></cib>'
     )

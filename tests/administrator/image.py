@@ -1,4 +1,4 @@
-"""The disk that all machines of a search start from: Debian 12 with Motet, Pacemaker, ssh, sudo and the programs of guest/."""
+"""The disk that all machines of a search start from: Debian 12 or 13 with Motet, Pacemaker, ssh, sudo and the programs of guest/."""
 import os
 import subprocess
 import sys
@@ -10,8 +10,10 @@ import check
 from builds import STORE, build, build_root, make_root
 from lab import install, root_of, run, tool
 
-PACKAGES = [word for word in check.FRESH_BOOKWORM if "paf" not in word and word != "postgresql"]
-PACKAGES += ["nftables", "python3", "+pacemaker-remote"]
+BOOKWORM = [word for word in check.FRESH_BOOKWORM if "paf" not in word and word != "postgresql"]
+# Debian 13 has Pacemaker 3.
+TRIXIE = [word for word in check.FRESH if word.lstrip("+-") not in ("pcs", "crmsh", "csync2", "lintian")]
+PACKAGES = {suite: [*words, "nftables", "python3", "+pacemaker-remote"] for suite, words in (("bookworm", BOOKWORM), ("trixie", TRIXIE))}
 PASSWORD = "only for this test"
 SET_UP = f"""set -e
 dpkg -i motet-witness_*.deb
@@ -34,17 +36,17 @@ sync
 """
 
 
-def build_packages(tarball: Path, version: str) -> Path:
+def build_packages(suite: str, tarball: Path, version: str) -> Path:
     """Where make check-machines has them, too."""
-    build(build_root("bookworm"), tarball, version, STORE / "packages-bookworm")
-    return STORE / "packages-bookworm"
+    build(build_root(suite), tarball, version, STORE / f"packages-{suite}")
+    return STORE / f"packages-{suite}"
 
 
-def make_image(lab: str, packages: Path, files: Path | None) -> Path:
+def make_image(lab: str, suite: str, packages: Path, files: Path | None) -> Path:
     """`files`: what make install DESTDIR= gives, to go over the packages."""
     os.environ["MACHINES"] = lab
     tool("down", "--all")
-    tool("up", "image", "--from", make_root("bookworm", STORE / "administrator", PACKAGES))
+    tool("up", "image", "--from", make_root(suite, STORE / f"administrator-{suite}", PACKAGES[suite]))
     install("image", packages, "pacemaker", "pacemaker-cli-utils", "corosync-qdevice", "corosync-qnetd")
     tool("copy", HERE / "guest", *packages.glob("witness/*.deb"), "image:/root")
     run("image", SET_UP)

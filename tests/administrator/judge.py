@@ -22,6 +22,7 @@ class Node:
     links: frozenset = frozenset()  # (peer, link), of those that are up
     outside_vote: bool = False  # of a witness or a device
     services: frozenset = frozenset()
+    admits_watcher: bool = False  # a user whose number differs between the machines
 
 
 @dataclass(frozen=True)
@@ -62,6 +63,9 @@ class Command:
     new_key: bool = False
     outside_vote: bool | None = None  # what it asks for; None: no change
     drops_link: bool = False
+    admits_watcher: bool | None = None  # what it asks for; None: no change
+    unfenced: bool = False  # it brings in a node that no device can fence
+    broken: frozenset = frozenset()  # services that it is to start, and that cannot start
     text: str = ""  # of the file that it applies
     expects: tuple = ()  # patterns that the file of every member has afterwards
 
@@ -99,6 +103,7 @@ def harm(command, before, after):
             (staying & was.ring - now.ring, "has lost a member"),
             (lost_links, f"has lost the links {sorted(lost_links)}"),
             (was.outside_vote and not now.outside_vote and command.outside_vote is not False, "has lost the outside vote"),
+            (command.admits_watcher is None and was.admits_watcher != now.admits_watcher, "has changed the access of a user"),
             (was.at_boot - now.at_boot, "would not start at boot"),
             (name in before.online - after.online, "is not online in Pacemaker"),
         ):
@@ -121,6 +126,8 @@ def not_done(command, before, after, unmanaged=()):
     out += [f"{name} has not joined" for name in command.comes if name not in after.members() or name not in after.online]
     out += [f"{one} still runs on {name}" for name in command.leaves for one in after.nodes.get(name, Node()).services]
     out += [f"{name} was removed, and is still unclean" for name in command.leaves & after.unclean]
+    out += [f"{service} cannot start" for service in sorted(command.broken)]
+    out += ["no device can fence the new node"] * command.unfenced
     out += ["the members have different keys"] * (len({after.nodes[name].key for name in after.members()}) > 1)
     for name in sorted(before.members() & after.members()):
         was, now = before.nodes[name], after.nodes[name]
@@ -128,6 +135,8 @@ def not_done(command, before, after, unmanaged=()):
         out += [f"{name} has the old key"] * (command.new_key and was.key == now.key)
         out += [f"{name} was not restarted"] * (command.words.startswith("cluster restart") and was.engine == now.engine)
         out += [f"{name} has no outside vote"] * (command.outside_vote is True and not now.outside_vote)
+        if command.admits_watcher not in (None, now.admits_watcher):
+            out.append(f"{name} {'still admits' if now.admits_watcher else 'does not admit'} the user")
         out += [f"the file of {name} lacks {pattern.pattern}" for pattern in command.expects if not pattern.search(now.file)]
     return out
 
@@ -157,6 +166,8 @@ def wrong_in(command, status, said, before, course, after, unmanaged=()):
         lost = () if command.stops_all or said.get("interrupted") else set(before.services()) - set(after.services())
         out += [f"it does not say that {service} has stopped" for service in lost if service.split("-")[0] not in said["error"]]
         out += [f"{service} has stopped, though nothing hindered the command" for service in lost if not command.hindered]
+        out += [f"it does not say that {service} has failed" for service in command.broken if service not in said["error"]]
+        out += [f"the start of {name} was taken back" for name in command.comes - after.members() if command.broken]
         return out + ["it does not say what is left, or how to go on"] * (not said["error"] or not said["advice"])
     nothing = Command("")
     out += interruptions(command if said["undone"] else nothing, course)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "integration"))
-from files import with_key
+from files import with_key, with_watcher
 from harness import Checks
 from judge import Command, Course, Look, Node, wrong_in
 
@@ -43,6 +43,17 @@ def main():
     admitted = {"result": "unfinished", "error": "web has stopped", "advice": ["motetctl apply"]}
     checks.that("admitting an outage does not excuse it", faults(outage, admitted))
     checks.that("a hindrance does", not faults(outage, admitted, command=Command("apply", hindered=True)))
+    admitting = with_a(admits_watcher=True)
+    checks.that("a revoked role ends everywhere", faults(admitting, command=Command("apply", admits_watcher=False), before=admitting))
+    checks.that("no role comes or goes unasked", faults(admitting) and faults(before=admitting))
+    checks.that("a node that cannot be fenced is not added", faults(command=Command("node add", unfenced=True)))
+    start = Command("cluster start", comes=PAIR, broken=frozenset(["web"]))
+    checks.that("a start names what has failed", faults(command=start) and not faults(said=admitted, command=start))
+    checks.that("by its name", faults(said=admitted | {"error": "something"}, command=start))
+    checks.that("and is not taken back", faults(with_a(quorate=False), admitted, command=start))
+    for text in ("totem:\n  token: 1\n", "totem {\n  token: 1\n}\n"):
+        given = with_watcher(text, "read")
+        checks.that("a user comes and goes", "uid: watcher" in given and with_watcher(given, None) == text, given)
     edited = with_key("totem:\n  token: 1\nquorum:\n", "totem.interface.ttl", 2)
     checks.that("a list is made", edited == "totem:\n  token: 1\n  interface:\n    - linknumber: 0\n      ttl: 2\nquorum:\n", edited)
     checks.that("a key is replaced", with_key("totem {\n  token: 1\n}\n", "totem.token", 2) == "totem {\n  token: 2\n}\n")

@@ -32,6 +32,7 @@ class Play:
         self.cluster = Cluster(self.random)
         self.state = states.State("ordinary")
         self.results, self.keys = [], []  # of the drawn commands
+        self.services_at_end = frozenset()  # of the last command, without any wait
 
     def say(self, text):
         print(f"{time.monotonic() - self.began:4.0f} {text}", flush=True)
@@ -81,12 +82,12 @@ class Play:
         line, _, machine = said["advice"][0].partition("     # on ")
         return self.motetctl(machine_of(machine) or origin, line.removeprefix("motetctl "))
 
-    def judged(self, command, mistake=None, interrupt_after=0):
+    def judged(self, command, mistake=None, interrupt_after=0, origin=None):
         """Types it, and follows its advice to the end. Returns its first result, and whether it was done in the end."""
         cluster = self.cluster
         before = cluster.at_rest()
         self.check_health(before)
-        origin = self.random.choice(sorted(before.members() - command.leaves) or cluster.living())
+        origin = origin or self.random.choice(sorted(before.members() - command.leaves) or cluster.living())
         if command.text:
             cluster.disk(origin, commands.GIVEN).write_text(command.text)
             self.say([line for line in difflib.ndiff(cluster.text().splitlines(), command.text.splitlines()) if line[0] in "+-"])
@@ -107,9 +108,10 @@ class Play:
                 command.safe = command.needed = False
             # Steps by hand end with no verdict, so there is nothing to judge after those for a doubtful file.
             status, said = self.motetctl(origin, command.words, interrupt_after, command.safe or not command.text)
+            self.services_at_end = cluster.services()
             look_back(status, said, f", while {about}," * bool(about))
         first = said["result"]
-        if first == "unfinished":
+        if first == "unfinished" and not command.broken:
             for _ in range(ADVICE_MAX):
                 if said.get("result") == "unfinished" or "another change is under way" in str(said.get("error")):
                     status, said = self.follow(origin, {**said, "advice": said["advice"] or [command.words]})
@@ -124,9 +126,52 @@ class Play:
         luck = self.random.random() if self.cluster.login != "no ssh" else 1
         mistake = self.random.choice(states.MISTAKES) if luck < 0.25 else None
         interrupt_after = round(self.random.uniform(0.5, 12 if command.restarts else 4), 1) if 0.25 <= luck < 0.37 else 0
-        first, done = self.judged(command, mistake, interrupt_after)
+        with self.deleted_file(command) if 0.37 <= luck < 0.5 else contextlib.nullcontext():
+            first, done = self.judged(command, mistake, interrupt_after)
         self.results.append(first)
         return done
+
+    @contextlib.contextmanager
+    def deleted_file(self, command):
+        """A running node has lost its file. Afterwards apply is typed there, and then on another node, which has to bring it back."""
+        cluster = self.cluster
+        machine = self.random.choice(cluster.living())
+        path = cluster.disk(machine, cluster.path)
+        if len(cluster.living()) < 2:
+            yield
+            return
+        self.say(f"mistake: the file of {machine} is deleted")
+        text = path.read_bytes()
+        path.unlink()
+        cluster.last_look = None
+        health = run(machine, "motetctl --json health", check=False)
+        self.require([f"it does not miss the file: {health}"] * (f"{cluster.path} is missing" not in health), "Health")
+        command.safe = command.needed = False
+        yield
+        members = cluster.look().members()
+        if path.exists() or machine not in cluster.listed:
+            return
+        if machine not in members or len(members) < 2:
+            path.write_bytes(text)
+            return
+        for origin in (machine, min(members - {machine})):
+            restoring = Command("apply", safe=origin != machine, expects=(re.compile("cluster_name"),))
+            self.results.append(self.judged(restoring, origin=origin)[0])
+
+    def start(self, ran):
+        """After a stop of all nodes, during which a service may have broken. `ran`: the services before that stop."""
+        cluster = self.cluster
+        command, judges = Command("cluster start", safe=True, comes=frozenset(cluster.listed)), cluster.login != "no ssh"
+        breaks = judges and self.random.random() < 0.5
+        with contextlib.contextmanager(states.broken_service)(cluster, self.random, command) if breaks else contextlib.nullcontext():
+            if judges and (broken := cluster.unable_to_start()):
+                self.say(f"mistake: {sorted(broken)} cannot start")
+                command.broken, command.safe = broken, False
+            first, done = self.judged(command)
+            self.results.append(first)
+            # An agent may allow its promotion at any later time.
+            late = [f"{service} does not run yet" for service in ran - self.services_at_end if not service.endswith("-primary")]
+            self.require(late if done and judges else [], "cluster start says done")
 
     def bring_back(self, machine, stopped):
         """A dead machine is switched on, and gets what the manual prescribes for what it has missed."""
@@ -152,15 +197,16 @@ class Play:
             cluster.last_look = None
             for turn in range(COMMANDS_PER_STATE):
                 command, listed = commands.draw(cluster, self.state, self.random, turn == 0), cluster.listed
+                ran = cluster.services()
                 stopped = self.drawn(command) and command.stops_all
                 if stopped and not self.state.dead:
-                    self.judged(Command("cluster start", safe=True, comes=frozenset(listed)))
+                    self.start(ran)
                 elif stopped or (cluster.listed != listed and not self.state.may_remove):
                     break  # what the state calls safe held for the nodes that it began with
         if self.state.dead:
             self.bring_back(self.state.dead, stopped)
             if stopped:
-                self.judged(Command("cluster start", safe=True, comes=frozenset(cluster.listed)))
+                self.start(ran)
         self.require_well("after the repair")
 
     def try_keys(self, pattern):

@@ -12,7 +12,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from image import build_packages, make_image
+from image import PACKAGES, build_packages, make_image
 from lab import tool
 from play import Play, Wrong
 
@@ -40,7 +40,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", type=int, nargs="+")
     parser.add_argument("--build", nargs=2, metavar=("TARBALL", "VERSION"), help="makes the packages")
-    parser.add_argument("--packages", type=Path, help="for Debian 12, of any release from 0.5 on")
+    parser.add_argument("--suite", choices=PACKAGES, default="bookworm", help="the release of Debian; trixie has Pacemaker 3")
+    parser.add_argument("--packages", type=Path, help="for that suite, of any release from 0.5 on")
     parser.add_argument("--files", type=Path, help="a DESTDIR of make install with the prefix /usr, to go over the packages")
     parser.add_argument("--keys", default="", metavar="PATTERN", help="only applies each key of the schema that matches")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count())
@@ -52,7 +53,7 @@ def main():
         return play_one(options.seeds[0], options.image, options.logs, options.keys)
     if os.geteuid() != 0 or not shutil.which("systemd-nspawn") or not (options.packages or options.build):
         parser.error("needs root, systemd-nspawn, and --packages or --build")
-    packages = options.packages or build_packages(Path(options.build[0]), options.build[1])
+    packages = options.packages or build_packages(options.suite, Path(options.build[0]), options.build[1])
     options.logs.mkdir(parents=True, exist_ok=True)
     lab = os.environ.get("MACHINES", "administrator")
     results, keys = [], set()
@@ -71,7 +72,7 @@ def main():
         return not wrong
 
     try:
-        image = make_image(lab, packages, options.files)
+        image = make_image(lab, options.suite, packages, options.files)
         with ThreadPoolExecutor(options.jobs) as pool:
             right = list(pool.map(is_right, options.seeds))
     finally:
