@@ -22,6 +22,7 @@
 #include "membership/totem/rotation_timer.h"
 #include "membership/totem/sort_queue.h"
 #include "membership/totem/timers.h"
+#include "membership/totem/token_rest.h"
 #include "membership/totem/totem.h"
 
 namespace motet::totem {
@@ -37,8 +38,8 @@ public:
     void on_time(Instant now, Output& out);
     Instant deadline() const { return timers_.next(); }
     bool submit(const Submission& message, Instant now, Output& out);
-    bool token_rotates() const { return state_ == State::operational && !held_; }
-    bool token_rests_here() const { return holding_; }
+    bool token_rotates() const { return state_ == State::operational && !rest_.is_idle(); }
+    bool token_rests_here() const { return rest_.is_here(); }
     bool alone_at_rest() const {
         return state_ == State::operational && memb_.size() == 1 && !wta_send_ && !wta_receive_ && all_sent() && high_delivered_ == high_seq_;
     }
@@ -65,6 +66,7 @@ public:
     const Counters& counters() const { return counters_; }
     bool motet_ring() const { return motet_ring_; }
     std::string describe() const;
+    const char* broken_invariant() const;
 
 private:
     // What one node sent, per stream.
@@ -86,7 +88,6 @@ private:
     // ring.cpp: one visit of the token
     void on_token(ByteView frame);
     void count_idle(std::uint32_t seq);
-    void note_sender(NodeId from, bool safe);
     void doubt_over();
     void free_stable(std::uint32_t aru, std::uint32_t aru_before);
     bool may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t allowed) const;
@@ -190,18 +191,9 @@ private:
     // several members, and must fit into the new ring's store.
     static constexpr std::uint32_t kUnstableMax = SortQueue::kSlots / 2;
 
-    // Rotations without a message after which a ring of Motet nodes idles. A message takes two to be known to all.
-    static constexpr std::uint32_t kQuickRest = 2;
-    // Visits with new messages, all from one node, after which that node keeps the token whenever everybody has everything.
-    static constexpr std::uint32_t kSoleHolds = 6;
-    // It also keeps the token while it sends now and then a few messages, so long after the first of them: the others can only ask for
-    // what they miss when the token comes. Each visit that shows that nobody misses anything doubles the time, up to the second value.
-    static constexpr Duration kSoleKeeps = milliseconds(2), kSoleKeepsMost = milliseconds(16);
-    static constexpr std::size_t kSoleKeepsBytes = 1u << 20;    // sent meanwhile: nobody has said yet that he has them
-    static constexpr std::uint32_t kSoleKeepsFor = 8;   // messages at once; with more the token's way round gathers the next ones
-    // Members may count differently where frames pass each other: so many visits before the token should rest they begin to doubt
-    // that it comes, and ask for it if it does not come within this time.
-    static constexpr std::uint32_t kIdleDoubt = 1, kSoleDoubt = 3;
+    // A node that sends alone keeps the token for so many messages at once; with more the token's way round gathers the next ones.
+    static constexpr std::uint32_t kSoleKeepsFor = 8;
+    // A member that doubts whether the token comes asks for it after this time.
     static constexpr Duration kDoubtful = milliseconds(1);
     // A node that has asked for a frame in vain for longer than `hold` keeps the token so long at each visit.
     static constexpr Duration kStalledHold = milliseconds(2);
@@ -263,22 +255,12 @@ private:
     // The token.
     Bytes kept_token_;                  // the last one sent, or held
     bool discard_token_ = true, originated_ = false;
-    bool held_ = false;                 // the ring is idle
-    bool holding_ = false;              // and this node has not sent the token on
+    TokenRest rest_;
     bool among_motet_ = false;          // this ring is synchronised, and all its members are Motet
     bool unconfirmed_ = false;          // when the token left, somebody may have lacked a frame
     bool motet_ring_ = false;           // all members of the last synchronised ring are Motet
     Instant token_from_{};              // for the statistics: from when on the token is waited for, a rest left out
-    Instant last_visit_{};
-    Instant holds_until_{}, keeps_until_{};     // the latest moment to send it on: after its visit, after messages sent since then
-    Duration keeps_for_ = kSoleKeeps / 2;
-    std::size_t kept_bytes_ = 0;
-    std::uint32_t passes_ = 0;          // visits without a message and without a hold before them
-    NodeId sole_ = 0;                   // who alone has sent messages,
-    std::uint32_t sole_for_ = 0;        // for so many visits that brought some
-    bool nobody_holds_ = false;         // so many that whoever should hold the token must be gone
-    bool rests_here_ = false;           // when it is held, then by this node: the representative, or whoever sent last
-    std::uint32_t last_token_seq_, last_seq_ = 0, unchanged_ = 0;
+    std::uint32_t last_token_seq_;
     std::uint32_t last_aru_ = 0, aru_count_ = 0;
     Instant aru_moved_at_{};            // the last visit at which the ring was not waiting for a frame
     Flow flow_;

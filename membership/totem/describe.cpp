@@ -18,7 +18,7 @@ std::string Core::describe() const {
     }
     std::snprintf(text, sizeof text, " aru %u high %u delivered %u stable %u kept %u backlog %u+%u%s%s%s%s", my_aru_, high_seq_,
                   high_delivered_, stable_, regular_.count(), normal_queue_.backlog(), sync_queue_.backlog(),
-                  held_ ? " idle" : "", holding_ ? " holding" : "", quick() ? " quick" : "", wta_receive_ ? " synchronising" : "");
+                  rest_.is_idle() ? " idle" : "", rest_.is_here() ? " holding" : "", quick() ? " quick" : "", wta_receive_ ? " synchronising" : "");
     return line + text;
 }
 

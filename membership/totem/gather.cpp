@@ -24,7 +24,8 @@ void Core::enter_gather() {
     ++changes_;
     state_ = State::gather;
     discard_token_ = true;
-    originated_ = held_ = holding_ = false;
+    originated_ = false;
+    rest_.on_ring_broken();
     proc_.add(config_.self);
     consensus_.clear();
     consensus_.add(config_.self);

@@ -38,9 +38,10 @@ void Core::enter_recovery(wire::CommitToken& token) {
     told_complete_ = false;
 
     my_aru_ = high_seq_ = install_seq_ = ring_start_;
-    aru_count_ = unchanged_ = rf_count_ = rotation_ = sole_for_ = 0;
-    rf_set_ = held_ = holding_ = nobody_holds_ = false;
-    last_seq_ = last_aru_ = ring_start_;
+    aru_count_ = rf_count_ = rotation_ = 0;
+    rf_set_ = false;
+    last_aru_ = ring_start_;
+    rest_.on_new_ring(ring_start_);
     aru_moved_at_ = now_;
     restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, repeat_after());

@@ -70,18 +70,18 @@ std::uint32_t Core::request_missing(wire::Token& token, SortQueue& store) {
 bool Core::needs_token() const { return unconfirmed_ || !normal_queue_.empty() || my_aru_ != high_seq_ || safe_pending(); }
 
 void Core::token_left() {
-    rotation_timer_.left(now_, unconfirmed_ || !held_);
+    rotation_timer_.left(now_, unconfirmed_ || !rest_.is_idle());
     await_token();
 }
 
 // A node that needs nothing of a token that may rest sets no timer, so an idle ring stays idle.
 void Core::await_token() {
-    if (repairs() && (!held_ || needs_token())) restart(Timer::repair, std::min(rotation_timer_.timeout(), config_.token_retransmit));
+    if (repairs() && (!rest_.is_idle() || needs_token())) restart(Timer::repair, std::min(rotation_timer_.timeout(), config_.token_retransmit));
 }
 
 // Nobody knows on which hop it was lost, or whether a cancel was. So all are asked.
 void Core::token_overdue() {
-    if (!repairs() || holding_) return;
+    if (!repairs() || rest_.is_here()) return;
     if (needs_token()) return send_hold_cancel(true);
     doubt_over();
 }
@@ -100,7 +100,7 @@ void Core::send_hold_cancel(bool overdue) {
 
 void Core::repeat_token(Instant now, Output& out) {
     begin(now, out);
-    if (!repairs() || holding_) return;
+    if (!repairs() || rest_.is_here()) return;
     rotation_timer_.may_rest();
     ++counters_.tokens_retransmitted;
     send_kept_token();

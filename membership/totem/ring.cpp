@@ -1,6 +1,5 @@
 // The token of an operational or recovering ring: one visit, step by step, and its timers.
 #include <algorithm>
-#include <utility>
 
 #include "libs/wire/merge_detect.h"
 #include "membership/totem/core.h"
@@ -32,7 +31,7 @@ void Core::on_token(ByteView frame) {
     ++counters_.tokens_received;
     counters_.token_received_at = now_;
     if (state_ == State::operational && now_ >= token_from_) counters_.token_waits.note(now_ - token_from_);
-    holding_ = false;
+    rest_.let_go();
     stop(Timer::repair);
     congestion_.begin_visit(now_, rotation_timer_.returned(now_), config_.token);
     counters_.token_timeout = rotation_timer_.timeout();
@@ -56,27 +55,27 @@ void Core::on_token(ByteView frame) {
     counters_.retransmit_requests += asked;
     allowed -= repeated;
 
-    bool forward = !(held_ && rests_here_) || ((quick() || recovering) && token.aru != token.seq);
-    if (held_) {
+    bool forward = !(rest_.is_idle() && rest_.is_holder()) || ((quick() || recovering) && token.aru != token.seq);
+    if (rest_.is_idle()) {
         // A safe message waits for two more rotations, which must not become two hold periods.
         const bool waiting = safe_pending();
         const bool repairing = config_.cancel_token_hold_on_retransmit && (repeated > 0 || !token.retransmit.empty());
         if (waiting && forward) release_hold();
         if (waiting || repairing) {
-            held_ = false;
+            rest_.wake();
             forward = true;
         }
     }
     if (!may_number(store, token.seq, allowed)) allowed = 0;
     const std::uint32_t sent = recovering ? send_old(token, allowed) : send_new(token, allowed);
     const bool keeps = !forward && sent > 0 && quick() && may_keep(sent);
-    if (quick() && rests_here_ && (forward || sent > 0 || backlog > sent) && !keeps) {
-        held_ = false;
+    if (quick() && rest_.is_holder() && (forward || sent > 0 || backlog > sent) && !keeps) {
+        rest_.wake();
         forward = true;
     }
     advance_aru(store);
     flow_.account(token, repeated + sent);
-    keeps_for_ = missed || asked > 0 ? kSoleKeeps / 2 : std::min(keeps_for_ * 2, kSoleKeepsMost);
+    rest_.note_losses(missed || asked > 0);
     set_aru(token);
     if (fails_to_receive(token, aru_before)) return;
     last_token_seq_ = token.token_seq;
@@ -92,50 +91,26 @@ void Core::on_token(ByteView frame) {
 
 // Corosync counts a duplicate too, so beside it we do. Among Motet nodes repeats are common, and reach only some members.
 void Core::count_idle(std::uint32_t seq) {
-    if (seq == last_seq_) {
-        if (representative() && !timers_.running(Timer::merge)) restart(Timer::merge, config_.merge);
-        ++unchanged_;
-    } else {
+    if (rest_.is_news(seq)) {
         stop(Timer::merge);
         stop(Timer::hold);
-        unchanged_ = 0;
-        nobody_holds_ = false;
-        if (sole_for_ < kSoleHolds) ++sole_for_;
+    } else if (representative() && !timers_.running(Timer::merge)) {
+        restart(Timer::merge, config_.merge);
     }
-    passes_ = unchanged_ > 0 && now_ - last_visit_ < config_.hold / 2 ? passes_ + 1 : 0;
-    last_visit_ = now_;
-    last_seq_ = seq;
-    // Alone there is nobody to wait for, only the visit that a cancelled hold begins with. In RECOVERY `memb_` is still the old ring.
-    const std::uint32_t usual = config_.seqno_unchanged_const;
-    const bool alone = state_ == State::operational && memb_.size() == 1;
-    const std::uint32_t most = quick() ? std::min(kQuickRest, usual) : alone ? std::min(1u, usual) : usual;
-    rests_here_ = quick() ? high_from_ == config_.self && high_seq_ == seq : representative();
-    stop(Timer::rest);
-    if (rests_here_) {
-        held_ = unchanged_ > most || (quick() && sole_ == config_.self && sole_for_ >= kSoleHolds);
-    } else {
-        // One visit sooner than at the holder: the token passes this node for the last time before the holder keeps it.
-        held_ = unchanged_ >= most || (quick() && sole_ != config_.self && sole_for_ >= kSoleHolds);
-        if (!held_ && quick() && (unchanged_ + kIdleDoubt >= most || (sole_ != config_.self && sole_for_ + kSoleDoubt >= kSoleHolds)))
-            restart(Timer::rest, kDoubtful);
-    }
-    nobody_holds_ |= quick() && passes_ > most + 2;
-    if (nobody_holds_ && representative()) rests_here_ = true;
+    // In RECOVERY `memb_` is still the old ring.
+    const TokenRest::Visit visit{.now = now_, .seq = seq, .quick = quick(), .alone = state_ == State::operational && memb_.size() == 1,
+                                 .representative = representative(), .sent_last = high_from_ == config_.self && high_seq_ == seq};
+    if (rest_.count(visit, config_)) restart(Timer::rest, kDoubtful);
+    else stop(Timer::rest);
 }
 
 // The token should have come again: it may have come to rest.
 void Core::doubt_over() {
-    if (!repairs() || holding_) return;
-    held_ = true;
+    if (!repairs() || rest_.is_here()) return;
+    rest_.idle();
     if (!unconfirmed_) rotation_timer_.may_rest();
     const SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
     if (!queue.empty()) release_hold();
-}
-
-// Safe messages need rotations, from whomever they are.
-void Core::note_sender(NodeId from, bool safe) {
-    if (from != sole_ || safe) sole_for_ = 0;
-    sole_ = from;
 }
 
 // Two successive visits whose aru covers a number: every member has the frame, and a member that asks has been
@@ -187,7 +162,7 @@ std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
         ++counters_.mcast_sent;
         high_seq_ = token.seq;
         high_from_ = config_.self;
-        note_sender(config_.self, cut.safe);
+        rest_.note_sender(config_.self, cut.safe);
     }
     return sent;
 }
@@ -205,7 +180,7 @@ bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) 
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
     if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++stalls_;
     if (aru_count_ == 0) aru_moved_at_ = now_;
-    const bool rested = held_ && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
+    const bool rested = rest_.is_idle() && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
     if ((aru_count_ <= config_.fail_recv_const && !rested) || token.aru_addr != config_.self) return false;
     if (now_ - aru_moved_at_ < config_.token + config_.consensus || !out_->leaves_for_missing_frames()) return false;
     ++counters_.fail_to_receive;
@@ -224,12 +199,10 @@ void Core::pass_on(wire::Token& token, bool forward) {
         send_kept_token();
         token_left();
     } else {
-        holding_ = true;
-        holds_until_ = now_ + config_.hold;
-        keeps_until_ = {};
+        rest_.hold(now_ + config_.hold);
         restart(Timer::hold, config_.hold);
     }
-    token_from_ = held_ && forward ? now_ + config_.hold : now_;
+    token_from_ = rest_.is_idle() && forward ? now_ + config_.hold : now_;
     restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, repeat_after());
     const Duration heartbeat = config_.token_retransmit * config_.heartbeat_failures_allowed + config_.max_network_delay;
@@ -239,7 +212,8 @@ void Core::pass_on(wire::Token& token, bool forward) {
 }
 
 void Core::send_kept_token() {
-    if (std::exchange(holding_, false)) {
+    if (rest_.is_here()) {
+        rest_.let_go();
         counters_.token_kept = counters_.token_kept + (now_ - counters_.token_received_at);
         token_from_ = now_;
         token_left();
@@ -251,10 +225,10 @@ void Core::send_kept_token() {
 // Something is to be sent, but the ring idles: ask whoever has the token for it. In a ring of
 // Motet nodes whoever has it goes on with its visit, once everything is queued that comes in together.
 void Core::release_hold() {
-    if (!held_ || (state_ != State::operational && state_ != State::recovery)) return;
-    held_ = false;
-    if (holding_ && quick()) {
-        unchanged_ = 0;
+    if (!rest_.is_idle() || (state_ != State::operational && state_ != State::recovery)) return;
+    rest_.wake();
+    if (rest_.is_here() && quick()) {
+        rest_.on_own_message();
         return timers_.start(Timer::hold, Instant{now_.ns - microseconds(1).ns}, Duration{});     // due now
     }
     send_hold_cancel(false);
@@ -278,7 +252,7 @@ void Core::resume_visit() {
         keeps = sent > 0 && may_keep(sent);
     }
     if (!keeps || !keep_token()) {
-        if (keeps_until_ != Instant{}) held_ = false;   // it comes back by itself, and need not be asked for
+        if (rest_.was_kept()) rest_.wake();   // it comes back by itself, and need not be asked for
         send_kept_token();
         restart(Timer::token_retransmit, repeat_after());
     }
@@ -288,20 +262,14 @@ void Core::resume_visit() {
 // Who alone sends, and little, need not wait with the next message until the token has been round.
 bool Core::may_keep(std::uint32_t sent) const {
     const Frame* const last = regular_.find(high_seq_);
-    return sent == 1 && last != nullptr && last->done.size() <= kSoleKeepsFor && sole_ == config_.self && sole_for_ >= kSoleHolds && all_sent() &&
+    return sent == 1 && last != nullptr && last->done.size() <= kSoleKeepsFor && rest_.sends_alone(config_.self) && all_sent() &&
            !wta_send_ && !safe_pending();
 }
 
 // Not for long, however many messages follow.
 bool Core::keep_token() {
-    if (keeps_until_ == Instant{}) {
-        keeps_until_ = std::min(now_ + keeps_for_, holds_until_);
-        kept_bytes_ = 0;
-    }
-    kept_bytes_ += regular_.find(high_seq_)->size;
-    if (now_ >= keeps_until_ || kept_bytes_ > kSoleKeepsBytes) return false;
-    held_ = true;
-    timers_.start(Timer::hold, keeps_until_, Duration{});
+    if (!rest_.keep(now_, regular_.find(high_seq_)->size)) return false;
+    timers_.start(Timer::hold, rest_.keeps_until(), Duration{});
     return true;
 }
 

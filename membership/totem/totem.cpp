@@ -151,8 +151,8 @@ void Core::run(Timer timer) {
             send_kept_token();
             return restart(Timer::token_retransmit, repeat_after());
         case Timer::hold:
-            if (holding_ && quick()) resume_visit();
-            else if (holding_) send_kept_token();
+            if (rest_.is_here() && quick()) resume_visit();
+            else if (rest_.is_here()) send_kept_token();
             return;
         case Timer::rest: return doubt_over();
         case Timer::repair: return token_overdue();
@@ -194,15 +194,15 @@ void Core::on_hold_cancel(ByteView frame) {
         return;
     }
     ++counters_.hold_cancels_received;
-    unchanged_ = passes_ = sole_for_ = 0;
-    if (cancel->header.encapsulated == wire::kOverdue && repairs() && !holding_) {
+    rest_.on_cancel();
+    if (cancel->header.encapsulated == wire::kOverdue && repairs() && !rest_.is_here()) {
         rotation_timer_.repeated();
         ++counters_.tokens_retransmitted;
         send_kept_token();
         return await_token();   // one node's word is enough for all that wait
     }
     // Once sent, the token is on its way; a second copy would only be dropped by the others.
-    if (!holding_ || state_ == State::gather || state_ == State::commit) return;
+    if (!rest_.is_here() || state_ == State::gather || state_ == State::commit) return;
     if (quick()) return resume_visit();
     send_kept_token();
     restart(Timer::token_retransmit, repeat_after());
@@ -270,6 +270,7 @@ std::uint64_t Totem::stalls() const { return core_->stalls(); }
 bool Totem::waiting_for_sync() const { return core_->waiting_for_sync(); }
 const Counters& Totem::counters() const { return core_->counters(); }
 bool Totem::motet_ring() const { return core_->motet_ring(); }
+const char* Totem::broken_invariant() const { return core_->broken_invariant(); }
 std::string Totem::describe() const { return core_->describe(); }
 
 }  // namespace motet::totem

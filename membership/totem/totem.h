@@ -127,6 +127,8 @@ public:
     void count_delivered_alone();
     const Counters& counters() const;
     bool motet_ring() const;                    // all its members are Motet, the last one's if there is none
+    // Null if all hold. The simulator asks after each step; a node does not, as a false frame must not end it.
+    const char* broken_invariant() const;
     std::string describe() const;               // one line for logs and the state dump
 
 private:

@@ -233,6 +233,8 @@ void World::settle(SimNode& n) {
             if (peer.loses_heartbeats_of(n.id_)) links->doubt(n.id_, id, queue_.now());
     }
     collect_events(n);
+    if (const char* broken = n.node_->totem().broken_invariant())
+        history_.violate("Invariant", "node %u: %s: %s", n.id_, broken, n.node_->totem().describe().c_str());
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;
         if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
