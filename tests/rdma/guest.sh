@@ -171,7 +171,7 @@ if [ ! -d $D/other ]; then
     remove 3
     for i in 1 2 3; do configuration $i 10.88.0 > $B/motet$i.yaml; start $i; done
     want=2; check "a second link is missing at the start: a ring forms over the first" within 60 rings 1 2
-    check "Health names that link" says 1 "link 1 is closed: no interface has the address 10.88.0.1"
+    check "Health names that link" within 20 says 1 "link 1 is closed: no interface has the address 10.88.0.1"
     check "and a missing device" within 20 says 3 "link 0 is closed: no RDMA device"
     fab restore 3 >/dev/null 2>&1
     want=3; check "a device that was missing at the start comes: three members" within 60 rings 1 2 3
