@@ -51,7 +51,9 @@ def on_a_node_that_was_away(site: Site) -> None:
     does(site, "a role ends while a node is away", "apply", (1, 2), nagios="read")
     site.on(3)
     site.wait_ring(1, 3)
-    does(site, "and there when it is back", "apply", (1, 2, 3), nagios="read")
+    done = site.ctl(3, "apply")
+    checks.that("that node's own apply leads to another node", done.returncode == 1 and "motetctl apply     # on a" in done.stderr, done)
+    does(site, "the role ends there too", "apply", (1, 2, 3), nagios="read")
 
 
 def of_one_node(site: Site) -> None:

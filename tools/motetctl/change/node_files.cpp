@@ -22,6 +22,17 @@ Words differences_but_version(Settings from, const Settings& to) {
     return differences(from, to);
 }
 
+// Empty if the file has none.
+std::string last_comment_on_users(const std::string& text) {
+    const std::size_t at = text.rfind(kUsersChanged);
+    return at == std::string::npos ? "" : text.substr(at, text.find_first_of("\r\n", at) - at);
+}
+
+bool users_differ(const Settings& one, const Settings& other) {
+    const Settings alike = one.with_ids_of(other);
+    return revokes(alike, other) || revokes(other, alike);
+}
+
 }  // namespace
 
 // Behind NAT a node's file has other addresses than the cluster's, and they stay unless the change is about them.
@@ -67,8 +78,23 @@ void NodeFiles::guard_origin(Plan& plan) const {
          Advice{survey_.reference, {"apply"}}});
 }
 
+// A node that has missed a change of users would take its outcome for the other nodes' own, and keep a revoked role.
+void NodeFiles::guard_missed_users(Plan& plan) const {
+    const std::string& here = survey_.here().disk.text;
+    const Indexes ahead = survey_.those(survey_.machines_of(before_), [&](const Machine& one) {
+        const File& disk = one.seen.disk;
+        return one.usable() && disk.settings && here.find(last_comment_on_users(disk.text)) == std::string::npos &&
+               disk.text.find(last_comment_on_users(here)) != std::string::npos &&
+               users_differ(earlier_than(course_[0]), *disk.settings) && users_differ(course_[0].settings, *disk.settings);
+    });
+    if (ahead.empty()) return;
+    plan.dangers.push_back({Risk::overwrite, "this node has missed a change of users on " + survey_.names(ahead),
+                            Advice{ahead[0], {"apply"}}});
+}
+
 void NodeFiles::guard(Plan& plan) const {
     guard_origin(plan);
+    if (request_.verb == Verb::apply) guard_missed_users(plan);
     const bool brings_edits = request_.verb == Verb::apply && !agree(course_[0].settings, before_);
     for (const Index index : survey_.machines_of(course_[0].settings)) {
         const Machine& one = survey_[index];
@@ -111,12 +137,11 @@ std::string NodeFiles::text_in_force_here() const {
 // Only by lacking this comment does a node that has missed a change of users differ from one with users of its own.
 std::string NodeFiles::comment_on_users() const {
     const std::string& text = source_of(survey_, request_).text;
-    const Settings &from = earlier_than(course_[0]), &to = course_[0].settings;
+    const Settings& to = course_[0].settings;
     const auto is_away = [&](Index machine) { return !survey_[machine].usable(); };
-    if ((revokes(from, to) || revokes(to, from)) && std::ranges::any_of(survey_.machines_of(to), is_away))
+    if (users_differ(earlier_than(course_[0]), to) && std::ranges::any_of(survey_.machines_of(to), is_away))
         return kUsersChanged + fingerprint_of(survey_.here().disk.text + text);
-    const std::size_t at = text.rfind(kUsersChanged);
-    return at == std::string::npos ? "" : text.substr(at, text.find_first_of("\r\n", at) - at);
+    return last_comment_on_users(text);
 }
 
 Contents NodeFiles::whole(Index machine, const Wanted& wanted, const Words& comments) {

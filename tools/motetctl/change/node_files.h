@@ -31,6 +31,7 @@ private:
     Settings as_seen_by(Index machine, Settings settings) const;
     const Settings& earlier_than(const Wanted& wanted) const;
     void guard_origin(Plan& plan) const;
+    void guard_missed_users(Plan& plan) const;
     std::string text_in_force_here() const;
     std::string comment_on_users() const;
 
