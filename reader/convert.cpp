@@ -177,6 +177,7 @@ private:
 
     static bool only_here(std::string_view section, std::string_view name, std::string_view value) {
         if (section == "totem" && name == "transport_next") return true;
+        if (section == "totem" && name == "knet_compression_model") return value == "none";
         if (section == "uidgid") return name == "role" || name == "cpg_groups" || name == "cmap_prefixes";
         if (section == "totem" && name == "transport") return value == "rdma" || value == "iba" || value == "udps";
         if (section == "quorum" && name == "provider") return value != "corosync_votequorum";
@@ -212,8 +213,8 @@ private:
             const config::Key* key = config::find_key(path, s.name);
             const std::string value = understood(path, s, true);
             // The default of both, in a word that only Motet has.
-            if (key != nullptr && value == key->fallback && only_here(path, s.name, value)) continue;
-            if (only_here(path, s.name, value)) out_.remarks.push_back(path + "." + s.name + ": Corosync does not know " + value + ", only Motet takes this file");
+            if (key != nullptr && value == (s.name == "role" ? "admin" : key->fallback) && only_here(path, s.name, value)) continue;
+            if (only_here(path, s.name, value)) out_.remarks.push_back(path + "." + s.name + ": Corosync does not know " + value + ", only Motet takes this file; --for-corosync says what to do");
             line(path, s.name, value, indent + "\t");
         }
         if (path == "totem")

@@ -36,11 +36,13 @@ void key(const config::Snapshot& snapshot, bool strict, std::vector<Finding>& ou
 
 // The node starts without a log file, so this is a warning.
 void log_file(const std::string& name, const std::string& path, std::vector<Finding>& out) {
-    if (path.empty() || access(path.c_str(), W_OK) == 0) return;
-    const std::string folder = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
     const auto warn = [&](const std::string& text) {
         out.push_back({.warning = true, .key = name, .text = path + " cannot be written: " + text});
     };
+    if (path.empty()) return;
+    if (access((path + "/.").c_str(), F_OK) == 0) return warn("it is a directory; name a file in it");
+    if (access(path.c_str(), W_OK) == 0) return;
+    const std::string folder = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
     if (errno != ENOENT) return warn(std::string(std::strerror(errno)) + "; correct its permissions");
     if (access(folder.c_str(), F_OK) != 0) return warn("the folder " + folder + " does not exist; make it");
     if (access(folder.c_str(), W_OK) != 0)
@@ -89,6 +91,26 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
     }
     key(snapshot, strict, out);
     log_files(snapshot, out);
+    return out;
+}
+
+std::vector<Finding> look_at_machine_for_corosync(const config::Snapshot& snapshot) {
+    std::vector<Finding> out;
+    // Corosync opens a log file even if nothing is logged there.
+    for (const auto& [name, path] : snapshot.entries())
+        if (name.starts_with("logging.") && name.ends_with(".logfile")) log_file(name, path, out);
+    for (Finding& finding : out) finding.warning = false;
+    key(snapshot, false, out);
+    if (!snapshot.get_or(config::kKeyfile, "/").starts_with('/'))
+        out.push_back({.warning = false,
+                       .key = "totem.keyfile",
+                       .text = "Corosync would look for it in its state directory; write the full path"});
+    const std::string state(snapshot.get_or("system.state_dir", ""));
+    if (!state.empty() && access((state + "/.").c_str(), W_OK) != 0)
+        out.push_back({.warning = false,
+                       .key = "system.state_dir",
+                       .text = "Corosync cannot keep its state in " + state + ": " + std::strerror(errno) +
+                               "; make the directory, or remove the key"});
     return out;
 }
 

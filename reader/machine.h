@@ -12,4 +12,7 @@ namespace motet::reader {
 // machine, or none, only that is told.
 std::vector<config::Finding> look_at_machine(const config::Snapshot& snapshot, const config::Host& host, bool strict);
 
+// The errors are what Corosync does not start without, although Motet does.
+std::vector<config::Finding> look_at_machine_for_corosync(const config::Snapshot& snapshot);
+
 }  // namespace motet::reader

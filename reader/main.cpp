@@ -33,6 +33,7 @@
 #include "reader/print.h"
 #include "reader/requests.h"
 #include "reader/running.h"
+#include "reader/way_back.h"
 
 namespace motet::reader {
 namespace {
@@ -45,7 +46,7 @@ constexpr unsigned kTotalTimeout_s = 70;              // then the kernel ends us
 constexpr const char* kUsage =
     "usage: motet-config [--config FILE] [--node NAME-or-ID] [--check | --snapshot-fd N [--running] [--report-fd N]]\n"
     "       motet-config --snapshot-fd N --report-fd N --changes | --look-up\n"
-    "       motet-config --convert [--config FILE]\n"
+    "       motet-config --convert | --for-corosync [--config FILE]\n"
     "       motet-config --edit | --censor [--config FILE]\n"
     "       motet-config --print-man | --print-default | --refresh-page\n"
     "  --config FILE      in YAML or in Corosync's syntax, whichever its text shows\n"
@@ -59,6 +60,7 @@ constexpr const char* kUsage =
     "  --changes          no file: the first descriptor holds the running configuration, the second what clients have changed\n"
     "  --look-up          the same, but the second holds links that are down; their host names are looked up again\n"
     "  --convert          print the file in the other syntax; what has no counterpart is told on stderr\n"
+    "  --for-corosync     print the file with which Corosync runs this cluster, or tell what has to change first\n"
     "  --edit             for motetctl: a text and changes to it on standard input; FILE is only its name\n"
     "  --censor           likewise: the secrets of a text, an empty line, and the text without them\n"
     "  --refresh-page     copy a manual page from standard input, with its parts from the schema printed anew\n"
@@ -69,7 +71,8 @@ struct Options {
     std::string file, node;
     std::string absolute;         // path of the file
     bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
-    bool changes = false, look_up = false, as_start = false;
+    bool changes = false, look_up = false, as_start = false, for_corosync = false;
+    std::vector<Source> corosync_access;   // with for_corosync: the files of Corosync's uidgid.d
     Request request = nullptr;
     int snapshot_fd = -1, report_fd = -1;
 };
@@ -80,6 +83,7 @@ bool parse_options(int argc, char** argv, Options& out) {
                                    {"report-fd", required_argument, nullptr, 't'}, {"changes", no_argument, nullptr, 'g'}, {"as-start", no_argument, nullptr, 'a'},
                                    {"edit", no_argument, nullptr, 'e'}, {"censor", no_argument, nullptr, 'x'}, {"look-up", no_argument, nullptr, 'l'},
                                    {"convert", no_argument, nullptr, 'o'}, {"print-man", no_argument, nullptr, 'm'}, {"print-default", no_argument, nullptr, 'd'},
+                                   {"for-corosync", no_argument, nullptr, 'b'},
                                    {"refresh-page", no_argument, nullptr, 'p'}, {"help", no_argument, nullptr, 'h'}, {"version", no_argument, nullptr, 'v'}, {}};
     for (int c; (c = getopt_long(argc, argv, "", kLong, nullptr)) != -1;) {
         switch (c) {
@@ -89,6 +93,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         case 'a': out.as_start = true; break;
         case 'r': out.running = true; break;
         case 'o': out.convert = true; break;
+        case 'b': out.for_corosync = true; break;
         case 'e': out.request = answer_edit; break;
         case 'x': out.request = answer_censor; break;
         case 'g': out.changes = true; break;
@@ -120,7 +125,7 @@ bool parse_options(int argc, char** argv, Options& out) {
         std::fprintf(stderr, "motet-config: --running needs --snapshot-fd\n");
         return false;
     }
-    if (!out.check && !out.convert && out.request == nullptr && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
+    if (!out.check && !out.convert && !out.for_corosync && out.request == nullptr && out.snapshot_fd < 0 && !out.print_man && !out.print_default && !out.refresh_page && !out.help && !out.version) {
         std::fprintf(stderr, "motet-config: nothing to do; give --check or --snapshot-fd\n");
         return false;
     }
@@ -170,17 +175,16 @@ std::string default_path() {
     return file.empty() ? MOTET_SYSCONFDIR "/motet/motet.yaml" : file;
 }
 
-// The files of uidgid.d beside the configuration, by name; none if there is no such directory.
-Result<std::vector<Source>> read_access_files(const std::string& main, std::vector<Source>& unreadable) {
-    const std::size_t slash = main.rfind('/');
-    const std::string folder = (slash == main.npos ? std::string() : main.substr(0, slash + 1)) + "uidgid.d";
+// The files of a uidgid.d, by name; none if there is no such directory. Unlike Corosync, Motet skips hidden files and backups.
+enum class Backups : std::uint8_t { skipped, read };
+Result<std::vector<Source>> read_access_files(const std::string& folder, Backups backups, std::vector<Source>& unreadable) {
     std::vector<Source> files;
     DIR* directory = opendir(folder.c_str());
     if (directory == nullptr) return files;
     std::vector<std::string> names;
     while (const dirent* entry = readdir(directory)) {
         const std::string name = entry->d_name;
-        if (name.starts_with('.') || name.ends_with('~')) continue;
+        if (backups == Backups::skipped && (name.starts_with('.') || name.ends_with('~'))) continue;
         names.push_back(name);
         if (names.size() > kAccessFilesMax) break;
     }
@@ -295,6 +299,12 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
     if (options.convert) return convert(input, options.absolute);
     RemoteNames names(names_socket);
     Problems problems;
+    if (options.for_corosync) {
+        const ForCorosync result = for_corosync(input, options.absolute, options.corosync_access, names, problems);
+        complain(problems.lines());
+        if (!problems.ok()) return kBadConfiguration;
+        return write_all(STDOUT_FILENO, result.text.data(), result.text.size()) ? write_result(options.snapshot_fd, result.snapshot.encode()) : kCannot;
+    }
     problems.tolerant = options.as_start || options.report_fd >= 0;
     config::Snapshot snapshot = compile(input, names, problems);
     snapshot.set(config::kFileDigest, config::key_fingerprint(as_bytes(input.main.text)));
@@ -369,7 +379,7 @@ int run(Options options) {
     char here[PATH_MAX];
     options.absolute = input.main.name.starts_with('/') || getcwd(here, sizeof here) == nullptr ? input.main.name : std::string(here) + "/" + input.main.name;
     input.node_wanted = options.node;
-    input.anywhere = options.check;
+    input.anywhere = options.check || options.for_corosync;
     input.starts = options.report_fd >= 0 && !options.running;
     const auto text = read_file(input.main.name, kFileMax);
     if (!text) {
@@ -377,7 +387,7 @@ int run(Options options) {
         return kBadConfiguration;
     }
     input.main.text = *text;
-    auto access_files = read_access_files(input.main.name, input.unreadable);
+    auto access_files = read_access_files(input.main.name.substr(0, input.main.name.rfind('/') + 1) + "uidgid.d", Backups::skipped, input.unreadable);
     if (!access_files) {
         std::fprintf(stderr, "%s\n", access_files.error().text.c_str());
         return kBadConfiguration;
@@ -433,13 +443,11 @@ int beside_resolver(const Input& input, const Options& options) {
     for (;;) pause();                                      // until on_child_ended() or the alarm
 }
 
-// The file is read as for a start, by a process of its own; then its snapshot, which that process cannot change any more, is held
-// against this machine with the rights that motet would have.
-int check(Options options) {
-    const std::string file = options.file.empty() ? default_path() : options.file;
-    if (const auto ignored = config::ignored_file(file)) std::fprintf(stderr, "%s: warning: %s\n", file.c_str(), ignored->text.c_str());
+// The file is read as for a start, by a process of its own, so that nothing can change the snapshot any more. That process prints
+// to `output`. Returns its exit code.
+int read_apart(Options options, int output, config::Snapshot& snapshot) {
     signal(SIGCHLD, SIG_DFL);   // ignored, it would keep the child's exit code from us
-    const int memory = memfd_create("motet-check", MFD_CLOEXEC);
+    const int memory = output < 0 ? -1 : memfd_create("motet-check", MFD_CLOEXEC);
     const pid_t pid = memory < 0 ? -1 : fork();
     if (pid < 0) {
         std::fprintf(stderr, "motet-config: no second process: %s\n", std::strerror(errno));
@@ -447,23 +455,50 @@ int check(Options options) {
     }
     if (pid == 0) {
         options.snapshot_fd = memory;
-        _exit(run(options));
+        _exit(output != STDOUT_FILENO && dup2(output, STDOUT_FILENO) < 0 ? kCannot : run(options));
     }
     int status = 0;
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {}
     if (const int code = WIFEXITED(status) ? WEXITSTATUS(status) : kCannot; code != kOk) return code == kNotYet ? kBadConfiguration : code;
-    const auto snapshot = take_running(memory);
-    if (!snapshot) {
-        std::fprintf(stderr, "motet-config: %s\n", snapshot.error().text.c_str());
-        return kCannot;
-    }
-    bool good = true;
-    for (const config::Finding& finding : look_at_machine(*snapshot, config::this_host(), !options.as_start)) {
+    auto taken = take_running(memory);
+    if (!taken) return complain({"motet-config: " + taken.error().text}), kCannot;
+    snapshot = std::move(*taken);
+    return kOk;
+}
+
+// Whether all of them are only warnings.
+bool tell(const std::string& file, const std::vector<config::Finding>& findings) {
+    for (const config::Finding& finding : findings)
         std::fprintf(stderr, "%s: %s%s%s%s\n", file.c_str(), finding.warning ? "warning: " : "", finding.key.c_str(), finding.key.empty() ? "" : ": ", finding.text.c_str());
-        good = good && finding.warning;
-    }
-    if (!good) return kBadConfiguration;
+    return std::ranges::all_of(findings, &config::Finding::warning);
+}
+
+// The snapshot is held against this machine with the rights that motet would have.
+int check(const Options& options) {
+    const std::string file = options.file.empty() ? default_path() : options.file;
+    if (const auto ignored = config::ignored_file(file)) std::fprintf(stderr, "%s: warning: %s\n", file.c_str(), ignored->text.c_str());
+    config::Snapshot snapshot;
+    if (const int code = read_apart(options, STDOUT_FILENO, snapshot); code != kOk) return code;
+    if (!tell(file, look_at_machine(snapshot, config::this_host(), !options.as_start))) return kBadConfiguration;
     return std::printf("%s: valid\n", file.c_str()) < 0 || std::fflush(stdout) != 0 ? kCannot : kOk;
+}
+
+// Nothing is printed unless the file and this machine have both passed.
+int go_back(Options options) {
+    const std::string file = options.file.empty() ? default_path() : options.file;
+    std::vector<Source> unreadable;
+    auto access_files = read_access_files(kCorosyncAccessFolder, Backups::read, unreadable);
+    if (!access_files) return complain({access_files.error().text}), kBadConfiguration;
+    if (!unreadable.empty()) return complain({unreadable[0].name + ": " + unreadable[0].text}), kBadConfiguration;
+    options.corosync_access = std::move(*access_files);
+    const int output = memfd_create("motet-converted", MFD_CLOEXEC);
+    config::Snapshot snapshot;
+    int code = read_apart(options, output, snapshot);
+    if (code == kOk && !tell(file, look_at_machine_for_corosync(snapshot))) code = kBadConfiguration;
+    if (code == kBadConfiguration) complain({"Not ready for Corosync. Change what is named above, and run this command again."});
+    if (code != kOk) return code;
+    const Result<Bytes> text = take_contents(output);
+    return text && write_all(STDOUT_FILENO, text->data(), text->size()) ? kOk : kCannot;
 }
 
 }  // namespace
@@ -483,6 +518,7 @@ int main(int argc, char** argv) {
         return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
     }
     if (options.request != nullptr) return serve(options);
+    if (options.for_corosync) return go_back(options);
     if (options.look_up) return beside_resolver({}, options);
     if (options.changes) return apply_changes(options);
     return options.check && options.snapshot_fd < 0 ? check(options) : run(options);

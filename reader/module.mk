@@ -7,7 +7,8 @@ reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
 	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \
 	reader/edit.cpp reader/edit.h reader/splices.cpp reader/splices.h reader/yaml_outline.cpp reader/yaml_outline.h \
 	reader/names.cpp reader/names.h reader/print.cpp reader/print.h \
-	reader/problems.cpp reader/problems.h reader/running.cpp reader/running.h reader/tolerance.cpp reader/tolerance.h reader/yaml_file.cpp
+	reader/problems.cpp reader/problems.h reader/running.cpp reader/running.h reader/tolerance.cpp reader/tolerance.h reader/yaml_file.cpp \
+	reader/way_back.cpp reader/way_back.h
 reader_libreader_la_CPPFLAGS = $(AM_CPPFLAGS) $(YAML_CFLAGS)
 reader_libreader_la_LIBADD = libs/config/libconfig.la $(YAML_LIBS)
 

@@ -29,6 +29,7 @@ cluster_scripts = \
 	tests/integration/compatibility/mixed_knet.py \
 	tests/integration/compatibility/mixed_member.sh \
 	tests/integration/compatibility/mixed_representative.sh \
+	tests/integration/compatibility/way_back.py \
 	tests/integration/compatibility/what_corosync_starts.py \
 	tests/integration/confdb/cfg.py \
 	tests/integration/confdb/cfg_compare.py \

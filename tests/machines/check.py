@@ -10,7 +10,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged
   upgrade   a node with an installation of the first release gets the packages while clients send
-  package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, a machine without systemd
+  package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, purges, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
   pair      a pair gets a witness, another one, and none
@@ -207,7 +207,7 @@ def compile_member(node: str) -> None:
 def back(checks: Checks) -> None:
     """One node returns to Debian's corosync, then nothing of Motet is left there."""
     run("c", "crm_standby -N c -v on; systemctl stop pacemaker motet")
-    run("c", "motetctl config convert /etc/motet/motet.yaml >/etc/corosync/corosync.conf")
+    run("c", "motetctl config convert --for-corosync /etc/motet/motet.yaml >/etc/corosync/corosync.conf")
     said = back_to_corosync("c")
     kept = succeeds("c", "dpkg-query -W -f '${db:Status-Abbrev}\\n' corosync pacemaker | grep -c ^ii | grep -qx 2")
     checks.that("c: apt leads back, and Pacemaker stays", kept, said)

@@ -249,7 +249,7 @@ std::vector<Command> changing_commands() {
          "print corosync.conf as motet.yaml, or motet.yaml as corosync.conf",
          "/etc/corosync/corosync.conf",
          "",
-         {},
+         {{"for-corosync", "", "print the file with which Corosync runs this cluster, or tell what has to change first"}},
          Offer::configuration},
         {"config default", run_config, "", "print a commented file with every default", "> defaults.yaml"},
         {"migrate",

@@ -112,6 +112,13 @@ TEST(Convert, WordsBecomeThoseOfTheOtherSyntax) {
     EXPECT_TRUE(conf.remarks.empty()) << conf.remarks[0];
 }
 
+TEST(Convert, DefaultsThatCorosyncRefusesToReadAreLeftOut) {
+    const Converted conf = converted("motet.yaml", "totem:\n  version: 2\n  knet_compression_model: none\nuidgid:\n  - {uid: 7, role: admin}\n");
+    EXPECT_EQ(conf.text.find("compression"), std::string::npos) << conf.text;
+    EXPECT_TRUE(conf.text.ends_with("uidgid {\n\tuid: 7\n}\n\n")) << conf.text;
+    EXPECT_EQ(conf.remarks, std::vector<std::string>{});
+}
+
 // Any valid configuration, there and back: drawn from the schema, each key with values of its own kind.
 class Drawn {
 public:

@@ -114,7 +114,7 @@ int run_config(const Invocation& invocation) {
     const std::vector<std::string>& words = invocation.given.operands;
     if (invocation.command == "config explain") return explain(words, invocation.json);
     if (invocation.command == "config needs") return tell_needs(invocation, words.empty() ? "" : words[0]);
-    if (invocation.command == "config convert") return become_reader({"--convert", "--config", words[0]});
+    if (invocation.command == "config convert") return become_reader({invocation.given.has("for-corosync") ? "--for-corosync" : "--convert", "--config", words[0]});
     if (invocation.command == "config default") return become_reader({"--print-default"});
     std::vector<std::string> arguments = {"--check"};
     if (!words.empty()) arguments.insert(arguments.end(), {"--config", words[0]});
