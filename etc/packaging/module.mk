@@ -43,7 +43,13 @@ dist_bashcompletion_DATA = etc/packaging/completions/corosync-cfgtool etc/packag
 logrotatedir = $(sysconfdir)/logrotate.d
 dist_logrotate_DATA = etc/packaging/logrotate/motet
 motetdatadir = $(datadir)/motet
-dist_motetdata_DATA = etc/packaging/one-node.yaml
+dist_motetdata_DATA = etc/packaging/one-node.yaml etc/packaging/unit.sh
+pkglibexec_SCRIPTS = etc/packaging/motet-upgrade
+etc/packaging/motet-upgrade: etc/packaging/motet-upgrade.in GNUmakefile
+	$(AM_V_GEN)$(MKDIR_P) etc/packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@bindir[@]|$(bindir)|g' \
+		-e 's|@pkgdatadir[@]|$(motetdatadir)|g' -e 's|@pkglibexecdir[@]|$(pkglibexecdir)|g' $(srcdir)/etc/packaging/motet-upgrade.in > $@
+EXTRA_DIST += etc/packaging/motet-upgrade.in
+CLEANFILES += etc/packaging/motet-upgrade
 # The starter file names this page, and cannot change: it is recognised by its checksum.
 dist_doc_DATA += etc/packaging/installation.md
 

@@ -30,6 +30,7 @@ Requires:       libknet1-crypto-nss-plugin
 OrderWithRequires: selinux-policy-targeted policycoreutils
 Recommends:     logrotate
 Provides:       corosync = %{provided}
+Provides:       corosync%{?_isa} = %{provided}
 Conflicts:      corosync
 
 %description
@@ -39,9 +40,12 @@ node of Motet joins a ring of Corosync nodes.
 
 %package libs
 Summary:        Client libraries of the cluster engine Motet
+# Fedora and RHEL call the libraries corosynclib, and SUSE calls them corosync-libs.
 Provides:       corosynclib = %{provided}
 Provides:       corosynclib%{?_isa} = %{provided}
-Conflicts:      corosynclib
+Provides:       corosync-libs = %{provided}
+Provides:       corosync-libs%{?_isa} = %{provided}
+Conflicts:      corosynclib corosync-libs
 
 %description libs
 libcpg, libcmap, libcfg, libquorum, libvotequorum, libsam and libcorosync_common with Corosync's names, functions and symbol
@@ -51,8 +55,13 @@ versions, and the libraries for replicated state machines and for services of yo
 Summary:        Development files of the cluster engine Motet
 Requires:       motet-libs%{?_isa} = %{version}-%{release}
 Requires:       pkgconfig(libqb)
+# Both Fedora and SUSE offer corosync-devel. Fedora's package is called corosynclib-devel, and SUSE's was libcorosync-devel.
+Provides:       corosync-devel = %{provided}
+Provides:       corosync-devel%{?_isa} = %{provided}
 Provides:       corosynclib-devel = %{provided}
-Conflicts:      corosynclib-devel
+Provides:       corosynclib-devel%{?_isa} = %{provided}
+Provides:       libcorosync-devel = %{provided}
+Conflicts:      corosync-devel corosynclib-devel libcorosync-devel
 
 %description devel
 Headers, pkg-config files, manual pages of all functions and examples.
@@ -94,31 +103,17 @@ mkdir -p %{_sysconfdir}/motet %{_sysconfdir}/corosync/uidgid.d
 %{_libexecdir}/motet/motet-selinux install || :
 systemd-sysusers motet.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create motet.conf >/dev/null 2>&1 || :
-systemctl daemon-reload >/dev/null 2>&1 || :
 # pcs and crmsh refuse a machine that is in a cluster already, also in one of its own.
 if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconfdir}/corosync/corosync.conf ] &&
     [ ! -e /usr/sbin/pcs ] && [ ! -e /usr/sbin/crm ]; then
     cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
 fi
-# Earlier releases keep a copy of the host's mounts.
-[ "$1" -lt 2 ] || %{_libexecdir}/motet/motet-mounts "$(systemctl show --property=MainPID --value motet.service 2>/dev/null)" || held=1
-# A program with leases bears a mark (membership/main.cpp). 0.3 to 0.5 have none, and 0.3 prints the version that 0.1 and 0.2 do,
-# so these are told by words of one of their messages.
-leases_mark='MOTET_MARK_HAS_LEASES'
-leases_words_up_to_0_5='stays alone'
-leases_in() { grep -qsF -e "$leases_mark" -e "$leases_words_up_to_0_5" "$1"; }
-# An engine that runs is replaced under its process id: ring, services and clients stay. Membership of 0.1 and 0.2 has no leases,
-# and must not stay.
-renew="kill --kill-who=main --signal=USR2"
-for child in $(grep -ls "^PPid:[[:space:]]*$(systemctl show --property=MainPID --value motet.service 2>/dev/null)\$" /proc/[0-9]*/status); do
-    program=$(dirname "$child")/exe
-    case $(readlink "$program") in */motet-membership*) leases_in "$program" || renew="--no-block try-restart" ;; esac
-done
-[ -z "$held" ] || renew="kill --kill-who=main --signal=USR2"
-if [ "$1" -ge 2 ] && [ -z "$held" ] && systemctl --quiet is-active motet.service 2>/dev/null && [ "$renew" != "--no-block try-restart" ]; then
-    echo 'motet: a restart is due to put all of this upgrade in force; run "motetctl cluster restart" when all nodes have it' >&2
+# On an upgrade the script reloads systemd's units, after it has looked under which name the engine runs.
+if [ "$1" = 1 ]; then
+    systemctl daemon-reload >/dev/null 2>&1 || :
+elif [ -d /run/systemd/system ]; then
+    %{_libexecdir}/motet/motet-upgrade || :
 fi
-[ "$1" -lt 2 ] || systemctl $renew motet.service >/dev/null 2>&1 || :
 
 %preun
 if [ "$1" = 0 ]; then

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, ring_of, run, succeeds, tool
+from lab import HERE, Checks, apt, back_to_corosync, engine_pid, evidence, install, ring_of, run, succeeds, tool
 
 NODE = "n"
 PAIR = """totem {
@@ -99,6 +99,85 @@ def upgrade(checks: Checks, packages: Path, before: Path) -> None:
     checks.that("one process is called corosync", len(said_by("pgrep -x corosync").split()) == 1)
     checks.that("the file that was hidden is read", "cluster real" in said_by("motetctl status"), evidence(NODE)())
     checks.that("no process is left of the old unit", len(said_by("pgrep -x motet").split()) == 1 and not succeeds(NODE, f"kill -0 {pid}"))
+
+
+def rpm_upgrade() -> str:
+    """The spec's script for an upgrade, with the paths that its macros have here."""
+    script = (HERE.parents[1] / "etc/packaging/motet.spec").read_text().partition("\n%post\n")[2].partition("\n%preun\n")[0]
+    for macro, path in (("_sysconfdir", "/etc"), ("_libexecdir", "/usr/libexec"), ("_datadir", "/usr/share")):
+        script = script.replace(f"%{{{macro}}}", path)
+    return run(NODE, "sh -s 2 2>&1", text=script)
+
+
+def take_overs(checks: Checks, packages: Path) -> None:
+    """The scripts of both kinds of package look at the result, and restart only what they cannot take over."""
+    install(NODE, packages)
+    pid = engine_pid(NODE)
+    script = "{ /usr/libexec/motet/motet-upgrade; echo status $?; }"
+    replaced = f"test /proc/{pid}/exe -ef /usr/sbin/motet"
+    run(NODE, "cp /usr/sbin/motet /usr/libexec/motet/motet-membership /root")
+    checks.that("a node that runs the installed programs needs nothing", said_by(script) == "status 0", said_by(script))
+
+    run(NODE, "install motet /usr/sbin && install motet-membership /usr/libexec/motet")
+    said = rpm_upgrade()
+    checks.that("the RPM's script replaces the supervisor", succeeds(NODE, replaced) and "a restart is due" in said, said)
+    run(NODE, "install /usr/bin/false /usr/sbin/motet")
+    said = rpm_upgrade()
+    left = engine_pid(NODE) == pid and "left running" in said and "restart" not in said
+    checks.that("a broken program leaves the engine running, and that is said", left and succeeds(NODE, "motetctl status"), said)
+
+    run(NODE, f"kill -STOP {pid}")
+    said = said_by("dpkg -i packages/motet_*.deb")
+    run(NODE, f"kill -CONT {pid}")
+    checks.that("so does a supervisor that is late", engine_pid(NODE) == pid and "left running" in said and "restart" not in said, said)
+    said = said_by(script)
+    checks.that("and the script then completes the upgrade", said.endswith("status 0") and succeeds(NODE, replaced), said)
+
+    # The same program, as a later release whose state has another format.
+    release = run(NODE, "motet --version").split()[1][:5]
+    run(NODE, f"LC_ALL=C sed 's/{release.replace('.', '[.]')}/9.9.9/g; s/:boottime:/:bootyear:/' motet >later")
+    run(NODE, "install later /usr/sbin/motet && systemctl restart motet")
+    pid = engine_pid(NODE)
+    said = said_by("dpkg -i packages/motet_*.deb")
+    checks.that("an engine of a later release is restarted", engine_pid(NODE) not in ("0", pid) and "is restarted" in said, said)
+
+
+def tidying(checks: Checks, packages: Path, own_corosync: bool) -> None:
+    """No purge deletes what the engine of this machine runs with. The profile pkg.motet.nocorosync has no package corosync."""
+    apt(NODE, "install corosync")
+    run(NODE, "systemctl stop corosync && corosync-keygen && echo 'COROSYNC_OPTIONS=\" \"' >>/etc/default/corosync")
+    write_corosync_conf(PAIR.replace("cipher: none", "cipher: aes256").replace("hash: none", "hash: sha256"))
+    look = "sha256sum /etc/corosync/corosync.conf /etc/corosync/authkey /etc/default/corosync"
+    before = run(NODE, look)
+    starts = "systemctl restart corosync && timeout 15 sh -c 'until corosync-cmapctl -g totem.cluster_name | grep real; do sleep 1; done'"
+    tool("copy", *(one for one in packages.glob("*.deb") if own_corosync or not one.name.startswith("corosync_")), f"{NODE}:/root/packages")
+    apt(NODE, "install ./packages/*.deb")
+    for words in ("install --reinstall ./packages/*.deb", "remove corosync", "purge '~c'"):
+        said = apt(NODE, words)
+        checks.that(f"configuration, options and key outlast apt {words}", said_by(look) == before, (said_by(look), said))
+    checks.that("and the node starts", succeeds(NODE, starts) and succeeds(NODE, "motetctl status"), evidence(NODE)())
+
+    run(NODE, "systemctl stop corosync && mv /etc/corosync/authkey /etc/motet")
+    if own_corosync:
+        run(NODE, "sed -i '/^totem {/a keyfile: /etc/motet/authkey' /etc/corosync/corosync.conf")
+    else:
+        run(NODE, "ln -s ../motet/authkey /etc/corosync/authkey")
+    said = back_to_corosync(NODE)
+    left = said_by("{ dpkg-divert --list motet; find /etc -name '*.distrib'; }")
+    checks.that("the way back leaves no diversion", left == "", (left, said))
+    said = apt(NODE, "purge '~c'")
+    checks.that("a purge of Motet leaves the key that Corosync uses", succeeds(NODE, starts) and "/etc/motet stays" in said, said)
+    checks.that("and removes the rest", not succeeds(NODE, "test -e /var/lib/motet || getent passwd motet-cpg"), said)
+
+
+def other_installations(checks: Checks, packages: Path) -> None:
+    """Programs from "make install", or the static witness, have taken the place of the packages."""
+    tool("copy", packages / "witness", f"{NODE}:/root")
+    install(NODE, packages, "./witness/*.deb")
+    run(NODE, "cp /usr/sbin/motet /usr/sbin/motet-witness /usr/local/sbin && touch /etc/motet/authkey /var/lib/motet-witness/demo")
+    said = apt(NODE, "purge motet motet-witness")
+    kept = "ls /etc/motet/motet.yaml /etc/motet/authkey /var/lib/motet-witness/demo && getent passwd motet-cpg"
+    checks.that("a purge leaves the files of another installation, and says so", succeeds(NODE, kept) and said.count(" stay") == 2, said)
 
 
 def modes_stay(checks: Checks, packages: Path) -> None:
@@ -260,7 +339,8 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
-    parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks]
+    parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks, take_overs, other_installations]
+    parts += [functools.partial(tidying, own_corosync=own) for own in (False, True)]
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:

@@ -1,4 +1,4 @@
-// How the scripts of the packages tell whether the running membership may stay in an upgrade.
+// How motet-upgrade tells whether the running membership may stay in an upgrade.
 #include <gtest/gtest.h>
 
 #include <cstdio>
@@ -20,8 +20,8 @@ std::string content(const char* variable, const std::string& path) {
 }
 
 // Runs the script's own function on a program with these bytes.
-bool finds_leases(const char* script, const std::string& program) {
-    std::istringstream lines(content("srcdir", script));
+bool finds_leases(const std::string& program) {
+    std::istringstream lines(content("srcdir", "etc/packaging/motet-upgrade.in"));
     std::string command;
     for (std::string line; std::getline(lines, line);)
         if (line.starts_with("leases_")) command += line + "\n";
@@ -33,12 +33,10 @@ bool finds_leases(const char* script, const std::string& program) {
 }
 
 TEST(LeasesMark, ThePackagesKnowEachRelease) {
-    for (const char* script : {"etc/packaging/debian/motet.postinst", "etc/packaging/motet.spec"}) {
-        EXPECT_TRUE(finds_leases(script, "\0MOTET_MARK_HAS_LEASES\0"s)) << script;
-        EXPECT_TRUE(finds_leases(script, "\0it stays alone for \0"s)) << script << ": 0.4 and 0.5";
-        EXPECT_TRUE(finds_leases(script, "\0consensus: this node stays alone for \0"s)) << script << ": 0.3";
-        EXPECT_FALSE(finds_leases(script, "\0motet-membership\0"s)) << script << ": 0.1 and 0.2";
-    }
+    EXPECT_TRUE(finds_leases("\0MOTET_MARK_HAS_LEASES\0"s));
+    EXPECT_TRUE(finds_leases("\0it stays alone for \0"s)) << "0.4 and 0.5";
+    EXPECT_TRUE(finds_leases("\0consensus: this node stays alone for \0"s)) << "0.3";
+    EXPECT_FALSE(finds_leases("\0motet-membership\0"s)) << "0.1 and 0.2";
 }
 
 TEST(LeasesMark, TheProgramBearsItForThesePackagesAndForThoseOf05) {
