@@ -111,16 +111,18 @@ def rpm_upgrade() -> str:
 
 def take_overs(checks: Checks, packages: Path) -> None:
     """The scripts of both kinds of package look at the result, and restart only what they cannot take over."""
+    folder = "/etc/systemd/system/corosync.service.d"  # systemd's watchdog would end the supervisor that is stopped below.
+    run(NODE, f"mkdir -p {folder} && cat >{folder}/patient.conf", text="[Service]\nWatchdogSec=0\n")
     install(NODE, packages)
     pid = engine_pid(NODE)
     script = "{ /usr/libexec/motet/motet-upgrade; echo status $?; }"
-    replaced = f"test /proc/{pid}/exe -ef /usr/sbin/motet"
-    run(NODE, "cp /usr/sbin/motet /usr/libexec/motet/motet-membership /root")
+    replaced = f"test /proc/{pid}/exe -ef /usr/sbin/motet && test /proc/$(pidof motet-sam)/exe -ef /usr/libexec/motet/motet-sam"
+    run(NODE, "cp /usr/sbin/motet /usr/libexec/motet/motet-* /root")
     checks.that("a node that runs the installed programs needs nothing", said_by(script) == "status 0", said_by(script))
 
-    run(NODE, "install motet /usr/sbin && install motet-membership /usr/libexec/motet")
+    run(NODE, "install motet /usr/sbin && install motet-* /usr/libexec/motet")
     said = rpm_upgrade()
-    checks.that("the RPM's script replaces the supervisor", succeeds(NODE, replaced) and "a restart is due" in said, said)
+    checks.that("the RPM's script replaces supervisor and workers", succeeds(NODE, replaced) and "a restart is due" in said, said)
     run(NODE, "install /usr/bin/false /usr/sbin/motet")
     said = rpm_upgrade()
     left = engine_pid(NODE) == pid and "left running" in said and "restart" not in said
