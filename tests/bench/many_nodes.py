@@ -2,8 +2,8 @@
 """What grows with the number of nodes, beside Corosync and with the times that `motetctl create` writes; part of `make bench`.
 
 Each run starts a cluster, lets it rest, stops and starts one node, and cuts a third of the nodes off and heals that. A step lasts
-until a client on each node that is concerned has read of the quorate ring. Then one node loses packets for a while; no other
-may lose quorum. Engines take turns. Needs root and a quiet machine.
+until a client on each node that is concerned has read of the quorate ring. Its packets are those of all nodes, until that ring has
+lasted. Then one node loses packets for a while; no other may lose quorum. Engines take turns. Needs root and a quiet machine.
 """
 import argparse
 import os
@@ -23,7 +23,9 @@ from harness.witness import Witness, story, together  # noqa: E402
 
 ENGINES = {"corosync": ("c", "knet"), "udps": ("m", "udps"), "knet": ("m", "knet")}
 ENGINES |= {"other-udps": ("o", "udps"), "other-knet": ("o", "knet")}  # the release that is built in MOTET_OTHER_BUILD
-FIGURES = ("ms/s", "kB/s", "MiB", "start", "stop", "return", "cut", "heal")
+STEPS = ("start", "stop", "return", "cut", "heal")
+FIGURES = ("ms/s", "kB/s", "MiB", *STEPS, *(f"{step}, k packets" for step in STEPS))
+BYTES, PACKETS = 0, 1  # columns of /proc/net/dev
 STEP_MAX = 60.0  # seconds
 STANDS = 1.5  # so long a ring must last
 LOSSY_PERCENT, LOSSY_SECONDS = 12, 25.0
@@ -44,10 +46,10 @@ def processor_ns(pids: Iterable[int]) -> int:
     return sum(int(task.read_text().split()[0]) for pid in pids for task in Path(f"/proc/{pid}/task").glob("*/schedstat"))
 
 
-def bytes_sent(network: Namespaces) -> int:
-    """By all nodes, as the ports of the bridge count Ethernet frames."""
+def sent(network: Namespaces, column: int) -> int:
+    """Bytes or packets of all nodes, as the ports of the bridge count Ethernet frames."""
     lines = Path(f"/proc/{Path(network.file('hub')).read_text().strip()}/net/dev").read_text().splitlines()
-    return sum(int(line.split(":")[1].split()[0]) for line in lines if line.strip().startswith("h"))
+    return sum(int(line.split(":")[1].split()[column]) for line in lines if line.strip().startswith("h"))
 
 
 def memory_kib(pid: int) -> int:
@@ -59,12 +61,12 @@ def at_rest(cluster: Cluster, network: Namespaces) -> dict[str, float]:
     """Means of all nodes."""
     time.sleep(SETTLE)
     pids = [pid for node in cluster.nodes for pid in tree(node.daemon())]
-    used, sent, began = processor_ns(pids), bytes_sent(network), time.monotonic()
+    used, before, began = processor_ns(pids), sent(network, BYTES), time.monotonic()
     time.sleep(REST)
     share = cluster.n * (time.monotonic() - began)
     return {
         "ms/s": (processor_ns(pids) - used) / 1e6 / share,
-        "kB/s": (bytes_sent(network) - sent) / 1e3 / share,
+        "kB/s": (sent(network, BYTES) - before) / 1e3 / share,
         "MiB": sum(map(memory_kib, filter(alive, pids))) / 1024 / cluster.n,
     }
 
@@ -76,35 +78,40 @@ def cables(network: Namespaces, nodes: Iterable[int], plugged: bool) -> float:
     return time.monotonic()
 
 
-def one_run(engine: str, size: int, figures: dict[str, float]) -> None:
+def one_run(engine: str, size: int, lossy_seconds: float, figures: dict[str, float]) -> None:
     """Fills in what it gets to."""
     kind, transport = ENGINES[engine]
     with Cluster(kind * size, transport, start=False, token_coefficient=0) as cluster:
         network, last = cluster.network, cluster.nodes[-1]
         assert isinstance(network, Namespaces)
+
+        def step(name: str, concerned: Sequence[Witness], before: int, since: float) -> None:
+            figures[name] = took(concerned, since)
+            figures[f"{name}, k packets"] = (sent(network, PACKETS) - before) / 1000
+
         witnesses = []
         for node in cluster.nodes:
             since = time.monotonic()
             node.start()
             witnesses.append(Witness(cluster, node.number, probe_bytes=1))
-        figures["start"] = took(witnesses, since)
+        step("start", witnesses, 0, since)
         figures |= at_rest(cluster, network)
 
-        calm = since = time.monotonic()
+        before, calm = sent(network, PACKETS), time.monotonic()
         os.kill(daemon := last.daemon(), signal.SIGTERM)
-        figures["stop"] = took(witnesses[:-1], since)
+        step("stop", witnesses[:-1], before, calm)
         wait_for("the end of the stopped node", lambda: not alive(daemon), STEP_MAX)
-        since = time.monotonic()
+        before, since = sent(network, PACKETS), time.monotonic()
         last.start()
         witnesses[-1] = Witness(cluster, size, probe_bytes=1)
-        figures["return"] = took(witnesses, since)
+        step("return", witnesses, before, since)
 
         staying = size * 2 // 3
-        figures["cut"] = took(witnesses[:staying], cables(network, range(staying + 1, size + 1), False))
-        figures["heal"] = took(witnesses, cables(network, range(staying + 1, size + 1), True))
+        step("cut", witnesses[:staying], sent(network, PACKETS), cables(network, range(staying + 1, size + 1), False))
+        step("heal", witnesses, sent(network, PACKETS), cables(network, range(staying + 1, size + 1), True))
         healed = time.monotonic()
         lose(cluster, [Loss(*ends, LOSSY_PERCENT) for peer in range(1, size) for ends in ((peer, size), (size, peer))])
-        time.sleep(LOSSY_SECONDS)
+        time.sleep(lossy_seconds)
         figures["rings under loss"] = len({word.ring for word in story(witnesses, healed)})
         words = story(witnesses[:staying], calm) + story(witnesses[:-1], healed)
         figures["lost quorum"] = len({word.node for word in words if not word.quorate})
@@ -126,6 +133,7 @@ def main() -> int:
     parser.add_argument("--nodes", type=int, nargs="+", default=[3, 16, 32, 64])
     parser.add_argument("--engines", nargs="+", choices=ENGINES, default=["corosync"] * has_corosync() + ["udps", "knet"])
     parser.add_argument("--turns", type=int, default=3)
+    parser.add_argument("--lossy-seconds", type=float, default=LOSSY_SECONDS)
     options = parser.parse_args()
     runs: dict[tuple[int, str], list[dict[str, float]]] = {(size, engine): [] for size in options.nodes for engine in options.engines}
     for size in options.nodes:
@@ -134,7 +142,7 @@ def main() -> int:
                 continue  # it has formed no ring, and while it tries nothing else runs on the machine
             runs[size, engine].append(figures := {})
             try:
-                one_run(engine, size, figures)
+                one_run(engine, size, options.lossy_seconds, figures)
             except (Late, subprocess.TimeoutExpired, RuntimeError) as error:
                 print(f"{size} nodes, {engine}: {error}")
             print(f"{size} nodes, {engine}:", ", ".join(f"{name} {value:.3g}" for name, value in figures.items()), flush=True)

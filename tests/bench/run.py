@@ -36,6 +36,14 @@ K = 1024
 ALL_SIZES = [1, 16, 64, 256, K, 4 * K, 16 * K, 64 * K, 256 * K, K * K]
 QUICK_SIZES = [64, K, 16 * K, 256 * K]
 SERIAL = itertools.count()
+# The hub routes all packets of the nodes through the device that wires/delay.c serves.
+FAR_ROUTES = """tuntap add far mode tun
+link set far txqueuelen 16384 up
+route add default dev far table 9
+rule add pref 1 iif far lookup main
+rule add pref 2 iif lo lookup main
+rule add pref 3 lookup 9
+"""
 
 
 def load1():
@@ -65,6 +73,7 @@ class Cluster:
         self.cfg, self.engine, self.n = cfg, engine, n
         self.id = f"{cfg.prefix}{os.getpid()}-{next(SERIAL)}"
         self.extra = list(extra)
+        self.delay = None
 
     def sh(self, *a, timeout=90, check=True):
         p = subprocess.run([CLUSTER, a[0], self.id, *map(str, a[1:])], stdout=subprocess.PIPE,
@@ -75,10 +84,24 @@ class Cluster:
 
     def up(self):
         Cluster.live.append(self)
-        out = self.sh("up", self.engine.name, self.n, *self.engine.opts, *self.extra)
+        routed = ["net=routed"] if self.cfg.rtt else []
+        out = self.sh("up", self.engine.name, self.n, *self.engine.opts, *self.extra, *routed)
+        if self.cfg.rtt:
+            self.delay_packets()
         return json.loads(out.strip().splitlines()[-1])
 
+    def delay_packets(self):
+        with open(os.path.join(os.environ["BENCH_STATE"], self.id, "hub")) as f:
+            hub = ["nsenter", "-t", f.read().strip(), "-n"]
+        subprocess.run([*hub, "ip", "-batch", "-"], text=True, check=True, input=FAR_ROUTES)
+        # It is real-time, because a wire does not wait for a processor.
+        self.delay = subprocess.Popen([*hub, "chrt", "-f", "99", self.cfg.delay, "far", str(round(self.cfg.rtt * 500)), "0", "0"])
+        time.sleep(1)
+
     def down(self):
+        if self.delay:
+            self.delay.kill()
+            self.delay.wait()
         subprocess.run([CLUSTER, "down", self.id], timeout=60)
         if self in Cluster.live:
             Cluster.live.remove(self)
@@ -506,6 +529,7 @@ def main():
     ap.add_argument("--nodes", type=lambda s: [int(x) for x in s.split(",")])
     ap.add_argument("--tokens", type=lambda s: [int(x) for x in s.split(",")], help="token times for failover; 0 = engine default")
     ap.add_argument("--away", type=float, help="seconds from a kill to the node's return; by default enough for corosync")
+    ap.add_argument("--rtt", type=float, default=0, metavar="MS", help="round trip between any two nodes")
     ap.add_argument("--interleave", choices=["fine", "block"], default="fine")
     ap.add_argument("--client-args", default="", help="extra cpgload options, e.g. '-T -b spin'")
     ap.add_argument("--client-prio", type=int, default=0, metavar="N",
@@ -533,6 +557,9 @@ def main():
         subprocess.run([os.environ.get("CC", "cc"), "-O2", "-pthread", "-o", cfg.cpgload, os.path.join(HERE, "cpgload.c"),
                         *os.environ.get("CPGLOAD_LIBS", "-lcpg").split()], check=True)
         os.environ["CPGLOAD"] = cfg.cpgload
+    cfg.delay = os.path.join(work, "delay")
+    if cfg.rtt:
+        subprocess.run([os.environ.get("CC", "cc"), "-O2", "-o", cfg.delay, os.path.join(HERE, "wires", "delay.c")], check=True)
     os.environ.setdefault("BENCH_STATE", os.path.join(work, "state"))
     signal.signal(signal.SIGTERM, lambda *a: sys.exit(1))
     recs, t0 = [], time.time()
