@@ -27,6 +27,7 @@ extern "C" {
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
 #include "membership/transport/knet/path_search.h"
+#include "membership/transport/knet/send_progress.h"
 
 namespace motet::transport {
 namespace {
@@ -159,12 +160,13 @@ LinkSetter::Timers timers_of(const KnetConfig& config, NodeId node, std::uint8_t
 
 // Where a frame goes. Called in libknet's threads; on the way in it sees what the network sent.
 struct Handle::Routing {
-    std::atomic<std::uint64_t> malformed{0}, taken{0};
+    std::atomic<std::uint64_t> malformed{0};
+    SendProgress progress;
     static inline thread_local bool direct = false;
 
     static int route(void* self, const unsigned char* data, ssize_t size, std::uint8_t direction, knet_node_id_t, knet_node_id_t, std::int8_t* channel,
                      knet_node_id_t* to, std::size_t* count) {
-        if (direction == KNET_NOTIFY_TX && !direct) ++static_cast<Routing*>(self)->taken;
+        if (direction == KNET_NOTIFY_TX && !direct) static_cast<Routing*>(self)->progress.count_one();
         const wire::Decoded<wire::Header> header = wire::decode_header(ByteView(data, size > 0 ? static_cast<std::size_t>(size) : 0));
         if (!header || (channel != nullptr && *channel != kChannel)) {
             if (direction == KNET_NOTIFY_RX) static_cast<Routing*>(self)->malformed.fetch_add(1, std::memory_order_relaxed);
@@ -407,7 +409,7 @@ void Handle::set_pings(const KnetConfig& config, NodeId node, std::uint8_t n, Pi
     setter_.set_soon({node, n}, timers_of(config, node, n, pings));
 }
 
-std::uint64_t Handle::taken() const { return routing_->taken; }
+bool Handle::has_taken(std::uint64_t frames, Duration patience) { return routing_->progress.reaches(frames, patience); }
 
 void Handle::send_directly(ByteView frame) {
     Routing::direct = true;

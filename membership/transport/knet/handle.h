@@ -53,9 +53,9 @@ public:
 
     knet_handle* get() const { return handle_; }
     int data() const { return data_; }      // libknet's to close
-    // Frames that libknet's sending thread has taken from the data socket.
-    std::uint64_t taken() const;
-    // A frame for one node, in the caller's thread. It leaves behind all that are taken(). libknet counts a failure for the link.
+    // Whether libknet's sending thread has taken so many frames from the data socket, or does so within `patience`.
+    bool has_taken(std::uint64_t frames, Duration patience = {});
+    // A frame for one node, in the caller's thread. It leaves behind all that have been taken. libknet counts a failure for the link.
     void send_directly(ByteView frame);
     NoteReader& notes() { return notes_; }
     std::uint64_t malformed() const;        // frames that the routing filter refused

@@ -35,6 +35,7 @@ constexpr std::size_t kBatch = 16;                  // frames per receive call
 constexpr std::size_t kCall = 64;                   // frames per send call
 constexpr int kSocketBuffer = 8 << 20;              // bytes, as libknet itself asks for
 constexpr int kSendWaitMs = 5, kSendWaits = 4;      // libknet is behind: so long it is waited for, then frames are lost
+constexpr Duration kRunAheadWait = milliseconds(1); // for libknet to take the last message; then the next one is queued behind it
 constexpr std::size_t kSamplesMax = 64;             // links looked at in one go
 constexpr unsigned kOtherLinesMax = 10;             // of libknet, passed on in a minute
 constexpr Duration kOtherLinesPer = seconds(60);
@@ -148,7 +149,8 @@ private:
         for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }
-    bool send_directly();
+    std::size_t send_directly();
+    void await_sending_thread();
     void watch_links();
     void tell_other(const std::string& line, Instant now);
     void look_at_links(std::size_t most, Instant now);
@@ -275,18 +277,29 @@ Status Knet::reconfigure(const Configs& all, int key) {
 }
 
 // Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not
-// overtake the messages that wait for it.
-bool Knet::send_directly() {
-    if (handle_.taken() != queued_ || !std::ranges::all_of(waiting_, &Waiting::unicast)) return false;
-    for (const Waiting& frame : waiting_) handle_.send_directly(ByteView(arena_).subspan(frame.offset, frame.length));
-    counters_.send_calls += waiting_.size();
-    counters_.datagrams_sent += waiting_.size();
-    counters_.bytes_sent += used_;
-    return true;
+// overtake the messages that wait for it. Returns how many frames from the front have left.
+std::size_t Knet::send_directly() {
+    if (!waiting_.front().unicast || !handle_.has_taken(queued_)) return 0;
+    std::size_t done = 0;
+    for (; done < waiting_.size() && waiting_[done].unicast; ++done) {
+        handle_.send_directly(ByteView(arena_).subspan(waiting_[done].offset, waiting_[done].length));
+        counters_.bytes_sent += waiting_[done].length;
+    }
+    counters_.send_calls += done;
+    counters_.datagrams_sent += done;
+    return done;
+}
+
+// A node that keeps the token sends message after message without one. Its client, its worker and this thread could then keep the
+// processor from libknet's thread for milliseconds, while the other nodes get nothing.
+void Knet::await_sending_thread() {
+    if (waiting_.size() == 1 && arena_[wire::kTypeAt] == static_cast<std::uint8_t>(wire::FrameType::mcast)) (void)handle_.has_taken(queued_, kRunAheadWait);
 }
 
 void Knet::flush() {
-    std::size_t done = waiting_.empty() || send_directly() ? waiting_.size() : 0;
+    if (waiting_.empty()) return;
+    await_sending_thread();
+    std::size_t done = send_directly();
     int waits = 0;
     mmsghdr messages[kCall];
     iovec pieces[kCall];
