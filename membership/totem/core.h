@@ -91,11 +91,7 @@ private:
     void doubt_over();
     void free_stable(std::uint32_t aru, std::uint32_t aru_before);
     bool may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t allowed) const;
-    struct Sent {
-        std::uint32_t frames = 0;
-        const Frame* behind_token = nullptr;    // the only one, which has its number and has not left yet
-    };
-    Sent send_new(wire::Token& token, std::uint32_t allowed, bool token_first = false);
+    std::uint32_t send_new(wire::Token& token, std::uint32_t allowed);
     void set_aru(wire::Token& token) const;
     bool fails_to_receive(const wire::Token& token, std::uint32_t aru_before);
     void pass_on(wire::Token& token, bool forward);

@@ -41,8 +41,8 @@ void Core::on_mcast(ByteView bytes) {
     if (wire::seq_lt(high_seq_, frame.seq)) {
         high_seq_ = frame.seq;
         high_from_ = frame.from;
+        rest_.note_sender(frame.from, frame.safe);
     }
-    rest_.note_sender(frame.from, frame.safe);
     if (recovering) {
         wire::Mcast old;
         ByteView list;

@@ -18,8 +18,6 @@ public:
     void account(wire::Token& token, std::uint32_t sent);
     // The same for `more` frames of a visit that goes on.
     void account_more(wire::Token& token, std::uint32_t more) { account(token, sent_ + more); }
-    // Before account(): whether another member has sent a frame in the last rotation.
-    bool others_send(const wire::Token& token) const { return token.fcc != sent_; }
 
 private:
     std::uint32_t sent_ = 0;            // trc: what fcc holds of ours

@@ -67,9 +67,7 @@ void Core::on_token(ByteView frame) {
         }
     }
     if (!may_number(store, token.seq, allowed)) allowed = 0;
-    // Where several members send a little, each waits for a rotation, which their frames need not hold up (decision 005).
-    const bool token_first = quick() && forward && repeated == 0 && flow_.others_send(token) && miss_count() > 1;
-    const auto [sent, behind_token] = recovering ? Sent{send_old(token, allowed)} : send_new(token, allowed, token_first);
+    const std::uint32_t sent = recovering ? send_old(token, allowed) : send_new(token, allowed);
     const bool keeps = !forward && sent > 0 && quick() && may_keep(sent);
     if (quick() && rest_.is_holder() && (forward || sent > 0 || backlog > sent) && !keeps) {
         rest_.wake();
@@ -86,7 +84,6 @@ void Core::on_token(ByteView frame) {
     unconfirmed_ = repeated + sent > 0 || token.aru != token.seq;
     const bool stalled = forward && !recovering && now_ - aru_moved_at_ > config_.hold && token.aru_addr == config_.self;
     pass_on(token, forward && !stalled);
-    if (behind_token != nullptr) out_->multicast(behind_token->bytes());
     if (stalled) restart(Timer::hold, kStalledHold);
     if (keeps) keep_token();
     if (state_ == State::operational) deliver_ready();
@@ -138,7 +135,7 @@ bool Core::may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t a
     return !wire::seq_lt(store.released() + slots - margin, seq) && !wire::seq_lt(seq, high_seq_);
 }
 
-Core::Sent Core::send_new(wire::Token& token, std::uint32_t allowed, bool token_first) {
+std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
     SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
     std::uint32_t sent = 0;
     for (; sent < allowed && !queue.empty() && byte_room() > 0; ++sent) {
@@ -161,15 +158,13 @@ Core::Sent Core::send_new(wire::Token& token, std::uint32_t allowed, bool token_
             if (cut.done[i].owner != 0 && (i + 1 == cut.done.size() || cut.done[i + 1].owner != cut.done[i].owner)) out_->numbered(cut.done[i]);
         frame->size = static_cast<std::uint32_t>(wire::kMcastHeaderSize + cut.size);
         congestion_.sent(frame->size, false, now_);
-        const Frame& stored = regular_.insert(std::move(frame));
+        out_->multicast(regular_.insert(std::move(frame)).bytes());
         ++counters_.mcast_sent;
         high_seq_ = token.seq;
         high_from_ = config_.self;
         rest_.note_sender(config_.self, cut.safe);
-        if (token_first && sent == 0 && queue.empty() && stored.size <= packet_ && !cut.safe) return {1, &stored};
-        out_->multicast(stored.bytes());
     }
-    return {sent};
+    return sent;
 }
 
 void Core::set_aru(wire::Token& token) const {
@@ -247,7 +242,7 @@ void Core::resume_visit() {
     if (token && !queue.empty()) {
         std::uint32_t allowed = allowance(*token, queue.backlog());
         if (!may_number(regular_, token->seq, allowed)) allowed = 0;
-        const std::uint32_t sent = send_new(*token, allowed).frames;
+        const std::uint32_t sent = send_new(*token, allowed);
         advance_aru(regular_);
         flow_.account_more(*token, sent);
         set_aru(*token);

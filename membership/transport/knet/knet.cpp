@@ -149,7 +149,7 @@ private:
         for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }
-    std::size_t send_directly();
+    bool send_directly();
     void await_sending_thread();
     void watch_links();
     void tell_other(const std::string& line, Instant now);
@@ -277,17 +277,14 @@ Status Knet::reconfigure(const Configs& all, int key) {
 }
 
 // Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not
-// overtake the messages that wait for it. Returns how many frames from the front have left.
-std::size_t Knet::send_directly() {
-    if (!waiting_.front().unicast || !handle_.has_taken(queued_)) return 0;
-    std::size_t done = 0;
-    for (; done < waiting_.size() && waiting_[done].unicast; ++done) {
-        handle_.send_directly(ByteView(arena_).subspan(waiting_[done].offset, waiting_[done].length));
-        counters_.bytes_sent += waiting_[done].length;
-    }
-    counters_.send_calls += done;
-    counters_.datagrams_sent += done;
-    return done;
+// overtake the messages that wait for it.
+bool Knet::send_directly() {
+    if (!std::ranges::all_of(waiting_, &Waiting::unicast) || !handle_.has_taken(queued_)) return false;
+    for (const Waiting& frame : waiting_) handle_.send_directly(ByteView(arena_).subspan(frame.offset, frame.length));
+    counters_.send_calls += waiting_.size();
+    counters_.datagrams_sent += waiting_.size();
+    counters_.bytes_sent += used_;
+    return true;
 }
 
 // A node that keeps the token sends message after message without one. Its client, its worker and this thread could then keep the
@@ -299,7 +296,7 @@ void Knet::await_sending_thread() {
 void Knet::flush() {
     if (waiting_.empty()) return;
     await_sending_thread();
-    std::size_t done = send_directly();
+    std::size_t done = send_directly() ? waiting_.size() : 0;
     int waits = 0;
     mmsghdr messages[kCall];
     iovec pieces[kCall];
