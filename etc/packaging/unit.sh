@@ -6,6 +6,12 @@ engine=motet.service
 say() { echo "motet: $*" >&2; }
 property() { systemctl show --property="$1" --value $engine; }
 
+# A mask parts the two names, and an engine that runs then has only the unit's own.
+engine_runs() {
+    [ "$(property MainPID)" != 0 ] || engine=corosync.service
+    [ "$(property MainPID)" != 0 ]
+}
+
 # Only Debian has policy-rc.d.
 is_allowed() {
     answer=0

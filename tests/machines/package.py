@@ -135,9 +135,14 @@ def take_overs(checks: Checks, packages: Path) -> None:
     said = said_by(script)
     checks.that("and the script then completes the upgrade", said.endswith("status 0") and succeeds(NODE, replaced), said)
 
+    run(NODE, "systemctl mask corosync")
+    said = said_by("dpkg -i packages/motet_*.deb")
+    checks.that("an engine whose unit is masked is taken over", succeeds(NODE, replaced) and "a restart is due" in said, said)
+    run(NODE, "systemctl unmask corosync")
+
     # The same program, as a later release whose state has another format.
     release = run(NODE, "motet --version").split()[1][:5]
-    run(NODE, f"LC_ALL=C sed 's/{release.replace('.', '[.]')}/9.9.9/g; s/:boottime:/:bootyear:/' motet >later")
+    run(NODE, f"LC_ALL=C sed 's/{release.replace('.', '[.]')}/9.9.9/g; s/:boottime:/:bootyear:/g' motet >later")
     run(NODE, "install later /usr/sbin/motet && systemctl restart motet")
     pid = engine_pid(NODE)
     said = said_by("dpkg -i packages/motet_*.deb")
