@@ -50,6 +50,7 @@ public:
         note_places(document);
         if (!document.yaml) spelling(input_.main, document);
         for (const Part& part : document.parts) section(part, document.yaml);
+        node_lists(document);
         roles(document);
         own_keys(document.yaml);
         links();
@@ -156,6 +157,18 @@ private:
             if (yaml || key == nullptr || (key->name != "crypto_cipher" && key->name != "syslog_facility")) continue;
             if (const auto word = config::normalise(*key, setting.value, false); word && *word != setting.value)
                 problems_.fail(setting.at, full, "Corosync does not have this spelling; write " + *word);
+        }
+    }
+
+    // Corosync counts from 0 in each list, so the nodes of a later one take the places of the first nodes.
+    void node_lists(const Document& document) {
+        std::optional<std::size_t> list;
+        for (const Part& part : document.parts) {
+            if (part.path != "nodelist.node") continue;
+            if (list.value_or(part.parent) != part.parent)
+                problems_.fail(document.parts[part.parent].at, "nodelist",
+                               "Corosync would lose nodes of the list before this one; put all nodes into one list");
+            list = part.parent;
         }
     }
 

@@ -88,6 +88,7 @@ KNOWN_IN_CONF: list[tuple[Keys, str]] = [
     ({"logging.logging_daemon.debug": "on"}, "logging_daemon"),
     ({"totem.token retransmit": 100}, "token retransmit"),
     ({"totem.to\u200bken": 4000}, "in a name"),
+    ({"@end": "nodelist {\nnode {\nnodeid: 4\nring0_addr: 10.0.0.4\n}\n}\n"}, "one list"),
     ({"@begin": "\ufeff"}, "byte-order mark"),
     ({"@begin": "# ours\n", "@end": "service {\nname: pacemaker\n}\nquorum: {\nwait_for_all: 1\n}\n"}, ""),
     ({"@theirs/app": "uidgid {\nuid: nobody\n}\n", "@admitted": "uid.65534"}, ""),
