@@ -12,7 +12,7 @@ namespace motet::transport {
 
 class IdleMeasurement {
 public:
-    // A measurement that waits for an answer sends nothing either, and on a narrow path it has to be left alone in the end.
+    // On a path that takes only the smallest packets, a measurement that has ended looks the same.
     static constexpr unsigned kRestarts = 2;
     static constexpr Duration kIdle = seconds(1);
 

@@ -499,7 +499,9 @@ void Knet::search_paths(Instant now) {
     std::uint64_t probes = 0;
     for (const LinkState& link : links_) probes += link.kinds[3].tx_packets;
     const bool unfinished = !deserted_ && paths_.limit() == 0 && packet_max_ <= PathSearch::kSmallest;
-    if (!idle_measurement_.on_look(unfinished, probes, now) && !step.restart && !step.changed) return;
+    // This does not interrupt a measurement that waits for an answer, and needs no lock that such a one holds.
+    if (idle_measurement_.on_look(unfinished, probes, now)) handle_.limit_packets(0);
+    if (!step.restart && !step.changed) return;
     // Also without a limit: that has all links measured again, and libknet takes a late answer for a sign of a narrow path.
     handle_.limit_packets(paths_.limit());
     // It counts only when the running measurement has ended, which on such a path takes hours.
