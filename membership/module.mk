@@ -9,7 +9,7 @@ membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/ha
 	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h \
 	membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h membership/transport/knet/detour.h membership/transport/knet/router.h \
 	membership/transport/knet/link_setter.cpp membership/transport/knet/link_setter.h \
-	membership/transport/knet/idle_measurement.h membership/transport/knet/ping_pace.h membership/transport/knet/send_progress.h membership/transport/knet/stale_numbers.h
+	membership/transport/knet/ping_pace.h membership/transport/knet/send_progress.h membership/transport/knet/stale_numbers.h
 knet_objects = membership/transport/knet/libmotetknet.la $(KNET_LIBS)
 endif
 

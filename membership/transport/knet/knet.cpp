@@ -22,7 +22,6 @@ extern "C" {
 #include "membership/transport/common/guard.h"
 #include "membership/transport/configs.h"
 #include "membership/transport/knet/handle.h"
-#include "membership/transport/knet/idle_measurement.h"
 #include "membership/transport/knet/note_reader.h"
 #include "membership/transport/knet/path_search.h"
 #include "membership/transport/knet/stale_numbers.h"
@@ -199,7 +198,6 @@ private:
     bool stalled_ = false, reopened_ = false, rerouted_ = false;
     std::size_t packet_max_ = 0, overhead_ = 0;
     PathSearch paths_;
-    IdleMeasurement idle_measurement_;
     Instant unused_since_ = kNever;     // some link is up and gets no frames
     Instant renewed_{};
     struct Way {
@@ -496,11 +494,6 @@ void Knet::search_paths(Instant now) {
     for (std::size_t i = 0; i < links_.size(); ++i)
         cut_off |= links_[i].connected && sampled_[i].answers && links_[i].mtu <= PathSearch::kSmallest;
     const PathSearch::Step step = paths_.on_time(cut_off, stalled, now, links_.size());
-    std::uint64_t probes = 0;
-    for (const LinkState& link : links_) probes += link.kinds[3].tx_packets;
-    const bool unfinished = !deserted_ && paths_.limit() == 0 && packet_max_ <= PathSearch::kSmallest;
-    // This does not interrupt a measurement that waits for an answer, and needs no lock that such a one holds.
-    if (idle_measurement_.on_look(unfinished, probes, now)) handle_.limit_packets(0);
     if (!step.restart && !step.changed) return;
     // Also without a limit: that has all links measured again, and libknet takes a late answer for a sign of a narrow path.
     handle_.limit_packets(paths_.limit());
