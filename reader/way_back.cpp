@@ -81,8 +81,8 @@ public:
         roles(document);
         for (const Part& part : document.parts) {
             for (const Setting& setting : part.settings) {
-                if (part.path != "uidgid" ||
-                    (!names_somebody(setting) && config::find_key("uidgid", setting.name) == nullptr))
+                const bool named_with_roles = setting.name == "role" || limit_of(part) != nullptr;
+                if (part.path != "uidgid" || (!names_somebody(setting) && !named_with_roles))
                     problems_.fail(setting.at, setting.name, "Corosync takes only uid and gid in this file; remove it");
                 else if (names_somebody(setting) && limit_of(part) == nullptr && !is_admin(setting))
                     problems_.fail(setting.at, "uidgid." + setting.name,
