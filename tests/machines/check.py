@@ -51,10 +51,11 @@ from lab import back_to_corosync, succeeds, tool, works_again
 TOP = HERE.parent.parent
 sys.path[:0] = [str(TOP / "tests/integration"), str(TOP / "tests")]
 from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E402
-from releases import LAST_RELEASE  # noqa: E402
+from releases import LAST_RELEASE, RELEASES  # noqa: E402
 
 SUITES = ("bookworm", "trixie")
-UPGRADED_FROM = {"bookworm": ("0.3", "0.4"), "trixie": ("0.3",)}  # in the step day_two; the step database has the last release
+# In the step day_two. The steps upgrade, pcs and database have the first two releases and the last one.
+UPGRADED_FROM = {"bookworm": tuple(RELEASES)[2:-1], "trixie": ("0.3",)}
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo

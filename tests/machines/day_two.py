@@ -143,7 +143,8 @@ def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
     define_work(checks)
     works(checks, *three)
     for node in three:
-        install(node, packages)
+        said = install(node, packages)
+        checks.that(f"{node}: the engine of {before.name} is taken over", "a restart is due" in said, said)
     checks.that("apt has not disturbed the resource", history(three) == [("start", FIRST)] and members(FIRST) == 3, history(three))
     waiting = run(SECOND, "motetctl cluster status", check=False)
     checks.that("each node waits for its restart", waiting.count("needed") == 3, waiting)
