@@ -41,6 +41,8 @@ def _first_file(rng, setup, size):
         return File(votes, device="lms" if size % 2 else rng.choice(("ffsplit", "ffsplit", "lms")))
     if setup == "last_man_standing" and rng.random() < 0.6:  # as votequorum(5) advises
         return File(votes, frozenset({setup, "wait_for_all"}))
+    if setup == "two_node" and rng.random() < 0.5:  # It adds nothing to a pair, but real files have it.
+        return File(votes, frozenset({setup, "last_man_standing"}))
     return File(votes, frozenset({setup} - {"plain"}))
 
 

@@ -53,8 +53,10 @@ Instant Voting::holds(const wire::LeaseTable& leases, std::span<const Rule* cons
 // one.
 bool Voting::keeps_quorum(bool together) const {
     // Other members may have lowered their expected votes without this node hearing of it, as during a long pause.
+    // Under two_node one vote is a quorum, whatever the other node expects.
     const auto heads = static_cast<std::uint32_t>(last_.members.size());
-    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0) {
+    const bool is_pair = rule_.two_node && heads == 2;
+    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0 && !is_pair) {
         const NodeId preferred = preferred_of(rule_, last_.members.front(), last_.members.back(), last_.members);
         const Threshold theirs = threshold_of(rule_, static_cast<std::uint32_t>(majority_of(heads)), heads, preferred);
         if (!theirs.met_by(continuing_.size(), continuing_)) return false;

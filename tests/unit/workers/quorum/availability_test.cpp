@@ -177,6 +177,51 @@ TEST(TakeOver, ADecisionThatThePredecessorHasNotToldIsToldOnce) {
     EXPECT_EQ(node.notes.notes, Lines{"quorate: 2 votes of 3 present, 2 needed"});
 }
 
+// The files differ while an option is rolled out.
+TEST(TwoNode, EitherNodeSurvivesTheOtherWithAnyFurtherOptions) {
+    const std::vector<std::string> further{"last_man_standing", "allow_downscale", "expected_votes_tracking"};
+    const auto pair_with = [&](unsigned chosen) {
+        std::map<std::string, std::string> options{{"two_node", "1"}};
+        for (std::size_t i = 0; i < further.size(); ++i)
+            if ((chosen >> i & 1U) != 0) options[further[i]] = "1";
+        return rule_with(2, options);
+    };
+    const unsigned choices = 1U << further.size();
+    for (unsigned both = 0; both < choices * choices; ++both) {
+        SCOPED_TRACE(both);
+        const std::vector<Rule> files{pair_with(both / choices), pair_with(both % choices)};
+        Stating c(2, files[0]);
+        c.boot(2, files[1]);
+        for (const NodeId survivor : {1U, 1U, 2U, 2U, 1U}) {
+            const NodeId other = 3 - survivor;
+            c.ring({1, 2});
+            ASSERT_TRUE(c.quorate(1) && c.quorate(2));
+            c.ring({survivor});
+            ASSERT_TRUE(c.quorate(survivor));
+            c.time({survivor}, seconds(10));
+            c.ring({survivor});
+            ASSERT_TRUE(c.quorate(survivor));
+            c.boot(other, files[other - 1]);
+            c.ring({other});
+            ASSERT_FALSE(c.quorate(other));
+        }
+    }
+}
+
+TEST(TwoNode, GivesNoSecondQuorumBesideTheLastManOfAnotherFile) {
+    for (const NodeId listed : {2U, 3U}) {
+        Stating c(listed, rule_with(listed, {{"last_man_standing", "1"}, {"auto_tie_breaker", "1"}}));
+        c.boot(2, rule_with(2, {{"two_node", "1"}, {"last_man_standing", "1"}}));
+        c.ring(listed == 2 ? Nodes{1, 2} : Nodes{1, 2, 3});
+        c.ring({1, 2});
+        c.time({1, 2}, seconds(10));
+        ASSERT_TRUE(c.quorate(1));
+        c.ring({1});
+        c.ring({2});
+        EXPECT_FALSE(c.quorate(2)) << listed << " nodes are listed";
+    }
+}
+
 TEST(TwoNode, APauseOfTheWholeMachineCostsNoQuorumButASilentMembershipDoes) {
     constexpr Duration kLength = seconds(8);
     constexpr Instant kUntil = Instant{} + seconds(100), kWakes = kUntil + seconds(60);
