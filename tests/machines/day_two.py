@@ -21,6 +21,7 @@ NOWHERE_ELSE = (
     f'<expression id="only-name" attribute="#uname" operation="ne" value="{FIRST}"/></rule></rsc_location>'
 )
 FILE = "/etc/motet/motet.yaml"
+SLOW_START_SECONDS = 12  # Pacemaker allows 20
 
 
 def prepare(root: Path, packages: Path, nodes: tuple[str, ...] = NODES) -> dict[str, int]:
@@ -176,7 +177,10 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
     does(checks, FIRST, "motetctl cluster stop")
     checks.that("nothing was moved", history() == [*so_far, ("stop", FIRST)], history())
     checks.that("nothing runs", history()[-1][0] == "stop" and not any(succeeds(node, "systemctl is-active corosync") for node in three))
+    run(FIRST, f"sed -i '1a [ $1 != start ] || sleep {SLOW_START_SECONDS}' {RECORDER}")
     does(checks, FIRST, "motetctl cluster start")
+    checks.that("it has waited for a resource that starts slowly", history()[-1] == ("start", FIRST), history())
+    run(FIRST, f"sed -i 2d {RECORDER}")
     works(checks, *three)
     so_far = history()
     does(checks, SECOND, "motetctl node remove epsilon")

@@ -303,11 +303,12 @@ Status settle(bool idle, const Words& resources) {
          std::this_thread::sleep_for(500ms))
         if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker is not online; see crm_mon -1"};
     if (!idle) return Done{};
-    // That tool would also wait for a loop, and for actions that can never run. The command judges those.
+    // crm_resource --wait only passes the time. It also waits for a loop and for actions that can never run, which the
+    // command judges. And in Pacemaker 2.1.5 it ends as soon as the last action has begun.
     for (const auto until = std::chrono::steady_clock::now() + kIdleLimit;;) {
-        const auto waited = tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kBriefLimit.count()) + "s"});
-        if (waited || observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) break;
-        if (std::chrono::steady_clock::now() > until) return waited.error();
+        (void)tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kBriefLimit.count()) + "s"});
+        if (observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) break;
+        if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker does not come to rest; see crm_mon -1"};
     }
     // An agent may allow a promotion only at its next monitor, while Pacemaker is idle.
     for (const auto until = std::chrono::steady_clock::now() + kReturnLimit;; std::this_thread::sleep_for(2s)) {
