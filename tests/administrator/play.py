@@ -161,7 +161,9 @@ class Play:
     def start(self, ran):
         """After a stop of all nodes, during which a service may have broken. `ran`: the services before that stop."""
         cluster = self.cluster
-        command, judges = Command("cluster start", safe=True, comes=frozenset(cluster.listed)), cluster.login != "no ssh"
+        # Without ssh the command cannot tell a stopped node from a dead one, which Pacemaker would fence.
+        judges = cluster.login != "no ssh"
+        command = Command("cluster start", safe=judges, comes=frozenset(cluster.listed))
         breaks = judges and self.random.random() < 0.5
         with contextlib.contextmanager(states.broken_service)(cluster, self.random, command) if breaks else contextlib.nullcontext():
             if judges and (broken := cluster.unable_to_start()):
@@ -172,6 +174,9 @@ class Play:
             # An agent may allow its promotion at any later time.
             late = [f"{service} does not run yet" for service in ran - self.services_at_end if not service.endswith("-primary")]
             self.require(late if done and judges else [], "cluster start says done")
+        for unit in ("motet", "pacemaker") if first == "refused" and not judges else ():
+            for machine in cluster.listed:
+                run(machine, f"systemctl start {unit}" + " corosync-qdevice" * ("ffsplit" in cluster.text()))
 
     def bring_back(self, machine, stopped):
         """A dead machine is switched on, and gets what the manual prescribes for what it has missed."""
@@ -188,6 +193,9 @@ class Play:
             run(machine, "motetctl node reset")
         elif cluster.login != "no ssh":
             status, said = self.motetctl(source, "apply")
+            # Nodes may differ in this key, so a missed change of it looks like a setting of the node's own.
+            if any(line.endswith("keeps its own ipc.connections_max") for line in said.get("changes", ())):
+                status, said = self.motetctl(source, "apply --overwrite")
             self.require([str(said.get("error"))] * (status != 0), "apply for a node that is back")
 
     def in_state(self, state):
