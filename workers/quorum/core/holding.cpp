@@ -8,7 +8,12 @@ std::size_t shared(NodeSpan some, NodeSpan others) {
     return static_cast<std::size_t>(std::ranges::count_if(some, [&](NodeId id) { return among(others, id); }));
 }
 
-bool is_minority(NodeSpan some, NodeSpan ring) { return !ring.empty() && shared(ring, some) * 2 <= ring.size(); }
+// Under two_node one vote is a quorum, whatever the other node expects.
+bool is_pair(const Rule& rule, NodeSpan ring) { return rule.two_node && ring.size() == 2; }
+
+bool is_minority(const Rule& rule, NodeSpan some, NodeSpan ring) {
+    return !ring.empty() && !is_pair(rule, ring) && shared(ring, some) * 2 <= ring.size();
+}
 
 }  // namespace
 
@@ -33,7 +38,7 @@ bool Voting::carried_by(const wire::LeaseTable& leases, Instant until, std::span
                                                                : rule_.has_witness() ? 1
                                                                                      : local_.device_votes(last_.voters));
     if (shared(uncounted_, heard) < uncounted_.size())
-        return votes >= last_.needed && !(last_.lowered() && is_minority(heard, uncounted_));
+        return votes >= last_.needed && !(last_.lowered() && is_minority(rule_, heard, uncounted_));
     const bool as_counted = !left.empty() && left.size() == last_.members.size() && (arbiter || !rule_.has_witness());
     return as_counted || threshold().met_by(votes, left);
 }
@@ -53,10 +58,8 @@ Instant Voting::holds(const wire::LeaseTable& leases, std::span<const Rule* cons
 // one.
 bool Voting::keeps_quorum(bool together) const {
     // Other members may have lowered their expected votes without this node hearing of it, as during a long pause.
-    // Under two_node one vote is a quorum, whatever the other node expects.
     const auto heads = static_cast<std::uint32_t>(last_.members.size());
-    const bool is_pair = rule_.two_node && heads == 2;
-    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0 && !is_pair) {
+    if ((last_man_stands(rule_, last_.voters) || local_.beside_last_man) && heads != 0 && !is_pair(rule_, last_.members)) {
         const NodeId preferred = preferred_of(rule_, last_.members.front(), last_.members.back(), last_.members);
         const Threshold theirs = threshold_of(rule_, static_cast<std::uint32_t>(majority_of(heads)), heads, preferred);
         if (!theirs.met_by(continuing_.size(), continuing_)) return false;
@@ -64,7 +67,7 @@ bool Voting::keeps_quorum(bool together) const {
     // Who wins a tie is left to the count.
     const Threshold own = threshold_of(rule_, last_.needed, last_.expected(), together ? last_.voters.self : 0);
     const std::uint32_t votes = last_.voters.votes_of(continuing_) + local_.device_votes(last_.voters);
-    return !last_.lowered() || (own.met_by(votes, continuing_) && !is_minority(continuing_, uncounted_));
+    return !last_.lowered() || (own.met_by(votes, continuing_) && !is_minority(rule_, continuing_, uncounted_));
 }
 
 }  // namespace motet::quorum

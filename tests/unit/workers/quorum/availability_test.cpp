@@ -208,6 +208,25 @@ TEST(TwoNode, EitherNodeSurvivesTheOtherWithAnyFurtherOptions) {
     }
 }
 
+TEST(TwoNode, TheLastManSurvivesANodeThatReturnsAndDiesBeforeItsVotesArrive) {
+    Stating c(2, rule_with(2, {{"two_node", "1"}, {"last_man_standing", "1"}}));
+    c.ring({1, 2});
+    c.ring({1});
+    c.time({1}, seconds(10));
+    Node& survivor = c.node(1);
+    ASSERT_TRUE(survivor.core.votes().last().lowered());
+
+    c.boot(2, c.rule(2));
+    c.begin({1, 2});
+    for (const std::uint32_t service : {kQuorumService, kVotequorumService})
+        survivor.core.on_process(service, c.round(), survivor.notes);
+    ASSERT_EQ(survivor.core.votes().uncounted().size(), 2U);
+    EXPECT_EQ(survivor.core.votes().holds({1, false, {{1, {90}}, {2, {10}}}, {}, {}}, {}).ns, 90);
+    survivor.notes.sent.clear();
+    c.ring({1});
+    EXPECT_TRUE(c.quorate(1));
+}
+
 TEST(TwoNode, GivesNoSecondQuorumBesideTheLastManOfAnotherFile) {
     for (const NodeId listed : {2U, 3U}) {
         Stating c(listed, rule_with(listed, {{"last_man_standing", "1"}, {"auto_tie_breaker", "1"}}));

@@ -165,6 +165,7 @@ public:
     Node& node(NodeId id) { return *nodes_.at(id); }
     Rule& rule(NodeId id) { return rules_[id]; }
     bool quorate(NodeId id) { return node(id).core.quorate(); }
+    Round round() const { return round_; }
 
     // `members` form a ring; those that share their previous one continue together.
     RingId ring(const Nodes& members) {
