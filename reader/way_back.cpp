@@ -80,6 +80,8 @@ public:
         spelling(source, document);
         roles(document);
         for (const Part& part : document.parts) {
+            if (!part.path.empty() && part.path != "uidgid" && part.settings.empty())
+                problems_.fail(part.at, part.path, "Corosync takes only uidgid sections in this file; remove it");
             for (const Setting& setting : part.settings) {
                 const bool named_with_roles = setting.name == "role" || limit_of(part) != nullptr;
                 if (part.path != "uidgid" || (!names_somebody(setting) && !named_with_roles))

@@ -107,6 +107,9 @@ KNOWN_IN_YAML: list[tuple[Keys, str]] = [
     ({"@ours/app.yaml": "uidgid:\n  - {uid: nobody, role: read}\n"}, "uidgid.d/app.yaml:2"),
     ({"@theirs/left": "uidgid {\nuid: nobody\n}\n"}, "uidgid.d/left:2"),
     *(({"@theirs/left": f"uidgid {{\nuid: root\n{name}: app\n}}\n"}, "uidgid.d/left:3") for name in ("cpg_groups", "cmap_prefixes")),
+    ({"@theirs/left": "service {\n# name: pacemaker\n}\n"}, "uidgid.d/left:1"),
+    ({"@theirs/left": "uidgid {\nuid: root\nmore {\n}\n}\n"}, "uidgid.d/left:3"),
+    ({"@theirs/left": "uidgid {\n}\n"}, ""),
     ({"uidgid.uid": "nobody", "@theirs/left": "uidgid {\nuid: 65534\n}\n", "@admitted": "uid.65534"}, ""),
 ]
 TEXTS = ("plain", "7", "-7", "max", "lowest", "1 2", "239.192.7.7", "10.0.0.0", "/run/case", "/run/case/file")
