@@ -10,11 +10,11 @@ import sys
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import UNHURRIED, Checks, Cluster, binary
+from harness import LIBRARIES, UNHURRIED, Checks, Cluster, binary
 
 TOP = Path(__file__).resolve().parents[3]
 LIBRARY = "/usr/share/bash-completion/bash_completion"
-NOWHERE = {**os.environ, "MOTET_RUNTIME_DIR": "/nonexistent"}
+NOWHERE = {**os.environ, "MOTET_RUNTIME_DIR": "/nonexistent", "LD_LIBRARY_PATH": LIBRARIES}
 # A command line, and its exit status where no node runs.
 STATUSES = {
     "": 2,
