@@ -126,6 +126,8 @@ def files_differ():
         set_quorum(cluster, "")
         for node in cluster.nodes:
             edit(node, f"nodeid: {node.number}", f"nodeid: {node.number}\nquorum_votes: 3")
+        # Node 2 must not be quorate when they meet. Otherwise its file alone may bind, if node 1 hears of it first.
+        edit(two, "corosync_votequorum", "corosync_votequorum\nwait_for_all: 1")
         wait_together([Witness(cluster, one.start().number, ask=False)])
         two.start()
         cluster.wait_members(2)
