@@ -214,7 +214,9 @@ def main() -> None:
     checks.that("nothing is repeated without --repeat", told(done, 1, 0) and len(done.seeds) == 1, done)
     done = run("real = ''; wait(stall)")
     checks.that("nor on a test's word alone", told(done, 1, 0) or "\nstalls of the machine: " in done.runner.stdout, done)
-    frozen = "os.symlink('/bin/sleep', 'motet-cpg'); cpg = subprocess.Popen(['./motet-cpg', '9']); freeze(cpg.pid); cpg.kill(); "
+    # Popen can return before the kernel has renamed the process, so this waits until the program has answered.
+    frozen = "os.symlink('/bin/cat', 'motet-cpg'); cpg = subprocess.Popen(['./motet-cpg'], stdin=subprocess.PIPE, stdout=subprocess.PIPE); "
+    frozen += "os.write(cpg.stdin.fileno(), b'x'); cpg.stdout.read(1); freeze(cpg.pid); cpg.kill(); cpg.wait(); "
     done = run(frozen + HUNG)
     checks.that("a hang that the test has caused is no failure", told(done, 0, 0), done)
     done = run(frozen + HUNG + HUNG)
