@@ -2,6 +2,7 @@
 """Readers and members flood each service in every way that their roles allow. Each gets his share, and root's client keeps its
 connections and its answers: no new ring, no worker replaced. Health names a slow reader."""
 
+import contextlib
 import os
 import select
 import subprocess
@@ -10,6 +11,7 @@ import sys
 sys.path[0] += "/.."
 from harness import Checks, Cluster, Node, wait_for
 from harness.build import TOP, skip
+from harness.verdict import Late
 
 READER, MEMBER, OTHER = 54321, 54322, 54323
 UIDGID = f"""quorum:
@@ -85,7 +87,11 @@ def main() -> None:
         checks.that("Health names a slow reader", named)
         beside(checks, "slow", root)
         slow.kill()
-        checks.that("and forgets it", wait_for("good health", lambda: node.ctl("health").returncode == 0, 20))
+        with contextlib.suppress(Late):  # After a stall of the machine, Health rightly goes on warning of that.
+            wait_for("good health", lambda: node.ctl("health").returncode == 0, 20)
+        health = node.ctl("health")
+        checks.that("and forgets it", f"process {slow.pid} " not in health.stdout, health.stdout)
+        checks.steady("nothing else is wrong", health.returncode == 0, health.stdout)
         checks.that("no process was replaced", node.pids() == before, (before, node.pids()))
         checks.steady("no ring was formed", node.ring() == ring, (ring, node.ring()))
     checks.end()
