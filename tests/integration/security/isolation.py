@@ -9,9 +9,8 @@ import subprocess
 import sys
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Node, wait_for
+from harness import Checks, Cluster, Late, Node, wait_for
 from harness.build import TOP, skip
-from harness.verdict import Late
 
 READER, MEMBER, OTHER = 54321, 54322, 54323
 UIDGID = f"""quorum:
