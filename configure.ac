@@ -80,7 +80,8 @@ AM_CONDITIONAL([HAVE_GTEST], [test "x$have_gtest" = xyes])
 
 AC_PATH_PROG([PYTHON3], [python3], [python3])
 
-MOTET_CXXFLAGS="-std=c++20 -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fno-strict-aliasing"
+dnl With _GLIBCXX_ASSERTIONS an index out of range, or the value of an empty optional, stops the process.
+MOTET_CXXFLAGS="-std=c++20 -D_GLIBCXX_ASSERTIONS -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fno-strict-aliasing"
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])],
     [AS_IF([test "x$enableval" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -Werror"])])
 AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [address and undefined-behaviour sanitizers])],

@@ -11,7 +11,7 @@ sources := $(filter-out %/static_program.cpp %/caller.cpp,$(wildcard $(addprefix
 	libs/seal/*.cpp libs/net/*.cpp libs/sandbox/*.cpp libs/loop/loop.cpp libs/base/crc32c.cpp libs/base/log.cpp libs/base/text.cpp)))
 # The two sizes are for 32-bit machines: large disks, and the year 2038.
 flags = -std=c++20 -Wall -Wextra -Wno-psabi -I$(SRC) -D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64 -fPIE -fstack-protector-strong \
-	-D_FORTIFY_SOURCE=2 -ffunction-sections -fdata-sections -fno-strict-aliasing -MD -MP $(CPPFLAGS) $(CXXFLAGS)
+	-D_FORTIFY_SOURCE=2 -D_GLIBCXX_ASSERTIONS -ffunction-sections -fdata-sections -fno-strict-aliasing -MD -MP $(CPPFLAGS) $(CXXFLAGS)
 linking = -pthread -Wl,--gc-sections,-z,relro,-z,now $(LDFLAGS) -lseccomp -lcap-ng -lcrypto
 
 .PHONY: witness witness-static always

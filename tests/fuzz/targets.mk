@@ -5,7 +5,7 @@ SRC ?= .
 OUT ?= fuzz-build
 CXX := $(if $(shell command -v ccache),ccache) clang++
 SANITIZE := address,undefined
-FLAGS := -std=c++20 -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
+FLAGS := -std=c++20 -D_GLIBCXX_ASSERTIONS -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
 	-DMOTET_VERSION='"fuzz"' -DMOTET_LIBEXECDIR='"/nonexistent"' -DMOTET_SYSCONFDIR='"/nonexistent"' -DMOTET_RUNDIR='"/nonexistent"' \
 	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MD -MP
 
@@ -77,7 +77,7 @@ STANDARD := algorithm array deque functional map memory optional set span string
 $(OUT)/standard.pch:
 	@mkdir -p $(OUT) && printf '#include <%s>\n' $(STANDARD) >$(OUT)/standard.h
 	CCACHE_DISABLE=1 $(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
-	$(CXX) -std=c++20 -E -P -dD -x c++ $(OUT)/standard.h | sha256sum >$@.sum
+	$(CXX) -std=c++20 -D_GLIBCXX_ASSERTIONS -E -P -dD -x c++ $(OUT)/standard.h | sha256sum >$@.sum
 $(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
 	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
