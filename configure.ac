@@ -1,6 +1,6 @@
 dnl What the machine must offer. Generates GNUmakefile, which GNU make prefers to the committed Makefile.
 AC_PREREQ([2.69])
-AC_INIT([motet], [0.7.0], [], [motet])
+AC_INIT([motet], [0.8.0], [], [motet])
 AC_CONFIG_SRCDIR([membership/totem/totem.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])

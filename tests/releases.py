@@ -4,7 +4,15 @@ As a program it prints the version that a commit was released as, or an empty li
 
 import sys
 
-RELEASES = {"0.1": "397fc09", "0.2": "355fe9d", "0.3": "596c320", "0.4": "3b21c64", "0.5": "d4d12ea", "0.6": "9a2e559"}
+RELEASES = {
+    "0.1": "397fc09",
+    "0.2": "355fe9d",
+    "0.3": "596c320",
+    "0.4": "3b21c64",
+    "0.5": "d4d12ea",
+    "0.6": "9a2e559",
+    "0.7": "ae8d315",
+}
 LAST_RELEASE = list(RELEASES)[-1]
 
 

@@ -1,5 +1,5 @@
 # `make dist` writes the version of its commit here and adds the changelog, so `rpmbuild -tb` builds its tarball.
-%{!?version_motet: %global version_motet 0.7.0}
+%{!?version_motet: %global version_motet 0.8.0}
 %global source_name motet-%(echo %{version_motet} | cut -d+ -f1)
 %global provided 3.1.9
 %global documents %{_datadir}/doc/motet

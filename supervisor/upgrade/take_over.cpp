@@ -108,7 +108,7 @@ Result<TakeOver> TakeOver::load(int fd) {
 
 // Older programs must not take over, since they may not understand the children and their state. So each release adds a
 // word, and takes over from those with fewer words.
-std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names() + ":boottime:admin:snapshots-0.6:0.7"; }
+std::string TakeOver::needed() { return std::to_string(kFormat) + ":" + Plan::own_names() + ":boottime:admin:snapshots-0.6:0.7:0.8"; }
 
 bool TakeOver::reads(const std::string& needed) { return (TakeOver::needed() + ":").starts_with(needed + ":"); }
 
