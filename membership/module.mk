@@ -1,7 +1,7 @@
 noinst_LTLIBRARIES += membership/transport/common/libcommon.la
 membership_transport_common_libcommon_la_SOURCES = membership/transport/key.cpp membership/transport/key.h membership/transport/common/guard.cpp membership/transport/common/guard.h \
 	membership/transport/common/watch.cpp membership/transport/common/watch.h membership/transport/common/segments.cpp \
-	membership/transport/common/segments.h membership/transport/configs.h
+	membership/transport/common/segments.h membership/transport/configs.h membership/transport/key_change.h membership/transport/key_holder.h
 if HAVE_KNET
 noinst_LTLIBRARIES += membership/transport/knet/libmotetknet.la
 membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/handle.cpp membership/transport/knet/handle.h \
@@ -44,7 +44,7 @@ include membership/detector/module.mk
 noinst_LTLIBRARIES += membership/sync/libsync.la membership/node/libnode.la
 membership_sync_libsync_la_SOURCES = membership/sync/sync.cpp membership/sync/sync.h
 membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h membership/node/ring_reserve.h membership/node/node_leases.cpp \
-	membership/node/held_steps.cpp membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/key_change.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
+	membership/node/held_steps.cpp membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la libs/witness/libmessages.la
 
 noinst_LTLIBRARIES += membership/trial/libtrial.la

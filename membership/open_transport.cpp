@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "libs/base/unique_fd.h"
 #include "libs/sandbox/sandbox.h"
 #include "membership/process.h"
 #include "membership/transport/udps/dual_transport.h"
@@ -102,14 +103,24 @@ Status Process::open_transport() {
     if (key_ >= 0) ::close(std::exchange(key_, -1));
     if (!*opened) return opened->error();
     transport_ = std::move(**opened);
+    key_change_.emplace(*transport_);
     return Done{};
 }
 
 Status Process::reconfigure_transport(const config::TotemSettings& settings) {
     if (settings.next_udps != settings_.next_udps)
         return error("totem.transport_next cannot change while the node runs; restart motet to use it");
-    Status done = transport_->reconfigure(transport_configs(settings, options_.state_dir), key_);
-    if (key_ >= 0) ::close(std::exchange(key_, -1));
+    const UniqueFd key(std::exchange(key_, -1));
+    // The end of the encryption is a change of the key too, though none comes with it.
+    const bool rekeys = key || settings.needs_key() != settings_.needs_key();
+    if (rekeys) {
+        const config::CryptoSettings& crypto = settings.knet.crypto;
+        Status installed = key_change_->install({.model = crypto.model, .cipher = crypto.cipher, .hash = crypto.hash},
+                                                key.get(), loop::monotonic_now(), settings.token + settings.consensus);
+        if (!installed) return installed;
+    }
+    Status done = transport_->reconfigure(transport_configs(settings, options_.state_dir));
+    if (rekeys && !done) key_change_->take_back();
     return done;
 }
 

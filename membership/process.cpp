@@ -190,7 +190,7 @@ void Process::limit_frames() {
 // What the parts have to tell each other a few times a second.
 void Process::tick() {
     tick_due_ = now_ + kTickEvery;
-    if (now_ >= key_change_.deadline()) change_key(key_change_.next() == node::KeyChange::Next::use_new_key);
+    key_change_->on_time(now_);
     follow_disk();
     if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
         transport_->stalled();

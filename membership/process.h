@@ -13,13 +13,13 @@
 #include "libs/sandbox/identity.h"
 #include "membership/yield_policy.h"
 #include "membership/leases/grant_file.h"
-#include "membership/node/key_change.h"
 #include "membership/node/lifecycle.h"
 #include "membership/addresses.h"
 #include "membership/reporting.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
 #include "membership/standstill.h"
+#include "membership/transport/key_change.h"
 #include "membership/trial/sockets.h"
 #include "membership/witness_contact.h"
 #include "membership/worker_links.h"
@@ -84,7 +84,6 @@ private:
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
     bool carry_out(Link& link, const Link::Operation& operation);
-    void change_key(bool use);
     void ask_for_buffers();
     void answer_config(std::uint64_t number, const Status& done);
     void tick();
@@ -135,7 +134,7 @@ private:
     std::uint64_t ring_stored_ = 0;
     unsigned rounds_ = 0;
     loop::Spin spin_{Duration{}};
-    node::KeyChange key_change_;
+    std::optional<transport::KeyChange> key_change_;
     bool key_lost_ = false;             // a new key came with it, and does not come again
     YieldPolicy yield_policy_;
 };

@@ -25,7 +25,6 @@ void Process::take_config(control::Message& message) {
     Status done = snapshot ? reconfigure(*snapshot) : Status(snapshot.error());
     if (done && key_lost_ && !with_key) done = error("the key of an earlier reload is not in use; restart motet on this node");
     if (with_key) key_lost_ = !done;
-    if (with_key && done) key_change_.on_installed(loop::monotonic_now(), node_->config().timeout());
     reporting_->on_configuration(done ? "" : done.error().text);
     tick_due_ = now_;
     if (!done) MOTET_LOG(error, "the new configuration is not in force here: %s", done.error().text.c_str());
@@ -68,21 +67,12 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
 // Those that are not for the supervisor. A new configuration with a new key has made that accepted beside the old one. The others forget
 // the old key when they hear that this node sends with the new one, so that must be true before the message behind the operation leaves.
 bool Process::carry_out(Link& link, const Link::Operation& o) {
-    if (o.what == feed::kOperationSwitchKey || o.what == feed::kOperationForgetKey) change_key(o.what == feed::kOperationSwitchKey);
+    if (o.what == feed::kOperationSwitchKey) key_change_->use_new_key(now_);
+    else if (o.what == feed::kOperationForgetKey) key_change_->forget_old_key(now_);
     else if (o.what == feed::kOperationTryLinks) begin_trial(o.number, as_bytes(o.text));
     else if (o.what == feed::kOperationDiscard && o.number == 0) link.verdict(0, {});
     else return false;
     return true;
-}
-
-void Process::change_key(bool use) {
-    // A late worker may have asked for the switch before the key was here. The transport would now drop the new key.
-    if (!use && key_change_.next() == node::KeyChange::Next::use_new_key) change_key(true);
-    if (use) key_change_.on_used(now_, node_->config().timeout());
-    else key_change_.on_forgotten();
-    const Status done = use ? transport_->use_installed_key() : transport_->forget_old_key();
-    if (!done) MOTET_LOG(error, "change of the key: %s", done.error().text.c_str());
-    else MOTET_LOG(notice, "%s", use ? "the new key is used for sending, the old one is accepted too" : "the old key is forgotten");
 }
 
 void Process::answer_config(std::uint64_t number, const Status& done) {

@@ -12,6 +12,7 @@
 #include "libs/base/result.h"
 #include "libs/base/time.h"
 #include "libs/net/address.h"
+#include "membership/transport/key_holder.h"
 
 namespace motet::transport {
 
@@ -81,18 +82,10 @@ struct HandleStatistic {
     std::uint64_t value;
 };
 
-// Names as in the configuration; "none" and "none": in clear.
-struct Crypto {
-    std::string model = "nss", cipher = "none", hash = "none";     // an empty model: the faster one
-    bool on() const { return cipher != "none" || hash != "none"; }
-    bool operator==(const Crypto&) const = default;
-};
-
 struct Configs;     // configs.h
 
-class Transport {
+class Transport : public KeyHolder {
 public:
-    virtual ~Transport() = default;
     // To every configured node but this one / to one other node. The bytes are copied.
     virtual void multicast(ByteView frame) = 0;
     virtual void unicast(NodeId to, ByteView frame) = 0;
@@ -128,9 +121,9 @@ public:
     // Whether on_time() may have opened a socket since the last call.
     virtual bool take_reopened() { return false; }
 
-    // Other nodes, addresses and timers while it runs; descriptors() may be others afterwards. If `key` is a descriptor, or cipher or
-    // hash have changed, also install_key(). After an error everything is as it was, as far as the kernel allows.
-    virtual Status reconfigure(const Configs& wanted, int key) = 0;
+    // Other nodes, addresses and timers while it runs; descriptors() may be others afterwards. It leaves the keys alone.
+    // After an error everything is as it was, as far as the kernel allows.
+    virtual Status reconfigure(const Configs& wanted) = 0;
 
     // About four times a second: looks after links, log lines and reports. Bounded, does not wait.
     virtual void on_time(Instant) {}
@@ -138,13 +131,12 @@ public:
     virtual Rejected rejected() const { return {}; }
     virtual std::vector<HandleStatistic> handle_statistics() const { return {}; }
 
-    // A change of key, cipher or hash in three steps, each of which every node must have made before any node makes the next:
-    // from the first to the third packets under the old and the new one are accepted, from the second on the new one is sent with.
-    // After an error nothing has changed. The descriptor of the key stays the caller's; it is not needed when crypto is off.
-    virtual Status install_key(const Crypto&, int /*key*/) { return error("transport %s has no encryption", describe().c_str()); }
-    virtual Status use_installed_key() { return error("transport %s has no encryption", describe().c_str()); }
-    // Also takes back an installed key that was not switched to.
-    virtual Status forget_old_key() { return error("transport %s has no encryption", describe().c_str()); }
+    Status install_key(const Crypto&, int /*key*/) override { return no_keys(); }
+    Status use_installed_key() override { return no_keys(); }
+    Status forget_old_key() override { return no_keys(); }
+
+private:
+    Status no_keys() const { return error("transport %s has no encryption", describe().c_str()); }
 };
 
 }  // namespace motet::transport

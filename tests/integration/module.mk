@@ -78,6 +78,7 @@ cluster_scripts = \
 	tests/integration/quorum/suspend.py \
 	tests/integration/reload/link_trial.py \
 	tests/integration/reload/move_network.py \
+	tests/integration/reload/key_steps.py \
 	tests/integration/reload/reload_keys.py \
 	tests/integration/reload/reload_outcome.py \
 	tests/integration/rsm/rsm_beginnings.py \

@@ -7,8 +7,7 @@
 namespace motet::sim {
 
 std::string Keys::describe() const {
-    return "file " + std::to_string(file_) + " in force " + std::to_string(in_force_) + " sends with " +
-           std::to_string(sends_) + " still accepts " + std::to_string(old_) + ", in network " +
+    return "file " + std::to_string(file_) + " in force " + std::to_string(in_force_) + " " + slots_.describe() + ", in network " +
            std::to_string(edit_.network) + ", " + core_.stage() + (said_.empty() ? "" : " (" + said_ + ")");
 }
 
@@ -38,16 +37,19 @@ std::string Keys::send(const trial::Route& route, const trial::Probe& probe) {
     return {};
 }
 
-void Keys::change_key(bool use) {
-    sends_ = in_force_;
-    if (use) return change_.on_used(now_, node_->config().timeout());
-    old_ = 0;
-    change_.on_forgotten();
+void Keys::install_key() {
+    in_force_ = prepared_;
+    changed_in_ = node_->totem().ring().seq;
+    (void)change_->install({}, static_cast<int>(in_force_), now_, node_->config().timeout());
+    if (mutator_ != nullptr && mutator_->switches_at_once(self_)) change_->forget_old_key(now_);
 }
 
 void Keys::finish_key_change(Instant now) {
     now_ = now;
-    if (now >= change_.deadline()) change_key(change_.next() == node::KeyChange::Next::use_new_key);
+    change_->on_time(now);
+    if (slots_.refusals() != 0)
+        around_.history.violate("K3", "the transport of node %u is asked for a step out of turn: %s", self_,
+                                describe().c_str());
 }
 
 void Keys::submit_all(Instant now) {
@@ -78,8 +80,8 @@ void Keys::operate(cfg::Operation what, std::uint64_t number, std::string_view t
             trial_ticket_ = number;
             return;
         case cfg::Operation::discard: prepared_ = 0; return;
-        case cfg::Operation::switch_key: return change_key(true);
-        case cfg::Operation::forget_key: return change_key(false);
+        case cfg::Operation::switch_key: return change_->use_new_key(now_);
+        case cfg::Operation::forget_key: return change_->forget_old_key(now_);
         default: return;
     }
 }
@@ -104,16 +106,7 @@ void Keys::work() {
                                   .file = {}};
         return core_.on_prepared(asked.number, found, *this);
     }
-    if (prepared_ != 0 && prepared_ != in_force_) {
-        old_ = sends_;
-        change_.on_installed(now_, node_->config().timeout());
-        in_force_ = prepared_;
-        changed_in_ = node_->totem().ring().seq;
-        if (mutator_ != nullptr && mutator_->switches_at_once(self_)) {
-            sends_ = in_force_;
-            old_ = 0;
-        }
-    }
+    if (prepared_ != 0 && prepared_ != in_force_) install_key();
     around_.addresses.on_commit(self_, read_for_.question, read_for_.members, edit_, prepared_edit_);
     edit_ = prepared_edit_;
     core_.on_applied(asked.number, true, {}, *this);

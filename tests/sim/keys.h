@@ -9,10 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include "membership/node/key_change.h"
 #include "membership/node/node.h"
+#include "membership/transport/key_change.h"
 #include "membership/trial/trial.h"
 #include "tests/sim/addresses.h"
+#include "tests/sim/key_slots.h"
 #include "tests/sim/mutator.h"
 #include "tests/sim/network.h"
 #include "workers/confdb/reload/reload.h"
@@ -22,6 +23,7 @@ namespace motet::sim {
 class Keys final : public node::Service, private cfg::Output, private trial::Network {
 public:
     struct Around {
+        History& history;
         Addresses& addresses;
         sim::Network& network;
         const Edit& on_disk;
@@ -40,7 +42,8 @@ public:
           core_(self, life),
           file_(file),
           in_force_(file),
-          sends_(file) {
+          slots_(file) {
+        change_.emplace(slots_);
         core_.on_verdict(0, {}, *this);
     }
 
@@ -50,7 +53,7 @@ public:
         around_.addresses.on_request(self_, members_);
         core_.ask(0, 0, *this);
     }
-    bool outdated() const { return in_force_ != file_ || sends_ != in_force_ || old_ != 0 || edit_ != around_.on_disk; }
+    bool outdated() const { return in_force_ != file_ || !slots_.holds_only(in_force_) || edit_ != around_.on_disk; }
     std::string_view stage() const { return core_.stage(); }
     bool idle() const { return stage() == "none"; }
     const Edit& edit() const { return edit_; }
@@ -63,14 +66,13 @@ public:
     std::string describe() const;
 
     std::uint32_t in_force() const { return in_force_; }
-    std::uint32_t sends() const { return sends_; }
-    bool accepts(std::uint32_t key) const { return key == in_force_ || (key == old_ && old_ != 0); }
+    std::uint32_t sends() const { return slots_.sends(); }
+    bool accepts(std::uint32_t key) const { return slots_.accepts(key); }
     // Another membership process has been given the key in force, and no other.
     void transport_replaced() {
-        sends_ = in_force_;
-        old_ = 0;
+        slots_ = KeySlots(in_force_);
         changed_in_ = 0;
-        change_ = {};
+        change_.emplace(slots_);
         trial_.reset();
     }
     // The worker has lost its state. The daemon and the transport keep theirs.
@@ -116,7 +118,7 @@ private:
     std::string send(const trial::Route& route, const trial::Probe& probe) override;
     std::uint32_t datagram_size(const trial::Route&) override { return sim::Network::kPacket; }
     std::uint64_t ping(const trial::Route&) override { return 0; }
-    void change_key(bool use);
+    void install_key();
     void try_links(Instant now);
 
     struct Submission {
@@ -145,10 +147,11 @@ private:
     cfg::Reload core_;
     std::deque<Submission> submitted_;
     std::deque<Asked> asked_;
-    std::uint32_t file_, in_force_, sends_;
-    std::uint32_t old_ = 0, prepared_ = 0;  // 0: none
+    std::uint32_t file_, in_force_;
+    std::uint32_t prepared_ = 0;  // 0: none
     std::uint64_t changed_in_ = 0;
-    node::KeyChange change_;
+    KeySlots slots_;
+    std::optional<transport::KeyChange> change_;
     Instant now_;
     std::string said_;
 };

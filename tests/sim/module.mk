@@ -1,7 +1,7 @@
 # The simulator, its proof, and what of it belongs to `make check` and `make check-cluster`.
 tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests/sim/check_pairs.cpp tests/sim/check_views.cpp \
 	tests/sim/checkers.h tests/sim/client.cpp tests/sim/client.h tests/sim/content.cpp tests/sim/content.h tests/sim/draw.cpp \
-	tests/sim/history.cpp tests/sim/history.h tests/sim/keys.cpp tests/sim/keys.h tests/sim/mutator.h tests/sim/network.cpp tests/sim/network.h \
+	tests/sim/history.cpp tests/sim/history.h tests/sim/key_slots.h tests/sim/keys.cpp tests/sim/keys.h tests/sim/mutator.h tests/sim/network.cpp tests/sim/network.h \
 	tests/sim/observer.cpp tests/sim/observer.h tests/sim/plan.cpp tests/sim/plan.h tests/sim/prng.h tests/sim/queue.h \
 	tests/sim/run.cpp tests/sim/run.h tests/sim/worker.cpp tests/sim/worker.h tests/sim/world.cpp tests/sim/world.h \
 	tests/sim/world_end.cpp tests/sim/world_node.cpp tests/sim/draw_lasting.cpp tests/sim/draw_load.cpp tests/sim/promises.cpp tests/sim/promises.h \

@@ -383,7 +383,7 @@ void World::start(SimNode& n) {
     n.worker_ = std::make_unique<Worker>(n.id_, observer_, mutator_, *this, history_);
     n.quorum_ = std::make_unique<QuorumWorker>(n.id_, n.in_force_, n.token_, plan_, promises_, arbiter_, mutator_);
     n.quorum_at_ = kNever;
-    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_, Keys::Around{addresses_, network_, n.edit_, n.readable_edit_});
+    n.keys_ = std::make_unique<Keys>(n.id_, n.lives_, n.node_, plan_.file(0).nodes, key_, mutator_, Keys::Around{history_, addresses_, network_, n.edit_, n.readable_edit_});
     n.link = {};
     if (plan_.supervised != 0) {
         n.processes_ = std::make_unique<Processes>(n, n.timeout(), mutator_, chance_, queue_.now());

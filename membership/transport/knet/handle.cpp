@@ -269,35 +269,32 @@ Status Handle::set_slot(const Crypto& crypto, const Key& key, std::uint8_t slot)
 }
 
 Status Handle::install(const Crypto& crypto, const Key& key) {
-    if (installed_ != 0 || installed_clear_) return error("a change of the key is under way already; finish that change first");
-    if (!crypto.on()) {
-        installed_clear_ = true;
-        if (knet_handle_crypto_rx_clear_traffic(handle_, KNET_CRYPTO_RX_ALLOW_CLEAR_TRAFFIC) != 0) return failed("accepting clear traffic");
-        return Done{};
-    }
-    const std::uint8_t slot = slot_ == 1 ? 2 : 1;
-    if (const Status set = set_slot(crypto, key, slot); !set) return set;
-    installed_ = slot;
+    if (other_) return error("a change of the key is under way already; finish that change first");
+    const std::uint8_t slot = !crypto.on() ? 0 : slot_ == 1 ? 2 : 1;
+    if (slot == 0 && knet_handle_crypto_rx_clear_traffic(handle_, KNET_CRYPTO_RX_ALLOW_CLEAR_TRAFFIC) != 0) return failed("accepting clear traffic");
+    if (slot != 0)
+        if (const Status set = set_slot(crypto, key, slot); !set) return set;
+    other_ = {slot, true};
     return Done{};
 }
 
 Status Handle::use_installed() {
-    if (installed_ == 0 && !installed_clear_) return error("there is no new key to switch to");
-    if (knet_handle_crypto_use_config(handle_, installed_) != 0) return failed("switching the key");
-    std::swap(slot_, installed_);
+    if (!other_ || !other_->is_newer) return error("there is no new key to switch to");
+    if (knet_handle_crypto_use_config(handle_, other_->slot) != 0) return failed("switching the key");
+    other_ = {std::exchange(slot_, other_->slot), false};
     return Done{};
 }
 
 Status Handle::forget_old() {
-    if (installed_ != 0) {
+    if (!other_) return Done{};
+    if (other_->slot != 0) {
         knet_handle_crypto_cfg none = crypto_config("none", "none", "none");
         const WipingAllocator wiping;
-        if (knet_handle_crypto_set_config(handle_, &none, installed_) != 0) return failed("forgetting the old key");
+        if (knet_handle_crypto_set_config(handle_, &none, other_->slot) != 0) return failed("forgetting the old key");
     }
     const auto clear = slot_ == 0 ? KNET_CRYPTO_RX_ALLOW_CLEAR_TRAFFIC : KNET_CRYPTO_RX_DISALLOW_CLEAR_TRAFFIC;
     if (knet_handle_crypto_rx_clear_traffic(handle_, clear) != 0) return failed("clear traffic");
-    installed_ = 0;
-    installed_clear_ = false;
+    other_.reset();
     return Done{};
 }
 

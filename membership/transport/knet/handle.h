@@ -2,6 +2,7 @@
 #pragma once
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -82,8 +83,12 @@ private:
         std::atomic<bool> any{false};       // set behind the write: whoever sees it finds something to read
     } changes_;
     std::vector<NodeId> hosts_;
-    std::uint8_t slot_ = 0, installed_ = 0;   // in use and beside it; 0: none
-    bool installed_clear_ = false;
+    std::uint8_t slot_ = 0;                   // of the key that is sent with; 0: in clear
+    struct Other {
+        std::uint8_t slot;
+        bool is_newer;
+    };
+    std::optional<Other> other_;              // accepted too, during a change
     struct Routing;
     Routing* routing_ = nullptr;
 };

@@ -126,7 +126,7 @@ public:
         if (!read) return read.error();
         return handle_.install(crypto, *read);
     }
-    Status reconfigure(const Configs& all, int key) override;
+    Status reconfigure(const Configs& all) override;
     Status use_installed_key() override { return handle_.use_installed(); }
     Status forget_old_key() override { return handle_.forget_old(); }
 
@@ -246,16 +246,13 @@ void Knet::watch_links() {
     next_sample_ = 0;
 }
 
-Status Knet::reconfigure(const Configs& all, int key) {
+Status Knet::reconfigure(const Configs& all) {
     const KnetConfig& wanted = all.knet;
     if (wanted.compression_model != config_.compression_model || wanted.compression_threshold != config_.compression_threshold ||
         wanted.compression_level != config_.compression_level)
         return error("the compression of knet cannot change while the node runs; restart motet to use it");
-    const bool rekey = key >= 0 || wanted.crypto != config_.crypto;
     // Whatever libknet is told, it measures all paths again, with packets of up to 64 KiB.
-    if (!rekey && wanted.same_links(config_) && paths_.limit() == 0) return Done{};
-    if (rekey)
-        if (const Status installed = install_key(wanted.crypto, key); !installed) return installed;
+    if (wanted.crypto == config_.crypto && wanted.same_links(config_) && paths_.limit() == 0) return Done{};
     const KnetConfig before = config_;
     for (auto& [peer, way] : ways_)     // libknet gets the configured choice again, or one that still waits
         if (!config_.keeps_link(peer)) way.route.reset();
@@ -265,7 +262,6 @@ Status Knet::reconfigure(const Configs& all, int key) {
         if (const Status back = handle_.set_nodes(before, &wanted); !back)
             MOTET_LOG(error, "knet: the earlier settings of the links cannot be restored: %s", back.error().text.c_str());
         (void)handle_.set_parameters(before);
-        if (rekey) (void)forget_old_key();
         return set;
     }
     config_ = wanted;

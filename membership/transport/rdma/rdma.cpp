@@ -120,7 +120,7 @@ public:
     }
 
     Status install_key(const Crypto& crypto, int key) override {
-        if (!keys_ || !crypto.on()) return error("encryption over rdma cannot be turned on or off while the node runs; restart motet to use it");
+        if (!keys_ || crypto.cipher == "none") return error("encryption over rdma cannot be turned on or off while the node runs; restart motet to use it");
         const Result<Key> read = Key::read(key);
         if (!read) return read.error();
         Result<rdma::Secret> secret = rdma::Secret::make(rdma::kProtocol, read->bytes(), config_.cluster_name);
@@ -134,16 +134,13 @@ public:
         keys_->forget_other();
         return Done{};
     }
-    Status reconfigure(const Configs& all, int key) override {
+    Status reconfigure(const Configs& all) override {
         const RdmaConfig& wanted = all.rdma;
         // Only a peer's address may, as it does with its host name.
         const auto stays = [this](const RdmaConfig::Node& a, const RdmaConfig::Node& b) {
             return a.id == config_.self ? a == b : a.id == b.id && a.addresses.size() == b.addresses.size();
         };
         if (!std::ranges::equal(wanted.nodes, config_.nodes, stays)) return error("nodes and addresses cannot change over rdma while the node runs; restart motet to use them");
-        if (wanted.encrypted != config_.encrypted || (key >= 0 && !config_.encrypted)) return install_key({.cipher = "none"}, -1);
-        if (key >= 0)
-            if (const Status installed = install_key({.cipher = "aes256"}, key); !installed) return installed;
         config_.nodes = wanted.nodes;
         for (Watched& w : links_)
             for (const RdmaConfig::Node& node : wanted.nodes)

@@ -128,7 +128,7 @@ public:
     }
 
     // What may change while it runs: nodes and addresses; ports and groups stay.
-    Status reconfigure(const Configs& all, int) override {
+    Status reconfigure(const Configs& all) override {
         const UdpConfig& config = all.udp;
         std::vector<Remote> peers;
         Address own, before;

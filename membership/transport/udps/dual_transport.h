@@ -19,16 +19,14 @@ public:
         collect_descriptors();
     }
 
-    Status reconfigure(const Configs& wanted, int key) override {
-        Status done = before_->reconfigure(wanted, key);
+    Status reconfigure(const Configs& wanted) override {
+        Status done = before_->reconfigure(wanted);
         if (!done) return done;
-        done = next_->reconfigure(wanted, key);
-        if (done) {
+        done = next_->reconfigure(wanted);
+        if (done)
             configs_ = wanted;
-        } else {
-            if (key >= 0) (void)before_->forget_old_key();
-            (void)before_->reconfigure(configs_, -1);
-        }
+        else
+            (void)before_->reconfigure(configs_);
         collect_descriptors();
         return done;
     }

@@ -154,8 +154,8 @@ public:
                 {"rx_crypt_packets", core_->opened_datagrams()}};
     }
 
-    Status install_key(const Crypto& crypto, int key) override {
-        if (!crypto.on()) return error("udps always encrypts; a transport without encryption needs a restart of motet");
+    // It always encrypts, and in one way.
+    Status install_key(const Crypto&, int key) override {
         const Result<Key> read = Key::read(key);
         if (!read) return read.error();
         Result<sealed::Secret> secret = sealed::Secret::make(udps::kProtocol, read->bytes(), config_.cluster_name);
@@ -169,19 +169,14 @@ public:
         return Done{};
     }
 
-    Status reconfigure(const Configs& all, int key) override {
+    Status reconfigure(const Configs& all) override {
         const UdpsConfig& wanted = all.udps;
         const UdpsConfig::Node* const own = own_node(wanted);
         if (own == nullptr) return error("this node (%u) is not in the nodelist", wanted.self);
         if (wanted.cluster_name != config_.cluster_name)
             return error("the cluster's name cannot change while the node runs; restart motet to use it");
-        if (key >= 0)
-            if (Status installed = install_key({.cipher = "aes256", .hash = "none"}, key); !installed) return installed;
         core_->flush(loop::monotonic_now());  // what waits is addressed by position
-        if (Status opened = sockets_.open(sockets_config(wanted, *own), nullptr); !opened) {
-            if (key >= 0) (void)forget_old_key();
-            return opened;
-        }
+        if (Status opened = sockets_.open(sockets_config(wanted, *own), nullptr); !opened) return opened;
         udps::CoreConfig next = core_config(wanted, *own);
         for (udps::CoreConfig::Node& peer : next.peers)
             peer.moved = moved(config_, wanted, peer.id) | moved(config_, wanted, wanted.self);

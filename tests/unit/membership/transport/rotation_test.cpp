@@ -125,6 +125,7 @@ TEST(KnetRotation, KeysInARowLoseNothingAndRefuseNothing) {
         close(key);
         for (auto& node : ring.nodes) {
             ASSERT_TRUE(node->use_installed_key());
+            EXPECT_FALSE(node->use_installed_key()) << "it would go back to the old key";
             ASSERT_TRUE(ring.talk());
         }
         for (auto& node : ring.nodes) ASSERT_TRUE(node->forget_old_key());
@@ -262,17 +263,17 @@ TEST(KnetReconfigure, NodesGoAndComeAndLinksThatStayAreNotTouched) {
     const std::uint32_t downs = ring.nodes[0]->links()[0].down_count;
     const KnetConfig whole = ring.config;
     ring.config.nodes.pop_back();
-    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
+    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}));
     ASSERT_EQ(ring.nodes[0]->links().size(), 1u);
     EXPECT_EQ(ring.nodes[0]->links()[0].peer, 2u);
     EXPECT_TRUE(ring.nodes[0]->links()[0].connected);
     ring.config = whole;
-    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
+    ASSERT_TRUE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}));
     ASSERT_TRUE(ring.wait([&] { return ring.up(); }));
     EXPECT_EQ(ring.nodes[0]->links()[0].down_count, downs);
     EXPECT_TRUE(ring.talk());
     ring.config.compression_model = "lz4";
-    EXPECT_FALSE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}, -1));
+    EXPECT_FALSE(ring.nodes[0]->reconfigure({.knet = ring.of(1)}));
 }
 
 }  // namespace

@@ -271,11 +271,10 @@ protected:
 TEST_F(RdmaTransport, ChangesItsKeyInThreeSteps) {
     const auto transport = make(true);
     const int good = file(256), bad = file(20);
-    EXPECT_FALSE(transport->reconfigure({.rdma = config_}, bad));
-    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, -1)) << "no key: nothing to do";
+    EXPECT_FALSE(transport->install_key({.cipher = "aes256"}, bad));
     EXPECT_FALSE(transport->use_installed_key());
-    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, good)) << "the bad one has left nothing behind";
-    EXPECT_FALSE(transport->reconfigure({.rdma = config_}, good)) << "one at a time";
+    EXPECT_TRUE(transport->install_key({.cipher = "aes256"}, good)) << "the bad one has left nothing behind";
+    EXPECT_FALSE(transport->install_key({.cipher = "aes256"}, good)) << "one at a time";
     EXPECT_TRUE(transport->use_installed_key());
     EXPECT_TRUE(transport->forget_old_key());
     EXPECT_TRUE(transport->install_key({.cipher = "aes256"}, good));
@@ -288,7 +287,7 @@ TEST_F(RdmaTransport, FollowsAPeerToAnotherAddress) {
     const auto transport = make(true);
     RdmaConfig moved = config_;
     moved.nodes[1].addresses[0] = "10.0.0.9";
-    ASSERT_TRUE(transport->reconfigure({.rdma = moved}, -1));
+    ASSERT_TRUE(transport->reconfigure({.rdma = moved}));
     transport->on_time(Instant{} + seconds(2));
     EXPECT_EQ(transport->links()[0].address, "10.0.0.9");
 }
@@ -297,12 +296,10 @@ TEST_F(RdmaTransport, SaysWhatCannotChangeWhileItRuns) {
     const auto transport = make(true);
     RdmaConfig moved = config_;
     moved.nodes[0].addresses[0] = "10.0.0.9";
-    const Status refused = transport->reconfigure({.rdma = moved}, -1);
+    const Status refused = transport->reconfigure({.rdma = moved});
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().text.find("restart motet"), std::string::npos);
-    RdmaConfig clear = config_;
-    clear.encrypted = false;
-    EXPECT_FALSE(transport->reconfigure({.rdma = clear}, -1));
+    EXPECT_FALSE(transport->install_key({.cipher = "none", .hash = "sha256"}, -1));
 }
 
 TEST_F(RdmaTransport, WithoutEncryptionHasNoKeyToChange) {
@@ -311,7 +308,7 @@ TEST_F(RdmaTransport, WithoutEncryptionHasNoKeyToChange) {
     EXPECT_FALSE(transport->install_key({.cipher = "aes256"}, fd));
     EXPECT_FALSE(transport->use_installed_key());
     EXPECT_FALSE(transport->forget_old_key());
-    EXPECT_TRUE(transport->reconfigure({.rdma = config_}, -1));
+    EXPECT_TRUE(transport->reconfigure({.rdma = config_}));
     close(fd);
 }
 
