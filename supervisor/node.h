@@ -38,6 +38,8 @@ struct Node {
     static Part part_of(std::uint64_t tag) { return static_cast<Part>(tag & 0xffU); }
     static std::size_t number_of(std::uint64_t tag) { return tag >> 8U; }
     void watch(int fd, Part part, std::size_t number = 0) { (void)!poller->add(fd, tag(part, number)); }
+    // A dead child that a debugger holds is readable but cannot be reaped. Another edge comes when the debugger lets go.
+    void watch_end(int pidfd, Part part, std::size_t n = 0) { (void)!poller->add(pidfd, tag(part, n), {.edges = true}); }
 };
 
 // With commas between them.

@@ -20,9 +20,9 @@ constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::int64_t kTimeoutMaxMs = 3'600'000;  // a longer wait is an early return after an hour
 
 epoll_event event_of(std::uint64_t tag, Interest interest) {
-    epoll_event event{};
+    epoll_event event{.events = 0, .data = {.u64 = tag}};
     event.events = (interest.read ? EPOLLIN | EPOLLRDHUP : 0u) | (interest.write ? EPOLLOUT : 0u);
-    event.data.u64 = tag;
+    if (interest.edges) event.events |= EPOLLET;
     return event;
 }
 
@@ -71,11 +71,9 @@ Result<Poller> Poller::create() {
 Status Poller::watch_for_resume() {
     resume_ = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     const itimerspec never{.it_interval = {}, .it_value = {.tv_sec = std::numeric_limits<time_t>::max(), .tv_nsec = 0}};
-    epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.u64 = kResumeTag}};
-    if (resume_ < 0 || timerfd_settime(resume_, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr) != 0 ||
-        epoll_ctl(fd_, EPOLL_CTL_ADD, resume_, &event) != 0)
+    if (resume_ < 0 || timerfd_settime(resume_, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr) != 0)
         return error("cannot make a timer: %s", std::strerror(errno));
-    return Done{};
+    return add(resume_, kResumeTag, {.edges = true});
 }
 
 Poller::Poller(Poller&& other) noexcept : fd_(std::exchange(other.fd_, -1)), resume_(std::exchange(other.resume_, -1)) {}

@@ -27,6 +27,7 @@ Instant coarse_now();
 struct Interest {
     bool read = true;
     bool write = false;  // with neither, only hang-up and errors are reported
+    bool edges = false;  // report it when it is added and at each event, but not again because it is still ready
 };
 
 struct Ready {
@@ -36,7 +37,7 @@ struct Ready {
     bool hung_up = false;  // the peer is gone or the descriptor broken; there may still be something to read
 };
 
-// A level-triggered epoll set. Create it before entering a sandbox: afterwards only waiting and changing are allowed.
+// An epoll set. Create it before entering a sandbox: afterwards only waiting and changing are allowed.
 class Poller {
 public:
     static constexpr std::size_t kBatchMax = 64;  // what is ready beyond it is reported by the next wait()

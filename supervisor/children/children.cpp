@@ -144,7 +144,7 @@ bool Children::tell(std::size_t index, const control::Header& header, ByteView b
 void Children::watch(std::size_t index) {
     const Child& child = children_[index];
     if (child.control) node_.watch(child.control.get(), Part::children, index * kSources + kControlLine);
-    if (child.process.pidfd) node_.watch(child.process.pidfd.get(), Part::children, index * kSources + kExit);
+    if (child.process.pidfd) node_.watch_end(child.process.pidfd.get(), Part::children, index * kSources + kExit);
     if (child.process.errors) node_.watch(child.process.errors.get(), Part::children, index * kSources + kErrors);
 }
 

@@ -22,7 +22,7 @@ void Namesake::start(Node& node) {
         return;
     }
     process_ = std::move(*process);
-    node.watch(process_.pidfd.get(), Part::namesake);
+    node.watch_end(process_.pidfd.get(), Part::namesake);
 }
 
 void Namesake::stop() {

@@ -1,7 +1,6 @@
 #include "supervisor/configuration/configuration.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -151,14 +150,14 @@ Status Configuration::take_key_out() {
 }
 
 Reading read_configuration(const std::string& libexec, const std::string& file, const std::string& node) {
-    Result<ConfigurationRun> run = ConfigurationRun::begin(libexec, file, node, loop::monotonic_now());
+    auto poller = loop::Poller::create();
+    auto run = poller ? ConfigurationRun::begin(libexec, file, node, loop::monotonic_now()) : poller.error();
     if (!run) return {.errors = {run.error().text}};
+    // A pipe that has hung up stays ready, and so does a dead child that a debugger holds.
+    for (const int fd : {run->pidfd(), run->errors_fd()}) (void)!poller->add(fd, 0, {.edges = true});
     for (;;) {
-        pollfd wait[2] = {{run->pidfd(), POLLIN, 0}, {run->errors_fd(), POLLIN, 0}};
-        // A hung-up pipe would be ready for ever; what is left in it is read at the end.
-        poll(wait, 2, 100);
+        poller->wait(loop::monotonic_now() + milliseconds(100));
         run->read_errors();
-        if ((wait[1].revents & POLLHUP) != 0) poll(wait, 1, 100);
         if (loop::monotonic_now() >= run->deadline()) run->give_up();
         if (std::optional<Reading> reading = run->look()) return std::move(*reading);
     }

@@ -119,7 +119,7 @@ void Reloads::begin(const Task& task) {
                                                            running, mode, task.changes, nice);
     if (!run) return finish(task, {.errors = {run.error().text}});
     run_.emplace(std::move(*run));
-    node_.watch(run_->pidfd(), Part::reloads, 0);
+    node_.watch_end(run_->pidfd(), Part::reloads, 0);
     node_.watch(run_->errors_fd(), Part::reloads, 1);
 }
 

@@ -116,7 +116,7 @@ void Disk::run(std::size_t number, int kept, const std::function<int()>& work, s
     Result<Process> process = fork_for(work, kept);
     if (!process) return done(EAGAIN);
     job = {std::move(*process), std::move(done)};
-    node_.watch(job.process.pidfd.get(), Part::disk, number);
+    node_.watch_end(job.process.pidfd.get(), Part::disk, number);
 }
 
 void Disk::on_ready(std::size_t number) {

@@ -21,7 +21,7 @@ void Replacement::begin() {
     MOTET_LOG(notice, "asked to replace this supervisor by %s", node_.program.c_str());
     probe_ = std::move(*probe);
     due_ = node_.now + kProbeMax;
-    node_.watch(probe_.pidfd.get(), Part::replacement);
+    node_.watch_end(probe_.pidfd.get(), Part::replacement);
 }
 
 void Replacement::refuse(const std::string& why) {

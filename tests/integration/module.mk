@@ -106,6 +106,7 @@ cluster_scripts = \
 	tests/integration/supervisor/resources.py \
 	tests/integration/supervisor/service_manager.py \
 	tests/integration/supervisor/single_node.py \
+	tests/integration/supervisor/traced_children.py \
 	tests/integration/supervisor/worker_deaths.py \
 	tests/integration/transports/address_families.py \
 	tests/integration/transports/garbage.py \

@@ -55,6 +55,11 @@ def parent_of(pid: int) -> int:
     return int(fields[1]) if (fields := _stat(pid)) else 0
 
 
+def processor_seconds(pid: int) -> float:
+    """What the process has used so far, without its children."""
+    return sum(map(int, _stat(pid)[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
 def name_of(pid: int) -> str:
     """The first 15 letters of the program's name; empty if the process is gone."""
     with contextlib.suppress(OSError), open(f"/proc/{pid}/comm", errors="replace") as file:
