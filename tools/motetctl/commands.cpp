@@ -152,7 +152,7 @@ std::vector<Command> viewing_commands() {
 std::vector<Command> changing_commands() {
     using change::Verb;
     const Options risks{
-        {"dry-run", "", "show the change and check it on every node, but change nothing"},
+        {"dry-run", "", "show the change and check it on every node, but change nothing", {}, 0, {"d", "dr"}},
         {"stop-members", "", "allow a change that stops members of the ring, and do not ask first"},
         {"lose-quorum", "", "allow a change that costs quorum, or could leave two quorate parts"},
         {"overwrite", "", "allow a change that replaces a newer file, edits, or a node's own settings"},
@@ -176,16 +176,17 @@ std::vector<Command> changing_commands() {
           {"directory", "DIR",
            "write the files there, if this machine is not one of the nodes (default: " MOTET_SYSCONFDIR "/motet)",
            Offer::directory},
-          {"start", "", "give the files to all nodes over ssh, start Motet there, and wait for quorum"},
+          {"start", "", "give the files to all nodes over ssh, start Motet there, and wait for quorum", {}, 0, {"s", "st"}},
           {"witness", "HOST", "a machine with motet-witness, which decides between the halves of a split"},
-          {"dry-run", "", "show what would be done"},
-          {"replace", "", "replace files that are there already, and keep the old files as *.old"},
+          {"dry-run", "", "show what would be done", {}, 0, {"dr"}},
+          {"replace", "", "replace files that are there already, and keep the old files as *.old", {}, 0, {"r"}},
           {"drop-resources", "", "with --start: take a machine whose Pacemaker has resources, and put its CIB aside"},
           {"overwrite"},
           {"stop-members"}}},
         {"apply", run_verb<Verb::apply>, "[FILE]", "put an edited file into force on all nodes", "--dry-run edited.yaml",
          "Every node gets this node's configuration file, or FILE, and the cluster's key. " + ssh,
-         Options{{"restart", "", "also restart the nodes, if a setting needs a restart"}} + risks, Offer::configuration},
+         Options{{"restart", "", "also restart the nodes, if a setting needs a restart", {}, 0, {"r"}}} + risks,
+         Offer::configuration},
         {"node", nullptr, "", "change the nodes of the cluster"},
         {"node add", run_verb<Verb::add>, "NODE...", "give machines the cluster's files, and start them as nodes",
          "delta=192.0.2.4", node + ssh, risks},
@@ -283,22 +284,23 @@ std::vector<Command> service_commands() {
          .details =
              "COMMAND runs while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN. The exit "
              "status is the command's, or 75 if it was ended because the lock may be lost.",
-         .options = {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
-                     {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
-                     {"conflict-exit-code",
-                      "STATUS",
-                      "exit status if -n or -w fails because the lock is held (default: 1)",
-                      {},
-                      'E'},
-                     {"at-least", "SECONDS", "keep the lock so long, also if the command ends sooner"},
-                     {"linger", "SECONDS|forever",
-                      "time for the processes that the command leaves running; then they are killed (default: 10)"},
-                     {"lease", "SECONDS", "end the command if the node does not answer for so long (default: 20)"},
-                     {"untraced", "", "do not attach to the command, as debuggers and sanitizers need"},
-                     {"list", "", "show who holds and who waits; give neither NAME nor COMMAND"},
-                     {"serve"},
-                     {"nodes", "NODES"},
-                     {"directory", "DIR"}},
+         .options =
+             {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
+              {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
+              {"conflict-exit-code",
+               "STATUS",
+               "exit status if -n or -w fails because the lock is held (default: 1)",
+               {},
+               'E'},
+              {"at-least", "SECONDS", "keep the lock so long, also if the command ends sooner"},
+              {"linger", "SECONDS|forever",
+               "time for the processes that the command leaves running; then they are killed (default: 10)"},
+              {"lease", "SECONDS", "end the command if the node does not answer for so long (default: 20)", {}, 0, {"l"}},
+              {"untraced", "", "do not attach to the command, as debuggers and sanitizers need"},
+              {"list", "", "show who holds and who waits; give neither NAME nor COMMAND", {}, 0, {"li"}},
+              {"serve"},
+              {"nodes", "NODES"},
+              {"directory", "DIR"}},
          .verbatim_from = 2,
          .counts_operands = true},
         {"rsm", nullptr, "", "show or copy the directory of a replicated state machine"},
@@ -319,7 +321,7 @@ std::vector<Command> service_commands() {
          "rsm_overview(3) says how to recover from the copy.",
          {},
          Offer::directory},
-        {"sam", nullptr, "", "show, control and run applications under supervision"},
+        {"sam", nullptr, "", "show, control and run applications under supervision", "", "", {{"timeout", "SECONDS"}}},
         {.name = "sam list",
          .run = run_sam,
          .about = "list the applications under supervision on this node",
@@ -341,7 +343,7 @@ std::vector<Command> service_commands() {
          .details = "Motet need not run. The exit status is the program's, or 128 and the signal that ended it.",
          .options = supervision,
          .verbatim_from = 1},
-        {"confdb", nullptr, "", "read and change the object database"},
+        {.name = "confdb", .run = nullptr, .about = "read and change the object database", .dashed_operands = true},
         {"confdb get", run_confdb, "PATH...", "print keys, or everything below objects", "totem.cluster_name", path},
         {"confdb set", run_confdb, "PATH=VALUE...", "set a key of an object that is there", "shop.mode=open",
          "A key that is there keeps its type, and a new one is a string. " + path},
@@ -396,13 +398,16 @@ const std::vector<Command>& commands() {
 }
 
 const std::vector<Option>& common_options() {
-    static const Options all{
-        {"json", "", "print JSON (schema: motetctl-json(5))"},
-        {"runtime-dir", "DIR", "the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")",
-         Offer::directory, 0, true},
-        {"timeout", "SECONDS", "how long to wait for the daemon (default: 2.5)", {}, 0, true},
-        {"version", "", "print the version"},
-        {"help", "", "print this page, or with a command the page of that", {}, 'h', true}};
+    static const Options all{{"json", "", "print JSON (schema: motetctl-json(5))"},
+                             {"runtime-dir",
+                              "DIR",
+                              "the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")",
+                              Offer::directory,
+                              0,
+                              {"r"}},
+                             {"timeout", "SECONDS", "how long to wait for the daemon (default: 2.5)", {}, 0, {"t"}},
+                             {"version", "", "print the version"},
+                             {"help", "", "print this page, or with a command the page of that", {}, 'h', {"h"}}};
     return all;
 }
 
@@ -425,11 +430,13 @@ CommandLine read_command_line(const std::vector<std::string>& words) {
         return known;
     });
     rest.insert(rest.end(), operands.begin() + 1, operands.end());
-    const std::vector<std::string> first = parse(rest, options, 1).operands;
+    const bool dashed = line.command->dashed_operands;
+    const std::vector<std::string> first = parse(rest, options, 1, dashed).operands;
     const Command* const verb = first.empty() ? nullptr : find_command(operands[0] + " " + first[0]);
     if (verb != nullptr) line.command = verb;
     const std::size_t verbatim_from = line.command->verbatim_from;
-    line.given = parse(rest, options, verb != nullptr && verbatim_from != SIZE_MAX ? verbatim_from + 1 : verbatim_from);
+    line.given =
+        parse(rest, options, verb != nullptr && verbatim_from != SIZE_MAX ? verbatim_from + 1 : verbatim_from, dashed);
     if (verb != nullptr) line.given.operands.erase(line.given.operands.begin());
     return line;
 }

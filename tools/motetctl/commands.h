@@ -20,6 +20,7 @@ struct Command {
     std::size_t verbatim_from = SIZE_MAX;  // this operand is a program, and the words behind it are not ours
     bool counts_operands = false;          // it does that itself
     int usage_status = 2;
+    bool dashed_operands = false;  // the operands of its verbs may begin with a dash
 
     bool is_verb_of(const Command& other) const { return name.starts_with(other.name + " "); }
     std::string last_word() const { return name.substr(name.rfind(' ') + 1); }

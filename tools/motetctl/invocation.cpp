@@ -8,11 +8,23 @@
 #include "libs/base/text.h"
 
 namespace motet::ctl {
+namespace {
 
-Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from) {
+// The option without a value that claims this word as its abbreviation, or null.
+const Option* switch_that_claims(const std::string& word, const std::vector<Option>& options) {
+    for (const Option& one : options)
+        for (const std::string& abbreviation : one.abbreviations)
+            if (one.value.empty() && word == "--" + abbreviation) return &one;
+    return nullptr;
+}
+
+}  // namespace
+
+Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from,
+                bool dashed_operands) {
     constexpr int kOperand = 1, kFirstOption = 256;
     std::vector<option> known;
-    std::map<std::string, option> initials;
+    std::map<std::string, option> claimed;
     std::string letters = "-";
     for (const Option& one : options) {
         const bool has_value = !one.value.empty();
@@ -23,9 +35,9 @@ Arguments parse(std::vector<std::string> words, const std::vector<Option>& optio
                                          one.letter != 0 ? one.letter : kFirstOption + static_cast<int>(known.size())});
             if (one.letter != 0) letters += std::string(1, one.letter) + (has_value ? ":" : "");
         }
-        if (one.owns_initial) initials[std::string(1, one.name[0])] = *found;
+        for (const std::string& abbreviation : one.abbreviations) claimed[abbreviation] = *found;
     }
-    for (const auto& [initial, meant] : initials) known.push_back({initial.c_str(), meant.has_arg, nullptr, meant.val});
+    for (const auto& [name, meant] : claimed) known.push_back({name.c_str(), meant.has_arg, nullptr, meant.val});
     known.push_back({});
     words.insert(words.begin(), "motetctl");
     std::vector<char*> argv;
@@ -38,12 +50,20 @@ Arguments parse(std::vector<std::string> words, const std::vector<Option>& optio
     for (int c = 0, at = 1; out.operands.size() < verbatim_from &&
                             (c = getopt_long(argc, argv.data(), letters.c_str(), known.data(), nullptr)) != -1;
          at = optind) {
-        if (c == kOperand)
-            out.operands.emplace_back(optarg);
-        else if (const auto found = std::ranges::find(known, c, &option::val); found != known.end())
+        const std::string& word = words[static_cast<std::size_t>(at)];
+        const auto found = std::ranges::find(known, c, &option::val);
+        const bool several_letters = word.size() > 2 && !word.starts_with("--");
+        if (c == kOperand) {
+            out.operands.push_back(word);
+        } else if (dashed_operands && (found == known.end() || several_letters)) {
+            if (optind > at) out.operands.push_back(word);  // getopt_long returns once for each letter of the word.
+        } else if (found != known.end()) {
             out.options[found->name] = optarg != nullptr ? optarg : "";
-        else
-            out.refused.push_back(words[static_cast<std::size_t>(at)]);
+        } else if (const Option* const other = switch_that_claims(word, options)) {
+            out.options[other->name] = "";
+        } else {
+            out.refused.push_back(word);
+        }
     }
     out.operands.insert(out.operands.end(), argv.begin() + optind, argv.end());
     return out;

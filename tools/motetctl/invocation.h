@@ -15,8 +15,10 @@ struct Option {
     std::string value = {};  // what the help calls it, or its choices between bars; empty: it takes none
     std::string about = {};  // empty: it is accepted for the scripts that pass it, and listed nowhere
     Offer offer = Offer::nothing;
-    char letter = 0;            // of its short form, if it has one
-    bool owns_initial = false;  // --t means it, although other options begin with t
+    char letter = 0;  // of its short form, if it has one
+    // These mean it although other options begin alike, because a release has accepted them. If two options claim one,
+    // the later option has it, unless its value is missing.
+    std::vector<std::string> abbreviations = {};
 };
 
 struct Arguments {
@@ -39,8 +41,9 @@ struct Invocation {
 };
 
 // Reads words with getopt_long. Behind operand number `verbatim_from` all words are operands. Of two options with one
-// name the first counts.
-Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from = SIZE_MAX);
+// name the first counts. With `dashed_operands`, a word that is none of the options is an operand, and is not refused.
+Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from = SIZE_MAX,
+                bool dashed_operands = false);
 
 // Prints one line that points to the command's help, and returns the exit status for bad usage.
 int bad_usage(const Invocation& invocation, const std::string& why);

@@ -54,6 +54,10 @@ int main(int argc, char** argv) {
     Arguments common = before;
     for (const auto& [name, value] : given.options)
         if (!is_among(command->options, name)) common.options[name] = value;
+    // One that the command only accepts, as sam does --timeout, may have any value before the command's name too.
+    if (command != nullptr)
+        for (const Option& one : command->options)
+            if (one.about.empty()) common.options.erase(one.name);
     Invocation invocation{.command = command == nullptr ? "" : command->name,
                           .given = given,
                           .runtime_dir = common.value("runtime-dir", default_runtime_dir()),

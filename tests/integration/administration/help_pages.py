@@ -48,6 +48,28 @@ STATUSES = {
     "sam run --policy never true": 2,
     "sam --policy quit run true --help --version --nothing": 0,
     "--policy=quit sam run -- false": 1,
+    "--timeout 0 sam run -- true": 0,
+    "--timeout=never sam list": 1,
+    "--timeout 0 sam --help": 0,
+    "--timeout 0 lock --list": 2,
+    "confdb get -x": 1,
+    "confdb get -h": 0,
+    "confdb -x get x": 2,
+    "-x confdb get x": 2,
+    "status --r": 2,
+    "lock --li": 1,
+}
+# Abbreviations that a release has accepted, although other options begin alike. Each line has a mistake that keeps the command from
+# acting, and that is named only if all options are known.
+ABBREVIATED = {
+    "apply one two --r": "one too many",
+    "apply --d one two": "one too many",
+    "node add --dr": "NODE is missing",
+    "key rotate --d one": "one too many",
+    "cluster stop --dr one": "one too many",
+    "create --r": "NODE is missing",
+    "create --s --st --dr": "NODE is missing",
+    "lock --l 0 name true": "--lease",
 }
 
 
@@ -78,6 +100,9 @@ def command_lines(checks: Checks) -> None:
     for line, status in STATUSES.items():
         done = motetctl(*line.split())
         checks.that(f"motetctl {line}: exit status {status}", done.returncode == status, done)
+    for line, mistake in ABBREVIATED.items():
+        done = motetctl(*line.split())
+        checks.that(f"motetctl {line}: its options are known", mistake in done.stderr, done)
     said = motetctl("node", "add").stderr
     checks.that("bad usage gets one line", said == "motetctl node add: NODE is missing; see motetctl help node add\n", said)
 

@@ -113,6 +113,9 @@ def motetctl(checks, node):
                 ctl("set", "totem.token=words").returncode == 1)
     checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n", ctl("dump", "one").stdout)
     checks.that("and as JSON", '"path":"one.two.key","type":"str","value":"8"' in ctl("dump", "one", "--json").stdout, ctl("dump", "one", "--json").stdout)
+    made, got = ctl("create", "-shop.mode=open", "--other.key=1"), ctl("get", "-shop.mode", "--other.key")
+    checks.that("a path may begin with a dash", got.stdout == "-shop.mode=open\n--other.key=1\n", (made, got))
+    checks.that("also behind --", ctl("delete", "--", "-shop", "--other").returncode == 0 and ctl("get", "--", "-shop").returncode == 1)
     checks.that("a read-only key is refused", ctl("set", "totem.cluster_name=x").returncode == 1)
     path = node.cluster.file("load")
     with open(path, "w") as f:

@@ -25,9 +25,28 @@ TEST(Arguments, WhatIsUnknownOrHasNoValueIsRefused) {
 }
 
 TEST(Arguments, AnOptionKeepsItsInitialBesideOthers) {
-    const std::vector<Option> options{{"transport", "NAME"}, {.name = "timeout", .value = "SECONDS", .owns_initial = true}};
+    const std::vector<Option> options{{"transport", "NAME"},
+                                      {.name = "timeout", .value = "SECONDS", .abbreviations = {"t"}}};
     const Arguments got = parse({"--t", "1", "--tr", "knet"}, options);
     EXPECT_EQ(got.value("timeout") + got.value("transport"), "1knet");
+}
+
+TEST(Arguments, AnAbbreviationWithoutAValueMeansTheOptionThatTakesNone) {
+    const std::vector<Option> options{{.name = "restart", .abbreviations = {"r"}},
+                                      {.name = "runtime-dir", .value = "DIR", .abbreviations = {"r"}}};
+    using Given = std::map<std::string, std::string>;
+    EXPECT_EQ(parse({"--r", "here"}, options).options, (Given{{"runtime-dir", "here"}}));
+    EXPECT_EQ(parse({"--r", "here", "--r"}, options).options, (Given{{"restart", ""}, {"runtime-dir", "here"}}));
+    EXPECT_EQ(parse({"--ru"}, options).refused, Words{"--ru"});
+}
+
+TEST(Arguments, DashedOperandsStayWholeAndInOrder) {
+    const Arguments got = parse({"-x", "-shop.mode=open", "--js", "plain", "--other=1", "-", "-th", "--", "--json"},
+                                {{"json"}, {.name = "help", .letter = 'h'}}, SIZE_MAX, true);
+    EXPECT_EQ(got.operands, (Words{"-x", "-shop.mode=open", "plain", "--other=1", "-", "-th", "--json"}));
+    EXPECT_TRUE(got.has("json"));
+    EXPECT_FALSE(got.has("help"));
+    EXPECT_TRUE(got.refused.empty());
 }
 
 }  // namespace
