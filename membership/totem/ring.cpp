@@ -23,7 +23,7 @@ void Core::on_token(ByteView frame) {
         return;
     }
     const bool duplicate = wire::seq_lte(token.token_seq, last_token_seq_);
-    if (!duplicate || !repairs()) count_idle(token.seq);
+    if (!duplicate || !(repairs() || rest_.is_here())) count_idle(token.seq);
     if (duplicate) {
         ++counters_.dropped_duplicate;
         return;
@@ -90,6 +90,7 @@ void Core::on_token(ByteView frame) {
 }
 
 // Corosync counts a duplicate too, so beside it we do. Among Motet nodes repeats are common, and reach only some members.
+// One that comes while the token is here is an old copy, whose lower `seq` would pass for news and stop the timer of the hold.
 void Core::count_idle(std::uint32_t seq) {
     if (rest_.is_news(seq)) {
         stop(Timer::merge);
