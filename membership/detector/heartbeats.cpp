@@ -31,8 +31,7 @@ void Heartbeats::reconfigure(const Config& config) {
 
 Peer* Heartbeats::peer(NodeId node) {
     if (const auto found = peers_.find(node); found != peers_.end()) return &found->second;
-    const bool ours = !config_.block_unlisted || config_.nodes.contains(node);
-    if (node == 0 || node == config_.self || !ours || peers_.size() >= kNodesMax) return nullptr;
+    if (node == 0 || node == config_.self || !may_hear(node) || peers_.size() >= kNodesMax) return nullptr;
     leases_.add(node);
     return &peers_.emplace(node, Peer(forgotten_probes_)).first->second;
 }

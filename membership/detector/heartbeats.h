@@ -71,6 +71,8 @@ public:
 
     bool closed() const { return closed_until_ != Instant{}; }
     const Peers& peers() const { return peers_; }
+    // False for a node that has left the file, though it may still be among the peers. Its silence is no bad link.
+    bool may_hear(NodeId node) const { return !config_.block_unlisted || config_.nodes.contains(node); }
     FailureDetector detector(Instant now) const {
         return {peers_, config_.self, config_.votes, needed(), config_.timeout, now};
     }

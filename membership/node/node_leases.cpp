@@ -125,7 +125,7 @@ bool Node::steps_aside(std::span<const NodeId> suspects) {
     const detector::FailureDetector detector = heartbeats_.detector(now_);
     std::string unreached;
     for (const NodeId node : suspects)
-        if (detector.at_fault({&node, 1})) unreached += " " + std::to_string(node);
+        if (heartbeats_.may_hear(node) && detector.at_fault({&node, 1})) unreached += " " + std::to_string(node);
     return !unreached.empty() && depart(wire::Departure::bad_links,
                                         "it does not reach node" + unreached + ", and comes back when its links are good");
 }
