@@ -55,7 +55,6 @@ private:
     bool store_ring_sequence(std::uint64_t seq) override;
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return ring_file_->choose(least); }
     bool store_is_pending() override;
-    bool disk_answers(sync::Round round) override { return ring_file_->answers(round); }
     void store_grant(NodeId to, Instant until) override;
     void to_witness(ByteView request) override { witness_.send(request); }
     std::uint64_t sign(std::uint64_t session, std::uint64_t number) override { return witness_.sign(session, number); }

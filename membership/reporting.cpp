@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
 constexpr Duration kTurnMax = milliseconds(100);  // a longer turn of the loop was held up
 constexpr Duration kReasonMax = seconds(1);       // after a node has left, for its heartbeat that says why
+constexpr Duration kWriteLate = seconds(1);       // after a ring has formed, for the write that tries the disk
 
 std::string list(std::span<const NodeId> nodes) {
     std::string out;
@@ -99,10 +100,11 @@ void Reporting::tell_departures(Instant now) {
 }
 
 void Reporting::tell_of_wait(Instant now) {
-    if (const bool waits = node_.waits_for_disk(now); !std::exchange(disk_told_, waits) && waits)
+    const std::uint64_t doubted = node_.disk_doubted_since();
+    if (doubted != 0 && now > formed_at_ + kWriteLate && std::exchange(disk_told_, doubted) != doubted)
         MOTET_LOG(error,
-                  "this node has lost quorum, and its state directory takes no write: sbd gets no answer until the disk or "
-                  "the other nodes are back, and may reset this machine");
+                  "this node has lost all peers, and its state directory takes no write: until it does, sbd gets no answer "
+                  "without a new quorum, and may reset this machine");
     const node::Node::Wait wait = node_.wait(now);
     const bool lasted = long_waits_.lasts();
     if (long_waits_.is_news(wait, now)) {

@@ -78,7 +78,8 @@ private:
     bool announced_ = false;     // A leave had come when they left.
     Instant formed_at_;          // of the present ring
     totem::State told_state_{};  // in a debug line
-    bool ready_sent_ = false, disk_told_ = false;
+    bool ready_sent_ = false;
+    std::uint64_t disk_told_ = 0;
 };
 
 }  // namespace motet

@@ -34,6 +34,7 @@ void encode_lease_table(const LeaseTable& table, Bytes& out) {
     w.u8(static_cast<std::uint8_t>(table.device));
     w.u32(static_cast<std::uint32_t>(table.bad_links.size()));
     for (const NodeId node : table.bad_links) w.u32(node);
+    w.u64(table.disk_doubted_since);
 }
 
 std::optional<LeaseTable> decode_lease_table_head(Reader& in) {
@@ -51,7 +52,7 @@ std::optional<LeaseTable> decode_lease_table_without_device(Reader& in) {
     return table;
 }
 
-std::optional<LeaseTable> decode_lease_table(Reader& in) {
+std::optional<LeaseTable> decode_lease_table_without_disk(Reader& in) {
     std::optional<LeaseTable> table = decode_lease_table_without_device(in);
     if (!table || in.remaining() == 0) return table;
     table->device = static_cast<LeaseTable::Device>(in.u8());
@@ -59,6 +60,13 @@ std::optional<LeaseTable> decode_lease_table(Reader& in) {
     if (table->device > LeaseTable::Device::withheld || count > kNodesMax) return std::nullopt;
     table->bad_links.resize(count);
     for (NodeId& node : table->bad_links) node = in.u32();
+    return in.ok() ? table : std::nullopt;
+}
+
+std::optional<LeaseTable> decode_lease_table(Reader& in) {
+    std::optional<LeaseTable> table = decode_lease_table_without_disk(in);
+    if (!table || in.remaining() == 0) return table;
+    table->disk_doubted_since = in.u64();
     return in.ok() ? table : std::nullopt;
 }
 

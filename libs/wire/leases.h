@@ -26,11 +26,16 @@ struct LeaseTable {
     // is sick, and the device's server has to give it up.
     enum class Device : std::uint8_t { counts, not_yet, withheld } device = Device::counts;
     std::vector<NodeId> bad_links = {};  // a quorate ring is heard, and keeps this node out for its links to these
+    // The sequence of the ring in which this node, under sbd and without a majority of its own, has lost all peers. It is 0
+    // again when the disk has taken a write.
+    std::uint64_t disk_doubted_since = 0;
 };
 
 // Appends.
 void encode_lease_table(const LeaseTable& table, Bytes& out);
 std::optional<LeaseTable> decode_lease_table(Reader& in);
+// Up to `bad_links`, where a table of release 0.7 ends.
+std::optional<LeaseTable> decode_lease_table_without_disk(Reader& in);
 // Up to `outside`, where a table of release 0.5 ends.
 std::optional<LeaseTable> decode_lease_table_without_device(Reader& in);
 // Up to `entries`, where a table of release 0.3 ends.

@@ -21,6 +21,13 @@ bool is_half(const quorum::Rule& rule, std::span<const NodeId> nodes) {
 
 }  // namespace
 
+void WitnessClient::reconfigure(Config config, bool asks, Instant now) {
+    // A wait that was within the longer T has not been in vain.
+    if (config.timeout < config_.timeout) excused_at_ = now;
+    config_ = std::move(config);
+    asks_ = asks;
+}
+
 // A node without a lease has no quorum to keep, and does not wait.
 Instant WitnessClient::awaited_until(const Ring& ring) const {
     const WitnessLease& lease = leases_.witness();

@@ -25,7 +25,7 @@ public:
     };
 
     explicit WitnessClient(Leases& leases) : leases_(leases) {}
-    void reconfigure(Config config, bool asks) { config_ = std::move(config), asks_ = asks; }
+    void reconfigure(Config config, bool asks, Instant now);
 
     void ask_soon(Instant now) { due_ = asks_ ? now : kNever; }
     Instant deadline() const { return due_; }

@@ -44,7 +44,7 @@ leases::Wait Node::granted() const {
 // But Corosync gives no lease back, and only a common ring shows that it holds none.
 bool Node::may_interrupt_sync(NodeId node) {
     if (held_.service != sync::kCmap) return false;
-    if (heartbeats_.needs_outsiders(now_) || needs_disk()) return true;
+    if (heartbeats_.needs_outsiders(now_)) return true;
     if (leases_.is_majority()) {
         const auto peer = heartbeats_.peers().find(node);
         return peer != heartbeats_.peers().end() && !peer->second.heartbeats && leases_.granted_until(node) > now_;
@@ -89,21 +89,12 @@ std::uint32_t Node::held_by() const {
     return attached(sync::kCpg, held_.round) && !services_[sync::kCpg]->activated() ? sync::kCpg : kNobody;
 }
 
-// Once a node that is cut off has counted its own ring, sbd gets answers again, and only Pacemaker tells it of the lost
-// quorum. Pacemaker needs the disk for that, so without one the reset would come after the others have assumed it.
-bool Node::needs_disk() const {
-    return held_.service == sync::kCmap && under_sbd_ && had_peers_ && totem_.members().size() == 1 && leases_.lapsed() &&
-           !leases_.is_majority();
-}
-
-bool Node::waits_for_disk(Instant now) const {
-    return needs_disk() && !isolated_ && held_by() == kNobody && now > std::max(held_since_, held_for().until) + seconds(1);
+bool Node::may_release_step() const {
+    return held_.service != kNobody && !isolated_ && held_by() == kNobody && !waits_for_others();
 }
 
 void Node::release_step() {
-    if (held_.service == kNobody || totem_.state() != totem::State::operational) return;
-    if (isolated_ || held_by() != kNobody || held_for().until > now_) return;
-    if (needs_disk() && !transport_.disk_answers(held_.round)) return;
+    if (!may_release_step()) return;
     const Awaited step = std::exchange(held_, {});
     begin_step(step.service, step.round);
 }

@@ -45,7 +45,6 @@ void Lifecycle::read_quorum_state(Instant now) {
     node_.on_votes_needed(quorum != nullptr ? quorum->votes_needed() : quorum::Threshold{});
     auto state = quorum != nullptr ? quorum->take_quorum_state() : std::nullopt;
     if (!state || (state->stalled && ends_for_fencer())) return;
-    node_.set_under_sbd(workers_.fencers().sbd);
     state->stalled = state->stalled && workers_.fencers().sbd;  // Only its watchdog needs the node to stay alone.
     node_.on_quorum_state(*state, now);
 }
@@ -53,6 +52,8 @@ void Lifecycle::read_quorum_state(Instant now) {
 // A node that can neither serve its clients nor disconnect them goes, as after a hang of this process.
 void Lifecycle::follow_workers(Instant now) {
     workers_.advance(now);
+    const bool sbd = workers_.fencers().sbd;
+    node_.set_under_sbd(sbd);
     const ServiceSet blocking = workers_.blocking();
     if (sbd_done_at_ <= now) sbd_done_at_ = kNever;
     if ((blocking != 0 || sbd_done_at_ != kNever || node_.rolled_back()) == node_.isolated()) return;
@@ -61,7 +62,6 @@ void Lifecycle::follow_workers(Instant now) {
     const std::string name = contains(blocking, sync::kCpg)      ? "cpg"
                              : contains(blocking, sync::kQuorum) ? "quorum"
                                                                  : "confdb";
-    const bool sbd = workers_.fencers().sbd;
     if (sbd) sbd_done_at_ = now + node_.config().stay_alone;
     node_.isolate("it stays alone until the clients of " + name + " are disconnected" +
                       (sbd ? ", and until sbd has had its time" : ""),

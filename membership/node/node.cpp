@@ -12,8 +12,6 @@
 namespace motet::node {
 namespace {
 
-constexpr Duration kDiskLook = milliseconds(10);   // nobody tells when a write has ended
-
 // Steps this node takes part in: those of a Corosync node that runs the same services, so that peers count its votes.
 ServiceSet sync_services(const Config& config) {
     ServiceSet set = config.further | service_set(sync::kCmap) | service_set(sync::kCpg) | service_set(sync::kQuorum) |
@@ -67,7 +65,7 @@ Node::Node(const Config& config, std::uint64_t stored_ring_sequence, Transport& 
 void Node::configure_parts() {
     const totem::Config& t = config_.totem;
     gossip_.set_file({config_.config_version, t.self, config_.rule.told()});
-    witness_.reconfigure({t.self, config_.rule, config_.preferred, t.token + t.consensus, t.join}, !config_.witness.empty());
+    witness_.reconfigure({t.self, config_.rule, config_.preferred, t.token + t.consensus, t.join}, !config_.witness.empty(), now_);
 }
 
 Node::~Node() = default;
@@ -159,8 +157,8 @@ void Node::repeat_token(Instant now) {
 }
 
 Instant Node::deadline() const {
-    if (held_.service == sync::kQuorum && held_by() == kNobody && totem_.state() == totem::State::operational) return now_;
-    const Instant held = held_.service == kNobody ? kNever : needs_disk() ? now_ + kDiskLook : held_for().until;
+    if (may_release_step()) return now_;
+    const Instant held = held_for().until;
     if (!started_) return kNever;
     return std::min({totem_.deadline(), heartbeats_.deadline(), leases_.deadline(), witness_.deadline(), held > now_ ? held : kNever});
 }
@@ -315,6 +313,7 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
     ringless_ = isolated();
+    if (ring_size_ > 1 && members.size() == 1) doubt_disk(ring);
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
     processing_ = kNobody;
@@ -389,8 +388,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
-    had_peers_ = totem_.members().size() > 1;
-    if (had_peers_) version_ = Version::checked;
+    if (totem_.members().size() > 1) version_ = Version::checked;
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.

@@ -60,8 +60,6 @@ public:
     // As in totem::Output.
     virtual bool store_is_pending() { return false; }
     virtual std::uint64_t choose_ring_sequence(std::uint64_t least) { return least; }
-    // Whether the disk has taken a write since the first call for this round. It must not wait.
-    virtual bool disk_answers(sync::Round /*round*/) { return true; }
     // Keeps what the next process of this node needs for Config::granted. It must not wait for a disk.
     virtual void store_grant(NodeId /*to*/, Instant /*until*/) {}
     // The answer comes through Node::on_witness(), if at all.
@@ -139,6 +137,9 @@ public:
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
     void on_votes_needed(quorum::Threshold needed) { heartbeats_.on_votes_needed(needed); }
     void set_under_sbd(bool is) { under_sbd_ = is; }
+    // As in wire::LeaseTable. While it is not 0, the disk is to be tried with a write.
+    std::uint64_t disk_doubted_since() const { return disk_doubted_since_; }
+    void on_disk_written(Instant now);
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
     bool on_stored(std::uint64_t seq) {
         gossip_.on_stored(seq);
@@ -188,8 +189,6 @@ public:
         Instant until;
     };
     Wait wait(Instant now) const;
-    // Whether nothing but its disk has kept this node from counting its own ring for a second.
-    bool waits_for_disk(Instant now) const;
     const Config& config() const { return config_; }
     bool started() const { return started_; }
     const leases::Leases& leases() const { return leases_; }
@@ -242,6 +241,7 @@ private:
     void take_quorum_state(const wire::QuorumState& state);
     leases::WitnessClient::Ring ring_for_witness() const;
     void ask_witness();
+    void doubt_disk(RingId ring);
     // rollback.cpp
     void on_rollback(std::uint64_t highest_seen);
     void begin_session();
@@ -251,7 +251,7 @@ private:
     void compare_version(ByteView message, bool foreign_order);
     std::uint32_t held_by() const;
     leases::Wait granted() const;
-    bool needs_disk() const;
+    bool may_release_step() const;
     void release_step();
 
     void configure_parts();
@@ -307,7 +307,7 @@ private:
     enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
     std::uint64_t next_session_ = 0, least_ring_seq_ = 0;   // after a rollback
     bool first_ = true;                     // no ring with others yet
-    bool had_peers_ = false;                // in the last ring that was synchronised
+    std::uint64_t disk_doubted_since_ = 0;
     bool started_ = false;
     bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
     bool isolated_ = false, under_sbd_ = false;

@@ -192,9 +192,24 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     if (worker == nullptr) return take_quorum_state({.epoch = leases.epoch});
     wire::LeaseTable table = leases;
     table.outside = gossip_.ring_outside(heartbeats_.peers());
+    table.disk_doubted_since = disk_doubted_since_;
     table.bad_links = heartbeats_.kept_out_by(now_);
     if (heartbeats_.closed()) table.device = wire::LeaseTable::Device::withheld;
     worker->lease_table(table);
+}
+
+// As long as its queries are answered, sbd learns of a lost quorum only from Pacemaker. That needs the disk, so on a node
+// that has lost its disk with its peers, the reset would come after the others have assumed it.
+void Node::doubt_disk(RingId ring) {
+    if (!under_sbd_ || config_.rule.is_majority({&config_.totem.self, 1})) return;
+    disk_doubted_since_ = ring.seq;
+    leases_.publish(now_, false);
+}
+
+void Node::on_disk_written(Instant now) {
+    now_ = now;
+    disk_doubted_since_ = 0;
+    leases_.publish(now, false);
 }
 
 void Node::take_quorum_state(const wire::QuorumState& state) {

@@ -139,19 +139,24 @@ def hang_disk(node):
 
 
 def alone_without_a_disk(checks, group):
-    """sbd's queries fail from the loss of quorum until the next ring."""
+    """The count does not wait for the disk, but sbd's queries do."""
     with cluster_of(3) as cluster:
-        witness = watch(cluster)[2]
+        node, witness = cluster.node(3), watch(cluster)[2]
         join(cluster, group)
-        tracer = hang_disk(cluster.node(3))
+        tracer = hang_disk(node)
         for number in (1, 2):
             cluster.node(number).kill()
-        wait_not_quorate(witness)
-        if group == SBD:
-            cluster.node(3).wait_log("its state directory takes no write")
-            checks.that("a node without disk and peers leaves sbd without an answer", witness.last().members != (3,), witness.last())
-            tracer.kill()
         wait_for("its own ring", lambda: witness.last().members == (3,), 30)
+        if group == SBD:
+            node.wait_log("its state directory takes no write")
+            checks.that("a node without disk and peers leaves sbd without an answer", not answers_sbd(cluster, node))
+            tracer.kill()
+        wait_for("an answer to sbd's query", lambda: answers_sbd(cluster, node), 30)
+
+
+def answers_sbd(cluster, node):
+    ask = "import ctypes as c; v, h = c.CDLL('libvotequorum.so.8'), c.c_uint64(); assert v.votequorum_initialize(c.byref(h), None) == 1; "
+    return cluster.must(node.number, sys.executable, "-c", ask + "print(v.votequorum_getinfo(h, 0, c.create_string_buffer(4096)))") == "1\n"
 
 
 def slow_disks(checks):

@@ -225,7 +225,7 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
     client::InfoReply info;
     // sbd hears of a lost quorum through Pacemaker, which needs a new ring for that. A failure of this call it notices itself.
     // It asks for node 0. So does corosync-qdevice, which ends at a failure, and for which the next ring may be waiting.
-    if (lapsed_ && node == 0 && !clients_[conn].device) return answer(conn, request, kTryAgain, bytes_of(info));
+    if (hides_from_sbd() && node == 0 && !clients_[conn].device) return answer(conn, request, kTryAgain, bytes_of(info));
     const Voters& voters = votes_.voters();
     const Voter* const voter = voters.find(node == 0 ? self() : node);
     if (voter == nullptr) return answer(conn, request, kNotExist, bytes_of(info));

@@ -153,6 +153,7 @@ private:
     Instant look_due() const;
     Instant late_from() const;
     bool holds_polls() const;
+    bool hides_from_sbd() const;
     void expire_leases(Instant now);
     void check_leases();
     // compare.cpp

@@ -39,6 +39,12 @@ bool Core::holds_polls() const {
     return late_since_ != kNever || held_until_ != kNever || leases_.device == wire::LeaseTable::Device::withheld;
 }
 
+// The quorum from before the loss of the peers proves nothing: the vote of a device outlasts them.
+bool Core::hides_from_sbd() const {
+    const std::uint64_t alone_in = leases_.disk_doubted_since;
+    return lapsed_ || (alone_in != 0 && !(quorate() && decided_.ring.seq >= alone_in));
+}
+
 // A pause of the whole machine covers the middle of the lease. Only a worker that ran then can tell that membership alone
 // stood still.
 void Core::expire_leases(Instant now) {

@@ -10,10 +10,10 @@ namespace client = wire::quorum_client;
 
 namespace {
 // "MQU1" has neither the settings nor what subscribers were told last; "MQU2" and "MQU3" have no leases; "MQU4" has no
-// terms; "MQU5" has no binding files; "MQU6" has no held poll, and the rule twice.
-constexpr std::uint32_t kFormat = 0x4D515537, kWithoutPoll = 0x4D515536, kWithoutFiles = 0x4D515535,
-                        kWithoutTerms = 0x4D515534, kWithoutLeases = 0x4D515533, kWithoutRingless = 0x4D515532,
-                        kOlder = 0x4D515531;
+// terms; "MQU5" has no binding files; "MQU6" has no held poll, and the rule twice; "MQU7" has no doubt of the disk.
+constexpr std::uint32_t kFormat = 0x4D515538, kWithoutDisk = 0x4D515537, kWithoutPoll = 0x4D515536,
+                        kWithoutFiles = 0x4D515535, kWithoutTerms = 0x4D515534, kWithoutLeases = 0x4D515533,
+                        kWithoutRingless = 0x4D515532, kOlder = 0x4D515531;
 
 void put(Writer& w, RingId ring) {
     w.u32(ring.rep);
@@ -94,19 +94,21 @@ bool Core::restore(ByteView bytes) {
     Reader in(bytes);
     Core next = *this;
     const std::uint32_t format = in.u32();
-    const bool with_files = format == kFormat || format == kWithoutPoll;
+    const bool with_poll = format == kFormat || format == kWithoutDisk;
+    const bool with_files = with_poll || format == kWithoutPoll;
     const bool with_leases = with_files || format == kWithoutFiles || format == kWithoutTerms;
     if (!with_leases && format != kWithoutLeases && format != kWithoutRingless && format != kOlder) return false;
     Rule in_force = rule();
     if (format != kOlder) {
-        if (format != kFormat && !restore_rule(in, self(), in_force)) return false;
+        if (!with_poll && !restore_rule(in, self(), in_force)) return false;
         next.settled_ring_ = take_ring(in);
         next.decided_.ring = take_ring(in);
         if (!take(in, next.decided_.members) || !take(in, next.decided_.states, 2 * (kVotersMax + 1))) return false;
-        if (format != kFormat) in.skip(8 + 8 + 1);  // a timer
+        if (!with_poll) in.skip(8 + 8 + 1);  // a timer
     }
     if (with_leases) {
         const auto leases = format == kFormat ? wire::decode_lease_table(in)
+                            : with_poll       ? wire::decode_lease_table_without_disk(in)
                             : with_files      ? wire::decode_lease_table_without_device(in)
                                               : wire::decode_lease_table_head(in);
         if (!leases) return false;
@@ -118,7 +120,7 @@ bool Core::restore(ByteView bytes) {
         next.look_ = looked == 0 ? Look::due : when == 2 ? Look::extended : when == 1 ? Look::in_time : Look::late;
         if (!next.comparison_.restore(in)) return false;
     }
-    if (format == kFormat) {
+    if (with_poll) {
         for (Instant* at : {&next.late_since_, &next.held_until_})
             if (const std::uint64_t ns = in.u64(); ns < std::uint64_t{1} << 62) at->ns = static_cast<std::int64_t>(ns);
         next.held_poll_.conn = in.u64();
@@ -135,7 +137,7 @@ bool Core::restore(ByteView bytes) {
     for (auto* nodes : {&next.members_, &next.settled_, &next.joined_, &next.left_})
         if (!take(in, *nodes)) return false;
     next.vote_round_ = in.u64();
-    if (format != kFormat) in.skip(1);
+    if (!with_poll) in.skip(1);
     for (bool* b : {&next.in_step_, &next.synchronised_, &next.all_motet_, &next.warned_wide_}) *b = in.u8() != 0;
     if (format == kWithoutLeases) in.skip(1);
     if (with_leases)
@@ -161,7 +163,7 @@ bool Core::restore(ByteView bytes) {
         next.clients_.emplace(conn, c);
     }
     if (format == kOlder) next.complete_older();
-    if (format != kFormat && !in_force.has_votes()) next.count_by_list(in_force);
+    if (!with_poll && !in_force.has_votes()) next.count_by_list(in_force);
     next.noted_ = next.reason();
     *this = std::move(next);
     return true;

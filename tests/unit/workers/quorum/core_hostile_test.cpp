@@ -48,7 +48,8 @@ TEST(Hostile, NodesThatComeAndGoForeverAreForgotten) {
     for (NodeId id = 2; id < 5000; id += 300) {
         Nodes members = {1};
         for (NodeId k = 0; k < 300; ++k) members.push_back(id + k);
-        n.core.on_init(kVotequorumService, ++seq, {1, seq}, members, Nodes{1});
+        ++seq;
+        n.core.on_init(kVotequorumService, seq, {1, seq}, members, Nodes{1});
         n.core.on_process(kVotequorumService, seq, n.notes);
         for (const NodeId from : members) {
             Bytes info;

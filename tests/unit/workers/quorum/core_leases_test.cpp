@@ -76,6 +76,29 @@ TEST(Leases, ThatRunOutEndQuorumUntilTheNextRing) {
     EXPECT_EQ(node.ask(8, Request::info, record(0u)), kOk);
 }
 
+// In a pair with two_node the leases never lapse, as beside a quorum device whose vote outlasts the peer.
+TEST(Leases, ANodeWithoutPeersAndDiskAnswersSbdOnlyWithANewQuorumOrAfterAWrite) {
+    for (const bool two_node : {false, true}) {
+        Cluster c(2, {.two_node = two_node});
+        const RingId whole = c.ring({1, 2});
+        Node& node = c.node(1);
+        ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
+        wire::LeaseTable table{.epoch = 1, .entries = {{1, kUntil}, {2, kUntil}}, .pending = {}, .outside = {}};
+        table.disk_doubted_since = whole.seq + 4;
+        node.core.on_leases(table, node.notes);
+        c.begin({1});
+        replace_worker(node);
+        EXPECT_TRUE(c.quorate(1));
+        EXPECT_EQ(node.ask(8, Request::info, record(0U)), kTryAgain);
+        EXPECT_EQ(node.ask(8, Request::info, record(1U)), kOk) << "so corosync-quorumtool asks";
+        c.finish({1});
+        EXPECT_EQ(node.ask(8, Request::info, record(0U)), two_node ? kOk : kTryAgain);
+        table.disk_doubted_since = 0;
+        node.core.on_leases(table, node.notes);
+        EXPECT_EQ(node.ask(8, Request::info, record(0U)), kOk);
+    }
+}
+
 TEST(Leases, AHangIsForgottenWithTheNextRing) {
     Cluster c(3);
     c.ring({1, 2, 3});
