@@ -23,7 +23,7 @@ MACHINES = {
     "services": "pair,database,tools",
 }
 # Over udps, gfs2 is upgraded from the last release, and ext4 from one that kept file systems mounted.
-KERNELS = ["gfs2/udps", "gfs2-pair/knet", "ext4/udps", "drbd/knet", "selinux", "witness"]
+KERNELS = ["gfs2/udps", "gfs2-pair/knet", "ext4/udps", "drbd/knet", "selinux", "witness", "device"]
 OTHER_KERNELS = ["gfs2/knet", "gfs2-pair/udps", "ext4/knet", "drbd/udps"]
 FRESH_SEEDS = "$(seq -s ' ' $FRESH_SEED $((FRESH_SEED + 3)))"
 # clang-tidy also reads tests/bench/raftload.cpp, which no part builds.
@@ -49,6 +49,7 @@ PARTS = {
     "lint": f"{LINTERS} && CI=1 tests/lint/new_files.py --all",
     "clang-14": CLANG,
     "witness": "rm -rf build-witness && make check-witness && tests/release/two-builds --first . witness-static",
+    "simulator": "make sim SEEDS=1 && make tests/sim/fabric/fabric && tests/sim/fresh_seeds.sh $FRESH_SEED",
     "fuzz": "make fuzz SECONDS=15",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
@@ -102,7 +103,8 @@ RUN_ONLY_BY = {
     "tests/release/packages.py": ("two-builds", "packages"),
     "tests/release/(check.py|parts.py|release_test.py|source-package)": (),
     "tests/(fuzz|unit)/.*": ("fuzz",),
-    "tests/(lint|model|sim)/.*": (),
+    "tests/sim/.*": ("simulator",),
+    "tests/(lint|model)/.*": (),
 }
 # The models link only the core of quorum and some libraries. The rest is what builds them.
 MODELS = re.compile(r"(tests/model|workers/quorum|libs|m4)/.*|(tools/)?[^/]*|.*\.mk")

@@ -302,9 +302,7 @@ private:
     std::uint32_t groups_ = 1;
 };
 
-}  // namespace
-
-Plan draw_plan(std::uint64_t seed) {
+Plan draw_kind(std::uint64_t seed) {
     if (seed < kProcessSeeds && (seed % 32 == 26 || seed >= kRollbackSeeds)) return draw_rollbacks(seed);
     if (seed < kLeaseSeeds && (seed % 16 == 13 || seed >= kProcessSeeds)) return draw_processes(seed);
     if (seed < kReloadSeeds && (seed % 16 == 14 || seed >= kLeaseSeeds)) return draw_leases(seed);
@@ -314,6 +312,18 @@ Plan draw_plan(std::uint64_t seed) {
     if (seed % 4 == 3) return draw_operation(seed);
     if (seed % 8 == 1 || seed % 8 == 4) return draw_sites(seed);
     return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw();
+}
+
+}  // namespace
+
+Plan draw_plan(std::uint64_t seed) {
+    Plan plan = draw_kind(seed);
+    Prng chance(seed, 12);
+    plan.quick_rest = chance.percent(50);
+    plan.boots |= chance.percent(50);
+    if (chance.percent(33)) plan.read_us = 20'000;
+    plan.outdated = chance.percent(30);
+    return plan;
 }
 
 }  // namespace motet::sim

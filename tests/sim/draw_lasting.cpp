@@ -141,6 +141,8 @@ private:
         std::erase(plan_.keep, node);
         if (peers.size() == 1) std::erase(plan_.keep, peers.front());  // either end of the link may have to go
         plan_.steady_from_us = begin_us_ + 2 * timeout_us_;
+        // After an outage, both ends of a dead link may join at the same moment, which is an exception of the promise.
+        if (before == 1 && peers.size() == 1 && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
         plan_.end_us += timeout_us_;
     }
 

@@ -18,7 +18,7 @@ public:
     }
 
     Plan draw() {
-        switch (chance_.below(10)) {
+        switch (chance_.below(11)) {
             case 0:
             case 1: one_failure(); break;
             case 2: quick_boot(); break;
@@ -27,6 +27,7 @@ public:
             case 5: hang_beside_a_device(); break;
             case 6: restart_beside_a_device(); break;
             case 7: boot_without_a_node(); break;
+            case 8: disks_hang_at_a_split(); break;
             default: anything();
         }
         return finish();
@@ -151,6 +152,25 @@ private:
         pass(number(1000, 500'000));
         for (const NodeId node : others) add(Act::start, node);
         costs(others, lease_us() + kMomentUs);
+    }
+
+    // The nodes with odd numbers run sbd. No count waits for a disk, whoever gets the arbiter's vote.
+    void disks_hang_at_a_split() {
+        plan_.nodes = number(2, 3);
+        if (plan_.nodes == 2 && chance_.percent(30))
+            plan_.witness_us = number(100, 20'000);
+        else if (chance_.percent(70))
+            plan_.device = plan_.nodes - 1;
+        pass(2 * timeout_us_);
+        for (const NodeId node : some(plan_.nodes, number(1, plan_.nodes))) add(Act::disk_hangs, node);
+        pass(number(0, static_cast<std::uint32_t>(timeout_us_)));
+        const NodeId lost = number(1, plan_.nodes);
+        cut_off(lost);
+        if (plan_.device != 0 && chance_.percent(70)) add(Act::device_loss, lost);
+        pass(number(0, static_cast<std::uint32_t>(6 * timeout_us_)));
+        if (chance_.percent(50)) add(Act::disk_works, number(1, plan_.nodes));
+        if (chance_.percent(30)) add(Act::heal);
+        pass(30'000'000);
     }
 
     // Also the very first start: nothing tells it from one of nodes that have lost their disks.

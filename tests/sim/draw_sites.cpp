@@ -51,6 +51,7 @@ private:
     // Only Order and Availability are promised here.
     void history() {
         options();
+        if (chance_.percent(30)) add(Act::disk_hangs, number(1, plan_.nodes));
         const Ids site = some(plan_.nodes, plan_.nodes / 2);
         for (std::uint32_t n = number(3, 12); n > 0; --n) {
             step(site);

@@ -32,6 +32,7 @@ public:
             case 8:
             case 9: second_witness(); break;
             case 10: token_changes(); break;
+            case 11: power_cut_before_the_key_is_delivered(); break;
             default: history(); break;
         }
         return finish();
@@ -186,6 +187,12 @@ private:
         add(Act::witness_rekey).a = ++key_;
         pass(chance_.between(0, 2 * timeout_us_));
         add(Act::witness_add).a = key_;
+    }
+
+    void power_cut_before_the_key_is_delivered() {
+        add(Act::witness_rekey).a = ++key_;
+        pass(chance_.between(0, 2 * timeout_us_));
+        power_cut();
     }
 
     // Each half reaches another witness, at some time before the split or after it.

@@ -110,7 +110,7 @@ struct Figures {
     std::uint64_t parts = 0, refused = 0, lives = 0, nodedown = 0, nodeup = 0, procdown = 0, left = 0, rejoins = 0;
     std::uint64_t fail_to_receive = 0, retransmits = 0, overflow = 0, virtual_ms = 0, sync_interrupted = 0, big = 0;
     std::uint64_t one_way = 0, stepped_aside = 0, merges = 0, disconnected = 0, ended = 0;
-    std::uint64_t taken_over = 0, given_again = 0, owed_quorum = 0, new_keys = 0, moves = 0, refused_frames = 0;
+    std::uint64_t taken_over = 0, given_again = 0, owed_quorum = 0, new_keys = 0, moves = 0, refused_frames = 0, unanswered = 0;
 };
 
 struct History {

@@ -7,8 +7,9 @@
 namespace motet::sim {
 
 std::string Keys::describe() const {
-    return "file " + std::to_string(file_) + " in force " + std::to_string(in_force_) + " " + slots_.describe() + ", in network " +
-           std::to_string(edit_.network) + ", " + core_.stage() + (said_.empty() ? "" : " (" + said_ + ")");
+    return "file " + std::to_string(file_) + " in force " + std::to_string(in_force_) + " " + slots_.describe() +
+           ", in network " + std::to_string(edit_.network) + ", " + core_.stage() +
+           (said_.empty() ? "" : " (" + said_ + ")");
 }
 
 void Keys::try_links(Instant now) {

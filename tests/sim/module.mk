@@ -25,7 +25,7 @@ if HAVE_RDMA
 # It brings its own librdmacm and libibverbs.
 check_PROGRAMS += tests/sim/fabric/fabric
 tests_sim_fabric_fabric_SOURCES = tests/sim/fabric/faults.cpp tests/sim/fabric/faults.h tests/sim/fabric/ibverbs.cpp tests/sim/fabric/libc.cpp \
-	tests/sim/fabric/main.cpp tests/sim/fabric/member.cpp tests/sim/fabric/member.h tests/sim/fabric/model.cpp tests/sim/fabric/model.h tests/sim/fabric/rdmacm.cpp
+	tests/sim/fabric/main.cpp tests/sim/fabric/member.cpp tests/sim/fabric/member.h tests/sim/fabric/model.cpp tests/sim/fabric/model.h tests/sim/fabric/rdmacm.cpp tests/sim/fabric/scenarios.h
 tests_sim_fabric_fabric_LDADD = membership/transport/rdma/libmotetrdma.la membership/transport/sealed/libsealed.la libs/seal/libseal.la \
 	membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/wire/libwire.la libs/loop/libloop.la libs/base/libbase.la -lcrypto
@@ -34,5 +34,5 @@ endif
 
 TESTS += tests/sim/scenarios.sh tests/sim/seeds.sh
 cluster_tests += tests/sim/sim_mutants tests/sim/large.sh tests/sim/more_seeds.sh
-dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh
+dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh tests/sim/fresh_seeds.sh
 EXTRA_DIST += tests/sim/scenarios tests/sim/large tests/sim/README.md tests/sim/fabric/README.md

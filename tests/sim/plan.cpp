@@ -15,13 +15,13 @@ struct Word {
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang}, {"roll-back", Act::roll_back}, {"fault", Act::fault},
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
-                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"mtu", Act::mtu}, {"lag", Act::lag},
+                          {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"disk-hangs", Act::disk_hangs}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
                           {"witness-path", Act::witness_path}, {"witness-name", Act::witness_name}, {"witness-rekey", Act::witness_rekey}, {"witness-disk", Act::witness_disk},
                           {"witness-add", Act::witness_add}, {"witness-second", Act::witness_second}, {"witness-reinstall", Act::witness_reinstall},
                           {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"device-loss", Act::device_loss}, {"token", Act::token}, {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
-constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted", "reading", "trying", "applying", "switching"};
+constexpr const char* kWhens[] = {"always", "synchronising", "gather", "commit", "recovery", "operational", "sending", "counted", "reading", "trying", "applying", "switching", "voting"};
 
 const char* name(Act act) {
     for (const Word& w : kActs)
@@ -66,7 +66,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
                                  {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
                                  {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold},
-                                 {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}};
+                                 {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}, {"quick-rest", &Plan::quick_rest},
+                                 {"read-delay", &Plan::read_us}, {"outdated", &Plan::outdated}};
 struct LinkSetting {
     const char* name;
     std::uint32_t LinkProfile::* field;
@@ -148,7 +149,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
     case Act::give:
         if (!next(node) || !next(s.a)) return false;
         break;
-    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::device_loss:
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::disk_hangs: case Act::device_loss:
         if (!next(node)) return false;
         break;
     case Act::join:
@@ -299,7 +300,7 @@ std::string to_text(const Step& s) {
     case Act::limit_network: out << ' ' << s.node << ' ' << s.other << ' ' << s.a << ' ' << s.b; break;
     case Act::token: out << ' ' << s.node << ' ' << s.a << ' ' << s.b; break;
     case Act::give: out << ' ' << s.node << ' ' << s.a; break;
-    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::device_loss: out << ' ' << s.node; break;
+    case Act::ask: case Act::reload: case Act::start: case Act::crash: case Act::leave_ring: case Act::replace_worker: case Act::new_key: case Act::deaf: case Act::hear: case Act::disk_fails: case Act::disk_works: case Act::disk_hangs: case Act::device_loss: out << ' ' << s.node; break;
     case Act::join: out << ' ' << s.node << '.' << s.client << " g" << s.a; break;
     case Act::leave: case Act::finalize: case Act::disconnect: out << ' ' << s.node << '.' << s.client; break;
     case Act::multicast: case Act::parts:

@@ -44,6 +44,7 @@ enum class Act : std::uint8_t {
     slow,            // node, a: longest worker delay in microseconds; 0: quick again
     starve,          // node, a: a frame takes it so many microseconds, in a plan with processors; 0: as long as the others
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
+    disk_hangs,      // node: no write ends until disk_works or its next membership process; it has sequences in reserve
     mtu,             // node -> other (0: all), a: longer frames are lost; 0: none
     lag,             // node -> other (0: all), a: frames wait so many microseconds in a queue that others fill
     jitter,          // node -> other (0: all), a: each frame takes up to so many microseconds more, and may be overtaken
@@ -74,7 +75,7 @@ enum class TokenChange : std::uint8_t { file, cmap, reload };   // from the next
 inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2;   // SAFE; with a reply (zero-copy send)
 
 // A step may wait for a situation of a node once its time has come.
-enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted, reading, trying, applying, switching };
+enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted, reading, trying, applying, switching, voting };
 
 struct Step {
     std::int64_t at_us = 0;
@@ -108,7 +109,7 @@ struct Cost {
 };
 
 struct Plan {
-    std::uint64_t seed = 1;
+    std::uint64_t seed = 1;                  // of delays and losses; it chooses no setting
     std::string name;
     std::uint32_t nodes = 3;                 // ids 1..nodes
     std::uint32_t clients_per_node = 2;      // slots 1..n
@@ -119,6 +120,9 @@ struct Plan {
     std::uint32_t witness_us = 0, prefer = 0;   // the longest way to the witness, 0: there is none; the preferred node
     std::uint32_t first_seq = 0;             // of the messages and tokens of each ring
     std::uint32_t boots = 0, cold = 0;       // 1: every crash is one of the machine; the first start follows a boot
+    std::uint32_t quick_rest = 1;            // 0: the token rests as beside Corosync
+    std::uint32_t read_us = 150'000;         // that the daemon takes at most for a step of a reload
+    std::uint32_t outdated = 0;              // 1: a node that meets a higher config_version holds its count back, to be stopped
     std::uint32_t disk_ms = 0;               // that a write takes; 0: each sequence is stored at once
     std::uint32_t netmtu = 1500, window = 50, max_messages = 17, miss_count = 5, fail_recv = 2500;
     bool cancel_hold = false;

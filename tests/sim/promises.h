@@ -27,6 +27,7 @@ public:
 
     void notified(NodeId node, Notice notice, Instant now);
     bool reads_quorate(NodeId node) const { return nodes_[node].notice.quorate; }
+    RingId ring_read(NodeId node) const { return nodes_[node].notice.ring; }
     // These nodes have to be quorate, until the next call.
     void available(std::vector<NodeId> nodes, Instant now);
     // Its quorum worker stands still, or has had its first turn since.

@@ -9,7 +9,7 @@ namespace motet::sim {
 namespace {
 
 namespace client = wire::quorum_client;
-constexpr quorum::ConnId kClient = 1, kDeviceClient = 2;
+constexpr quorum::ConnId kClient = 1, kDeviceClient = 2, kSbd = 3;
 constexpr std::uint64_t kPoll = 4;  // the number of that request
 constexpr client::DeviceName kDeviceName{"Qdevice"};
 
@@ -60,6 +60,8 @@ void QuorumWorker::subscribe() {
     core_.on_request(kClient, client::Request::open, 1, bytes_of(client::OpenRequest{}), *this);
     core_.on_request(kClient, client::Request::track_start, 2, bytes_of(client::TrackRequest{.flags = kTrackChanges}),
                      *this);
+    core_.on_connect(kSbd);
+    core_.on_request(kSbd, client::Request::open, 1, bytes_of(client::OpenRequest{client::Interface::votequorum}), *this);
     if (plan_.device == 0) return;
     core_.on_connect(kDeviceClient);
     core_.on_request(kDeviceClient, client::Request::open, 1, bytes_of(client::OpenRequest{client::Interface::votequorum}),
@@ -67,6 +69,12 @@ void QuorumWorker::subscribe() {
     core_.on_request(kDeviceClient, client::Request::track_start, 2, bytes_of(client::TrackRequest{.flags = kTrackChanges}),
                      *this);
     core_.on_request(kDeviceClient, client::Request::device_register, 3, bytes_of(kDeviceName), *this);
+}
+
+std::optional<bool> QuorumWorker::answers_sbd() {
+    if (!subscribed_ || !inputs_.empty() || !core_.rule().has_votes()) return std::nullopt;
+    core_.on_request(kSbd, client::Request::info, 2, bytes_of(NodeId{0}), *this);
+    return sbd_answered_;
 }
 
 void QuorumWorker::poll_device() {
@@ -87,7 +95,8 @@ void QuorumWorker::poll_device() {
     core_.on_request(kDeviceClient, client::Request::device_poll, kPoll, bytes_of(poll), *this);
 }
 
-void QuorumWorker::reply(quorum::ConnId conn, std::uint64_t request, std::span<const ByteView>) {
+void QuorumWorker::reply(quorum::ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) {
+    if (conn == kSbd) sbd_answered_ = Reader(pieces[0]).u32() == static_cast<std::uint32_t>(quorum::Refusal::ok);
     if (conn != kDeviceClient || request != kPoll) return;
     polls_ = false;
     arbiter_.blocked(self_, false, now_);

@@ -37,6 +37,10 @@ public:
     void reload(const File& file, Duration token);
     std::size_t members() const { return members_; }  // of the ring that the client has heard of last
     bool quorate() const { return core_.quorate(); }
+    bool holds_poll() const { return polls_; }
+    Instant core_deadline() const { return core_.deadline(); }
+    // Asks as sbd does. Nothing: it could not connect, or the worker has yet to read what membership has said.
+    std::optional<bool> answers_sbd();
     RingId synchronised() const { return synchronised_; }
 
 private:
@@ -87,7 +91,7 @@ private:
     std::size_t members_ = 0;
     std::uint64_t cursor_ = 0;
     RingId synchronised_;
-    bool late_ = false;
+    bool late_ = false, sbd_answered_ = false;
     bool subscribed_ = false, polls_ = false;  // the device waits for the answer to a poll
 };
 

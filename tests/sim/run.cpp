@@ -28,7 +28,8 @@ bool figure(const Figures& f, const std::string& name, std::uint64_t& value) {
         {"fail-to-receive", f.fail_to_receive}, {"retransmits", f.retransmits}, {"overflow", f.overflow}, {"sync-interrupted", f.sync_interrupted},
         {"big", f.big}, {"one-way", f.one_way}, {"stepped-aside", f.stepped_aside}, {"merges", f.merges}, {"taken-over", f.taken_over},
         {"disconnected", f.disconnected}, {"ended", f.ended},
-        {"given-again", f.given_again}, {"owed-quorum", f.owed_quorum}, {"new-keys", f.new_keys}, {"moves", f.moves}, {"refused-frames", f.refused_frames}};
+        {"given-again", f.given_again}, {"owed-quorum", f.owed_quorum}, {"new-keys", f.new_keys}, {"moves", f.moves}, {"refused-frames", f.refused_frames},
+        {"unanswered", f.unanswered}};
     for (const auto& [n, v] : all)
         if (name == n) {
             value = v;

@@ -82,6 +82,7 @@ void World::handle_frame(SimNode& n, ByteView frame) {
 void World::handle_time(SimNode& n) {
     n.timer_at_ = kNever;
     n.node_->on_time(queue_.now());
+    judge_deadline(n, "ring", n.node_->deadline());
     settle(n);
 }
 
@@ -127,6 +128,8 @@ void World::dispatch(Event event) {
         const bool was_quorate = n.quorum_->quorate();
         n.quorum_->work(1 + static_cast<unsigned>(chance_.below(24)), queue_.now());
         promises_.stands_still(n.id_, false);
+        judge_deadline(n, "quorum worker", n.quorum_->core_deadline());
+        judge_watchdog(n);
         if (n.quorum_->quorate() != was_quorate) trace("node %u: %s", n.id_, was_quorate ? "not quorate" : "quorate");
         settle(n);
         return;

@@ -47,6 +47,7 @@ private:
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void to_witness(ByteView request) override;
     void send_what_it_forgets();
+    void mend_disk() { disk_fails_ = disk_hangs_ = false, alone_without_disk_ = 0; }
     void before_withdrawal() override {}
     void before_start() override {}
     bool all_submitted() override { return worker_->drained() || !attached(kCpg); }
@@ -113,6 +114,9 @@ private:
     Edit edit_, readable_edit_;     // on its disk, and the last one that was not broken
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
+    bool disk_hangs_ = false, has_peers_ = false;
+    std::uint64_t alone_without_disk_ = 0;  // since this ring, under sbd
+    std::map<std::string_view, unsigned> sleepless_;    // rounds in a row after which a deadline of that part had passed
     bool restarts_ = false;     // it was started while it stopped
     std::uint32_t worker_delay_us_ = 0, starved_us_ = 0;
     Prng keys_delay_;
@@ -139,6 +143,7 @@ private:
     void settle(SimNode& n);
     static std::string describe_frame(ByteView bytes);
     void collect_events(SimNode& n);
+    void judge_deadline(SimNode& n, const char* part, Instant deadline);
     void schedule_worker(SimNode& n);
     void schedule_quorum(SimNode& n);
     void pump(std::uint32_t client);
@@ -187,6 +192,7 @@ private:
     void judge_notice(const Seen& event);
     void judge_notice(SimNode& n);
     void judge_recovery(SimNode& n);
+    void judge_watchdog(SimNode& n);
 
     // world_processors.cpp
     struct Processor {
@@ -200,6 +206,7 @@ private:
     void finish();                   // heal, E1 to E3 and E5
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
     bool converged(std::string* why);
+    bool awaits_witness() const;
     bool markers_delivered(std::string* why);
     bool views_full(std::string* why);
     void check_safe_held(SimNode& n, ByteView body);

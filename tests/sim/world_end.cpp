@@ -25,7 +25,7 @@ void World::finish() {
     for (const auto& n : nodes_) {
         n->worker_delay_us_ = 40;
         n->starved_us_ = 0;
-        n->disk_fails_ = false;
+        n->mend_disk();
         if (n->alive() && n->paused_ && !n->processes_) resume(*n);
     }
     if (!plan_.files.empty()) {
@@ -75,9 +75,18 @@ void World::finish() {
         run_until(queue_.now() + milliseconds(20));
         if (gave_up() != gave_up_once) history_.violate("E1", "nodes leave again and again without faults");
     }
+    // Until its witness has confirmed a ring, a half forms further ones.
+    for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && awaits_witness();) {
+        if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
+        run_until(queue_.now() + milliseconds(20));
+    }
     if (!converged(&why)) history_.violate("E1", "the ring does not last without faults: %s", why.c_str());
     for (const auto& n : nodes_)
         if (n->alive()) collect_events(*n);
+}
+
+bool World::awaits_witness() const {
+    return plan_.witness_us != 0 && std::ranges::none_of(nodes_, [](const auto& n) { return n->quorum_ && n->quorum_->quorate(); });
 }
 
 std::uint64_t World::gave_up() const {

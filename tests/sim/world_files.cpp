@@ -117,6 +117,8 @@ void World::judge_availability() {
         if (!is_island(nodes)) continue;
         // Their ring stands still for that long, and a node that has started meanwhile has had no count yet.
         if (arbiter_.waits_outside(nodes, due) && !promises_.reads_quorate(n->id_)) continue;
+        // A node that is alone after a hang leaves the server the time to give it up.
+        if (nodes.size() == 1 && n->quorum_->holds_poll() && !promises_.reads_quorate(n->id_)) continue;
         if (is_owed_quorum(nodes)) owed.push_back(n->id_);
         if (plan_.settles != 0) judge_settling(*n, nodes);
     }

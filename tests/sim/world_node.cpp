@@ -156,7 +156,11 @@ void SimNode::numbered(std::uint64_t position) {
 void World::collect_events(SimNode& n) {
     for (const node::Event& e : n.node_->take_events()) {
         observer_.node_event(n.id_, e);
-        if (e.kind == node::Event::Kind::regular) promises_.ring_entered(n.id_, e.members, queue_.now());
+        if (e.kind == node::Event::Kind::regular) {
+            promises_.ring_entered(n.id_, e.members, queue_.now());
+            const bool had_peers = std::exchange(n.has_peers_, e.members.size() > 1);
+            if (had_peers && !n.has_peers_ && n.disk_hangs_ && n.fencers().sbd) n.alone_without_disk_ = e.ring.seq;
+        }
         if (e.kind == node::Event::Kind::synchronised) promises_.synchronised(n.id_, queue_.now());
         if (e.kind == node::Event::Kind::synchronised && n.processes_) {
             judge_notice(n);
@@ -201,12 +205,17 @@ void World::settle(SimNode& n) {
     n.keys_->finish_key_change(queue_.now());
     if (n.node_->started()) {
         if (n.attached(kCpg)) n.worker_->submit_to(*n.node_, &n, queue_.now());
-        if (!n.processes_ || (n.attached(kConfdb) && n.works(kConfdb))) n.keys_->submit_all(queue_.now());
+        if (!n.processes_ || (n.attached(kConfdb) && n.works(kConfdb))) {
+            n.keys_->submit_all(queue_.now());
+            judge_deadline(n, "reload", n.keys_->deadline());
+        }
         for (Process worker = kCpg; worker < kAdmin; ++worker)
             if (n.plain_[worker] && n.attached(worker)) n.plain_[worker]->submit_to(*n.node_, queue_.now());
     }
     if (n.slow_disk_) n.slow_disk_->at(queue_.now());
-    if (n.stored_lease_ != n.timeout() && !n.disk_fails_) {
+    const bool writes = !n.disk_fails_ && !n.disk_hangs_;
+    if (writes && n.node_->disk_doubted_since() != 0) n.node_->on_disk_written(queue_.now());
+    if (writes && n.stored_lease_ != n.timeout()) {
         n.stored_lease_ = n.node_->leases().length_to_store(queue_.now());
         n.node_->on_stored_length(n.stored_lease_);
     }
@@ -214,18 +223,20 @@ void World::settle(SimNode& n) {
     if (n.attached(kQuorum) && n.lifecycle_->phase() != Phase::waiting) n.quorum_->submit_to(*n.node_, queue_.now());
     n.lifecycle_->read_quorum_state(queue_.now());
     n.lifecycle_->advance(queue_.now());
+    judge_deadline(n, "life cycle", n.lifecycle_->deadline());
     if (n.lifecycle_->phase() == Phase::ended) return n.processes_ ? exit_membership(n) : end_node(n);
     if (const wire::Departure reason = n.node_->take_departure().reason; reason != wire::Departure::none) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled || reason == wire::Departure::late_worker) ++history_.figures.stepped_aside;
         if (reason == wire::Departure::stalled || reason == wire::Departure::late_worker) judge_loss_of_node(n);
         if (reason == wire::Departure::rolled_back && std::exchange(n.rollbacks_, 0) == 0) history_.violate("Patience", "node %u takes itself for rolled back", n.id_);
-        if (reason == wire::Departure::bad_links) promises_.stepped_aside(n.id_, queue_.now());
+        // Nobody can use the vote of a node that is cut off.
+        const auto is_cut_off = [&](const auto& other) { return other->id_ == n.id_ || network_.is_dead(n.id_, other->id_); };
+        if (reason == wire::Departure::bad_links && !std::ranges::all_of(nodes_, is_cut_off)) promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
         n.keys_scheduled_ = true;
-        const std::uint64_t most_us = plan_.seed % 3 == 0 ? 20000 : 150000;
-        queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(100 + n.keys_delay_.below(most_us))), {Event::Kind::keys, n.id_, n.lives_, nullptr});
+        queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(100 + n.keys_delay_.below(plan_.read_us))), {Event::Kind::keys, n.id_, n.lives_, nullptr});
     }
     if (Links* const links = network_.links(); links != nullptr && n.doubts_due_ <= queue_.now()) {
         n.doubts_due_ = queue_.now() + milliseconds(250);   // as often as motet-membership looks
@@ -259,6 +270,15 @@ void World::settle(SimNode& n) {
         take_step(step);
         if (!n.alive()) return;
     }
+}
+
+// To be called when that part has done what was due. One step may make the next one due, but not for ever.
+void World::judge_deadline(SimNode& n, const char* part, Instant deadline) {
+    constexpr unsigned kRoundsMax = 4;
+    if (deadline > queue_.now()) return void(n.sleepless_.erase(part));
+    if (++n.sleepless_[part] <= kRoundsMax) return;
+    history_.violate("Sleep", "at %lld ms a deadline of the %s of node %u stays in the past", static_cast<long long>(queue_.now().ns / 1'000'000), part, n.id_);
+    over_ = true;
 }
 
 void World::schedule_worker(SimNode& n) {
@@ -295,6 +315,7 @@ bool World::holds(const Step& step) {
     case When::trying: return n.keys_->stage() == "trying";
     case When::applying: return n.keys_->stage() == "applying";
     case When::switching: return n.keys_->stage() == "switching";
+    case When::voting: return n.node_->awaited().service == sync::kVotequorum;
     case When::sending: return n.worker_ && !n.worker_->drained();
     }
     return false;
@@ -319,11 +340,11 @@ node::Config World::node_config(const SimNode& n) const {
     t.max_messages = plan_.max_messages;
     t.adaptive_window = plan_.window == totem::Config{}.window_size;
     t.quick_requests = plan_.miss_count == totem::Config{}.miss_count_const;
-    t.quick_rest = plan_.seed % 2 == 1;     // both ways of resting the token
+    t.quick_rest = plan_.quick_rest != 0;
     t.first_seq = plan_.first_seq;
     t.netmtu = plan_.netmtu;
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
-    t.random_seed = plan_.seed * 64 + n.id_;
+    t.random_seed = scrambled(plan_.seed) * 64 + n.id_;
     config.expected_votes = file.votes_of(file.nodes) + file.device;
     config.votequorum = file.by_list == 0;
     config.stay_alone = plan_.stay_alone();
@@ -332,6 +353,7 @@ node::Config World::node_config(const SimNode& n) const {
     config.further = plan_.supervised != 0 ? service_set(kForeignService) : 0;
     config.preferred = plan_.prefer;
     config.config_version = file.version;
+    config.outdated_stays = plan_.outdated == 0;
     config.rule = config::derive(file.snapshot()).rule;
     if (file.device != 0) config.device_sync_timeout = config.rule.device_sync_timeout;
     return config;
@@ -353,7 +375,8 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;
-    n.own_next_ = 0;
+    n.own_next_ = n.alone_without_disk_ = 0;
+    n.disk_hangs_ = n.has_peers_ = false;
     n.inbox_.clear();
     if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));
     auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
@@ -525,7 +548,7 @@ void World::take_step(const Step& step) {
     case Act::start: start(at(step.node)); break;
     case Act::crash:
         stop(at(step.node));
-        at(step.node).grants_lost_ = plan_.boots != 0 || plan_.seed / 4 % 2 == 0;   // the machine boots, or else just the processes were killed
+        at(step.node).grants_lost_ = plan_.boots != 0;   // the machine boots, or else just the processes were killed
         break;
     case Act::leave_ring: {
         SimNode& n = at(step.node);
@@ -575,7 +598,9 @@ void World::take_step(const Step& step) {
         break;
     case Act::slow: at(step.node).worker_delay_us_ = step.a == 0 ? plan_.worker_delay_us : static_cast<std::uint32_t>(step.a); break;
     case Act::starve: at(step.node).starved_us_ = static_cast<std::uint32_t>(step.a); break;
-    case Act::disk_fails: case Act::disk_works: at(step.node).disk_fails_ = step.act == Act::disk_fails; break;
+    case Act::disk_fails: at(step.node).disk_fails_ = true; break;
+    case Act::disk_hangs: at(step.node).disk_hangs_ = true; break;
+    case Act::disk_works: at(step.node).mend_disk(); break;
     case Act::lag: network_.set_lag(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add: case Act::witness_second: case Act::witness_reinstall:

@@ -128,6 +128,8 @@ void World::run_processes(SimNode& n) {
     n.processes_at_ = kNever;
     n.processes_->run(queue_.now());
     if (n.processes_->has_quit()) return end_node(n);
+    if (!n.processes_->is_late(kSupervisor, queue_.now()))
+        judge_deadline(n, "supervisor", n.processes_->state().deadline());
     n.stopping_ |= n.processes_->state().stopping();
     for (Process worker = kCpg; worker < kAdmin; ++worker)
         if (n.plain_[worker] && n.works(worker)) n.plain_[worker]->work();
@@ -187,6 +189,20 @@ void World::judge_notice(SimNode& n) {
             history_.violate("Notice", "node %u synchronises without %s, whose clients are connected", n.id_,
                              kProcessNames.at(worker));
     }
+}
+
+// Pacemaker may be stuck on that disk, so only a failed query makes sbd reset the node in time.
+void World::judge_watchdog(SimNode& n) {
+    const std::optional<bool> answered = n.quorum_->answers_sbd();
+    if (!answered) return;
+    const bool quorate = promises_.reads_quorate(n.id_), counted = promises_.ring_read(n.id_).seq >= n.alone_without_disk_;
+    const bool at_risk = n.alone_without_disk_ != 0 && !n.node_->config().rule.is_majority({&n.id_, 1});
+    history_.figures.unanswered += at_risk && !*answered;
+    if (at_risk && *answered != (quorate && counted))
+        history_.violate(
+            "Watchdog", "at %lld ms node %u, which has lost its peers and its disk, %s",
+            static_cast<long long>(queue_.now().ns / 1'000'000), n.id_,
+            *answered ? "answers sbd without a new quorum" : "leaves sbd unanswered although it has found quorum");
 }
 
 void World::judge_recovery(SimNode& n) {

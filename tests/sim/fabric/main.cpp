@@ -4,11 +4,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <numeric>
 
+#include "libs/base/assert.h"
 #include "libs/base/log.h"
 #include "tests/sim/fabric/faults.h"
 #include "tests/sim/fabric/member.h"
+#include "tests/sim/fabric/scenarios.h"
 
 namespace motet::sim::fabric {
 namespace {
@@ -21,31 +22,50 @@ public:
 
     // Empty: all is right.
     std::string play() {
-        build();
-        start();
-        for (int i = 0; i < kEpisodes && world_.failure.empty(); ++i) episode();
+        build(draw_layout());
+        start(kMissingPercent);
+        for (int i = 0; i < kEpisodes && world_.failure.empty(); ++i) play(draw_episode());
+        members_.clear();
+        return world_.failure;
+    }
+    // The seed gives only the delays.
+    std::string play(const Scenario& scenario) {
+        build(scenario.layout);
+        start(0);
+        for (const Episode& episode : scenario.episodes) play(episode);
         members_.clear();
         return world_.failure;
     }
 
 private:
     static constexpr int kEpisodes = 3;
+    static constexpr unsigned kMissingPercent = 15;
     static constexpr Duration kLookEvery = milliseconds(100);
 
     void say(const std::string& line) const {
         if (traces_) std::printf("%lld %s\n", static_cast<long long>(world_.now.ns / 1'000'000), line.c_str());
     }
 
-    void build() {
-        world_.roce = draw_.percent(30);
-        world_.subnets.resize(draw_.percent(50) ? 1 : 2);
-        settings_.token = milliseconds(draw_.percent(50) ? 1000 : draw_.between(1000, 5000));
-        settings_.multicast = draw_.percent(70)   ? Multicast::automatic
-                              : draw_.percent(50) ? Multicast::never
-                                                  : Multicast::required;
-        settings_.encrypted = draw_.percent(80);
-        one_device_ = draw_.percent(50);
-        for (NodeId id = 1, count = draw_.between(2, 4); id <= count; ++id) {
+    Layout draw_layout() {
+        Layout layout;
+        layout.roce = draw_.percent(30);
+        layout.links = draw_.percent(50) ? 1 : 2;
+        layout.settings.token = milliseconds(draw_.percent(50) ? 1000 : draw_.between(1000, 5000));
+        layout.settings.multicast = draw_.percent(70)   ? Multicast::automatic
+                                    : draw_.percent(50) ? Multicast::never
+                                                        : Multicast::required;
+        layout.settings.encrypted = draw_.percent(80);
+        layout.one_device = draw_.percent(50);
+        layout.nodes = draw_.between(2, 4);
+        return layout;
+    }
+
+    void build(const Layout& layout) {
+        world_.roce = layout.roce;
+        world_.subnets.resize(layout.links);
+        settings_ = layout.settings;
+        one_device_ = layout.one_device;
+        for (NodeId id = 1; id <= layout.nodes; ++id) {
             Machine& machine = world_.machines.emplace_back();
             machine.id = id;
             for (unsigned link = 0; link < world_.subnets.size(); ++link) {
@@ -66,12 +86,12 @@ private:
     }
 
     // Some nodes start while their link is missing. With two links, the other one has to form the ring meanwhile.
-    void start() {
+    void start(unsigned missing_percent) {
         const unsigned link = draw_.below(world_.subnets.size());
         const Duration lasts = settings_.timeout() * 3;
         bool missing = false, other_works = world_.subnets.size() == 2;
         for (Machine& machine : world_.machines) {
-            if (draw_.percent(15)) {
+            if (draw_.percent(missing_percent)) {
                 const Fault& fault = pick(Fault::Breaks::link, Fault::Breaks::device);
                 say(std::string(fault.name) + " at node " + std::to_string(machine.id) + ", link " + std::to_string(link));
                 fault.strike(machine.ports[link], lasts);
@@ -103,40 +123,51 @@ private:
         return *fitting[draw_.below(fitting.size())];
     }
 
-    // Up to four faults that overlap. On some link packets pass throughout, or else the ring may break.
-    void episode() {
-        const bool may_break = draw_.percent(45);
+    Episode draw_episode() {
+        Episode episode{draw_.percent(45), {}};
         const std::size_t links = world_.subnets.size(), sound = draw_.below(links);
         const Fault::Breaks harmless =
             settings_.multicast == Multicast::required ? Fault::Breaks::nothing : Fault::Breaks::group;
-        Duration end;
         for (int count = static_cast<int>(draw_.between(1, 4)); count > 0; --count) {
-            Machine& machine = world_.machines[draw_.below(world_.machines.size())];
-            Port& port = machine.ports[draw_.below(links)];
-            const Fault::Breaks most = may_break            ? Fault::Breaks::device
-                                       : port.link == sound ? harmless
-                                       : one_device_        ? Fault::Breaks::link
-                                                            : Fault::Breaks::device;
-            const Fault& fault = pick(Fault::Breaks::nothing, most);
-            const Duration at{draw_.between(0, settings_.timeout().ns)};
-            const Duration lasts{draw_.between(milliseconds(250).ns, settings_.timeout().ns * (draw_.percent(15) ? 8 : 2))};
-            end = std::max(end, at + lasts);
-            world_.after(at, [this, &fault, &port, lasts] {
-                say(std::string(fault.name) + " at node " + std::to_string(port.machine->id) + ", link " +
-                    std::to_string(port.link) + ", for " + std::to_string(lasts.ms()) + " ms");
-                fault.strike(port, lasts);
+            Strike& strike = episode.strikes.emplace_back();
+            strike.node = 1 + draw_.below(world_.machines.size());
+            strike.link = draw_.below(links);
+            const Fault::Breaks most = episode.may_break      ? Fault::Breaks::device
+                                       : strike.link == sound ? harmless
+                                       : one_device_          ? Fault::Breaks::link
+                                                              : Fault::Breaks::device;
+            strike.fault = pick(Fault::Breaks::nothing, most).name;
+            strike.at = {draw_.between(0, settings_.timeout().ns)};
+            strike.lasts = {draw_.between(milliseconds(250).ns, settings_.timeout().ns * (draw_.percent(15) ? 8 : 2))};
+            if (episode.may_break && draw_.percent(20))
+                strike.restart = Duration{draw_.between(0, (strike.at + strike.lasts).ns)};
+        }
+        return episode;
+    }
+
+    void play(const Episode& episode) {
+        Duration end;
+        for (const Strike& strike : episode.strikes) {
+            Machine& machine = world_.machines[strike.node - 1];
+            const auto fault = std::ranges::find(faults(), strike.fault, &Fault::name);
+            MOTET_ASSERT(fault != faults().end());
+            end = std::max(end, strike.at + strike.lasts);
+            world_.after(strike.at, [this, fault, strike, &machine] {
+                say(std::string(fault->name) + " at node " + std::to_string(strike.node) + ", link " +
+                    std::to_string(strike.link) + ", for " + std::to_string(strike.lasts.ms()) + " ms");
+                fault->strike(machine.ports[strike.link], strike.lasts);
             });
-            if (may_break && draw_.percent(20))
-                world_.after(Duration{draw_.between(0, (at + lasts).ns)}, [this, &machine] {
+            if (strike.restart)
+                world_.after(*strike.restart, [this, &machine] {
                     say("node " + std::to_string(machine.id) + " restarts");
                     boot(machine);
                 });
         }
-        say(may_break ? "the ring may break" : "link " + std::to_string(sound) + " stays sound");
+        say(episode.may_break ? "the ring may break" : "packets pass throughout");
         const std::uint64_t lost = members_lost();
         run_for(end + settings_.timeout());
         settle();
-        if (!may_break && members_lost() != lost) world_.fail("Management: a member is lost although packets pass");
+        if (!episode.may_break && members_lost() != lost) world_.fail("Management: a member is lost although packets pass");
     }
 
     std::uint64_t members_lost() const {
@@ -251,18 +282,19 @@ int main(int argc, char** argv) {
         std::printf("%lld   node %u: %s\n", static_cast<long long>(world.now.ns / 1'000'000), world.current->id,
                     std::string(line).c_str());
     });
-    std::vector<std::uint64_t> seeds(count);
-    std::iota(seeds.begin(), seeds.end(), first);
-    // An interface that is replaced long before the manager changes, before a join or before a query; and a hung adapter's
-    // old reports.
-    if (argc == 1) seeds.insert(seeds.end(), {558, 3018, 675, 2416});
     std::uint64_t failed = 0;
-    for (const std::uint64_t seed : seeds) {
-        const std::string failure = sim::fabric::Run(seed, traces).play();
-        if (failure.empty()) continue;
+    const auto judge = [&](const std::string& failure, const std::string& run) {
+        if (failure.empty()) return;
         ++failed;
-        std::printf("%s --seed %llu: %s\n", argv[0], static_cast<unsigned long long>(seed), failure.c_str());
-    }
-    std::printf("%zu seeds, %llu failed\n", seeds.size(), static_cast<unsigned long long>(failed));
+        std::printf("%s: %s\n", run.c_str(), failure.c_str());
+    };
+    for (std::uint64_t seed = first; seed < first + count; ++seed)
+        judge(sim::fabric::Run(seed, traces).play(), argv[0] + (" --seed " + std::to_string(seed)));
+    constexpr std::uint64_t kSeedsOfAScenario = 20;
+    for (const sim::fabric::Scenario& scenario : sim::fabric::scenarios())
+        for (std::uint64_t seed = 1; argc == 1 && seed <= kSeedsOfAScenario; ++seed)
+            judge(sim::fabric::Run(seed, false).play(scenario), scenario.name);
+    std::printf("%llu seeds, %llu failed\n", static_cast<unsigned long long>(count),
+                static_cast<unsigned long long>(failed));
     return failed == 0 ? 0 : 1;
 }

@@ -136,18 +136,20 @@ int run_one(std::uint64_t seed, int trace) {
     return 1;
 }
 
-int run_scenario(const char* path, int trace) {
+// `other_seed` takes the place of the one in the file, unless it is 0.
+int run_scenario(const char* path, std::uint64_t other_seed, int trace) {
     std::ifstream in(path);
     const std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
     if (!in && text.empty()) {
         std::fprintf(stderr, "sim: cannot read %s\n", path);
         return 2;
     }
-    const auto plan = parse_plan(text);
+    auto plan = parse_plan(text);
     if (!plan) {
         std::fprintf(stderr, "sim: %s: %s\n", path, plan.error().text.c_str());
         return 2;
     }
+    if (other_seed != 0) plan->seed = other_seed;
     current_seed = plan->seed;
     Verdict v = run_plan(*plan, nullptr, trace);
     check_expectations(*plan, v);
@@ -155,7 +157,7 @@ int run_scenario(const char* path, int trace) {
                 static_cast<unsigned long long>(v.figures.deliveries), static_cast<unsigned long long>(v.figures.rings),
                 static_cast<unsigned long long>(v.figures.superseded));
     if (v.violations.empty()) return 0;
-    report(v, std::string("sim --scenario ") + path, 10);
+    report(v, std::string("sim --scenario ") + path + (other_seed != 0 ? " --seed " + std::to_string(other_seed) : ""), 10);
     return 1;
 }
 
@@ -177,7 +179,7 @@ int run_shrink(std::uint64_t seed) {
 }
 
 int usage() {
-    std::fputs("usage: sim --seed N [--trace|--frames] | --seeds FIRST COUNT [--jobs N] [--failures N] | --scenario FILE... [--trace|--frames] | --shrink N | --plan N\n", stderr);
+    std::fputs("usage: sim --seed N [--trace|--frames] | --seeds FIRST COUNT [--jobs N] [--failures N] | --scenario FILE... [--seed N] [--trace|--frames] | --shrink N | --plan N\n", stderr);
     return 2;
 }
 
@@ -194,6 +196,13 @@ int main(int argc, char** argv) {
     };
     const int trace = flag("--frames") ? 2 : flag("--trace") ? 1 : 0;
     if (args.empty()) return usage();
+    if (flag("--scenario")) {
+        int worst = 0;
+        for (std::size_t i = 0; i < args.size(); ++i)
+            if (args[i][0] != '-' && (i == 0 || args[i - 1] != "--seed"))
+                worst = std::max(worst, run_scenario(args[i].c_str(), number_after("--seed", 1, 0), trace));
+        return worst;
+    }
     if (flag("--seeds"))
         return run_seeds(number_after("--seeds", 1, 1), number_after("--seeds", 2, 100), static_cast<unsigned>(number_after("--jobs", 1, 1)),
                          number_after("--failures", 1, 20));
@@ -202,12 +211,6 @@ int main(int argc, char** argv) {
     if (flag("--plan")) {
         std::printf("%s", to_text(draw_plan(number_after("--plan", 1, 1))).c_str());
         return 0;
-    }
-    if (flag("--scenario")) {
-        int worst = 0;
-        for (const std::string& a : args)
-            if (a[0] != '-') worst = std::max(worst, run_scenario(a.c_str(), trace));
-        return worst;
     }
     return usage();
 }

@@ -341,6 +341,11 @@ struct HideRingOutside : Mutator {
     void leases(wire::LeaseTable& table) override { table.outside.reset(); }
 };
 
+struct TrustDisk : Mutator {
+    explicit TrustDisk(std::uint64_t) {}
+    void leases(wire::LeaseTable& table) override { table.disk_doubted_since = 0; }
+};
+
 struct HastyMembership : Mutator {
     explicit HastyMembership(std::uint64_t) {}
     bool awaits_no_confirmation() override { return true; }
@@ -427,6 +432,7 @@ int main(int argc, char** argv) {
         lease_mutant<Without<doubt>>("a node that boots is told that nobody else can be quorate", "Order"),
         lease_mutant<LateCount>("a node that boots waits a second too long", "Cost"),
         lease_mutant<HastyDevice>("a node that boots takes its device's vote at once", "Order"),
+        lease_mutant<TrustDisk>("sbd is answered on a node without peers and disk", "Watchdog"),
         lease_mutant<AnswerEveryPoll>("the device of a sick node goes on polling", "Cost"),
         lease_mutant<Without<length>>("a probe does not name the length of a lease", "Cost"),
         lease_mutant<Without<release>>("no lease is given back", "Cost"),
