@@ -6,7 +6,8 @@ upgraded in place: `gfs2` on the last one, the others on 0.4, which kept file sy
 fresh copy. Right is: no acknowledged write is lost, no file system is mounted twice or damaged, and only the faulty node is fenced.
 ENGINE=corosync plays the faults on Debian's Corosync.
 
-The part `witness` is a pair that gets one under running sbd. The part `selinux` has cases of its own, which --faults does not select.
+The part `witness` is a pair that gets one under running sbd, and `device` a pair with corosync-qdevice whose system disks hang.
+The part `selinux` has cases of its own, which --faults does not select.
 """
 
 import argparse
@@ -21,6 +22,7 @@ import sys
 import time
 from pathlib import Path
 
+import arbitrated
 import enforcing
 import witnessed
 from clusters import CLUSTERS
@@ -32,9 +34,9 @@ from builds import KEEPS_MOUNTS, build_root, older_release
 from releases import LAST_RELEASE
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
-PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness"]
+PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness", "device"]
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents fence-agents sbd dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils"
-PACKAGES += " psmisc e2fsprogs openssh-server"
+PACKAGES += " psmisc e2fsprogs openssh-server corosync-qdevice"
 POST_JOIN_SECONDS = 30  # DLM fences nobody so soon after a node has joined
 
 
@@ -65,8 +67,8 @@ def make_systems(options):
         rack.vms("make", suite, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
     if options.only != ["selinux"]:
         rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
-    if "witness" in options.only:
-        rack.vms("make", HOME / "knet", HOME / "witness", *engine_of(options.packages))
+    if {"witness", "device"} & set(options.only) and options.engine == "motet":
+        rack.vms("make", HOME / "knet", HOME / "motet", *engine_of(options.packages))
     for release in {first_release(CLUSTERS[part.split("/")[0]]) for part in options.only if part.endswith("udps")}:
         rack.vms("make", HOME / "knet", HOME / f"udps-{release}", *engine_of(options.previous or packages_of(release, suite)))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
@@ -169,7 +171,7 @@ class WitnessPart(Part):
 
     def set_up(self, cluster):
         self.witness.install(*self.options.packages.glob("witness/motet-witness_*.deb"))
-        self.rack.boot(HOME / "witness")
+        self.rack.boot(HOME / "motet")
         self.rack.on_all("systemctl stop motet")
         cluster.set_up("knet", HOME / "writer")
         self.rack.save(self.saved / "new")
@@ -189,11 +191,43 @@ class WitnessPart(Part):
         return self.results
 
 
+class DevicePart(Part):
+    def __init__(self, name, options):
+        self.name, self.options, self.results, label = name, options, [], f"{options.engine}-device"
+        self.rack, self.saved, self.logs = Rack(label, HOME, arbitrated.PAIR), HOME / "saved" / label, HOME / "logs" / label
+        self.server = arbitrated.Server(self.rack)
+        self.kind = lambda rack: arbitrated.ArbitratedPair(rack, self.server)
+
+    def set_up(self, cluster):
+        self.rack.boot(HOME / ("motet" if self.options.engine == "motet" else "knet"))
+        self.rack.on_all("systemctl stop corosync")
+        cluster.set_up("knet", HOME / "writer")
+        self.rack.save(self.saved / "new")
+        return f"{cluster.check_data()} writes found"
+
+    def strike(self, cluster, fault):
+        self.rack.load(self.saved / "new")
+        return fault(cluster)
+
+    def run(self):
+        try:
+            if (self.options.keep and (self.saved / "new").exists()) or self.case("set-up", self.set_up):
+                for name in self.options.faults:
+                    if name in arbitrated.FAULTS:
+                        self.case(name, self.strike, arbitrated.FAULTS[name])
+        finally:
+            self.server.stop()
+            self.rack.down()
+            if not self.options.keep:
+                shutil.rmtree(self.saved, ignore_errors=True)
+        return self.results
+
+
 def parse():
     clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="CLUSTER/TRANSPORT")
-    faults = ["late-upgrade", *(FAULTS | witnessed.FAULTS)]
+    faults = ["late-upgrade", *(FAULTS | witnessed.FAULTS | arbitrated.FAULTS)]
     parser.add_argument("--faults", nargs="*", choices=faults, default=faults, metavar="FAULT", help=" ".join(faults))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages on which udps begins; by default they are built")
@@ -201,7 +235,7 @@ def parse():
     parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept with their packages")
     options = parser.parse_args()
     options.engine = os.environ.get("ENGINE") or "motet"
-    options.only = [part for part in options.only if options.engine == "motet" or part.endswith("knet")]
+    options.only = [part for part in options.only if options.engine == "motet" or part.endswith(("knet", "device"))]
     if options.engine not in ("motet", "corosync") or not options.only:
         parser.error("ENGINE is motet or corosync, and Corosync has no udps")
     return options
@@ -213,7 +247,8 @@ def main():
         sys.exit("check-kernels: needs root on x86-64, and the packages qemu-system-x86, qemu-utils and mmdebstrap")
     HOME.mkdir(parents=True, exist_ok=True)
     make_systems(options)
-    parts = [{"selinux": EnforcingPart, "witness": WitnessPart}.get(name, Part)(name, options) for name in options.only]
+    special = {"selinux": EnforcingPart, "witness": WitnessPart, "device": DevicePart}
+    parts = [special.get(name, Part)(name, options) for name in options.only]
 
     def interrupt(number, _frame):
         Rack.interrupted = True
