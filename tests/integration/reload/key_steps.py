@@ -135,7 +135,8 @@ def play(checks, transport, step, fault, process):
             cluster.wait_members(3, seconds=60)
         cluster.node(1).stop()
         put_key(cluster, old_key)
-        cluster.node(1).start().wait_log("authenticate", 60, len(cluster.log(1)))
+        cluster.node(1).start()
+        wait_for(f"{name}: node 3 to refuse the old key", lambda: cluster.node(3).links().get((1, 0), {}).get("unauthenticated"), 60)
         checks.that(f"{name}: the old key lets nobody in", cluster.node(3).members() == 2)
 
 
