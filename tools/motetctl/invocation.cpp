@@ -52,10 +52,9 @@ Arguments parse(std::vector<std::string> words, const std::vector<Option>& optio
          at = optind) {
         const std::string& word = words[static_cast<std::size_t>(at)];
         const auto found = std::ranges::find(known, c, &option::val);
-        const bool several_letters = word.size() > 2 && !word.starts_with("--");
         if (c == kOperand) {
             out.operands.push_back(word);
-        } else if (dashed_operands && (found == known.end() || several_letters)) {
+        } else if (dashed_operands && !word.starts_with("--") && (found == known.end() || word.size() > 2)) {
             if (optind > at) out.operands.push_back(word);  // getopt_long returns once for each letter of the word.
         } else if (found != known.end()) {
             out.options[found->name] = optarg != nullptr ? optarg : "";

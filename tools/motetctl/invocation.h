@@ -41,7 +41,7 @@ struct Invocation {
 };
 
 // Reads words with getopt_long. Behind operand number `verbatim_from` all words are operands. Of two options with one
-// name the first counts. With `dashed_operands`, a word that is none of the options is an operand, and is not refused.
+// name the first counts. With `dashed_operands`, a word with one dash that is none of the options is an operand.
 Arguments parse(std::vector<std::string> words, const std::vector<Option>& options, std::size_t verbatim_from = SIZE_MAX,
                 bool dashed_operands = false);
 

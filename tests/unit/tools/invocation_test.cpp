@@ -43,10 +43,10 @@ TEST(Arguments, AnAbbreviationWithoutAValueMeansTheOptionThatTakesNone) {
 TEST(Arguments, DashedOperandsStayWholeAndInOrder) {
     const Arguments got = parse({"-x", "-shop.mode=open", "--js", "plain", "--other=1", "-", "-th", "--", "--json"},
                                 {{"json"}, {.name = "help", .letter = 'h'}}, SIZE_MAX, true);
-    EXPECT_EQ(got.operands, (Words{"-x", "-shop.mode=open", "plain", "--other=1", "-", "-th", "--json"}));
+    EXPECT_EQ(got.operands, (Words{"-x", "-shop.mode=open", "plain", "-", "-th", "--json"}));
     EXPECT_TRUE(got.has("json"));
     EXPECT_FALSE(got.has("help"));
-    EXPECT_TRUE(got.refused.empty());
+    EXPECT_EQ(got.refused, Words{"--other=1"});
 }
 
 }  // namespace
