@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "libs/base/ids.h"
-#include "membership/transport/knet/detour.h"
+#include "membership/transport/knet/core/detour.h"
 #include "membership/transport/udps/path.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/prng.h"

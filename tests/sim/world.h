@@ -99,7 +99,7 @@ private:
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
-    Instant timer_at_ = kNever, quorum_at_ = kNever, doubts_due_{};
+    Instant timer_at_ = kNever, quorum_at_ = kNever, doubts_due_{}, late_until_{};
     std::uint64_t quorum_generation_ = 0;
     bool runnable_ = false;     // it has a processor, or waits for one
     bool hangs_ = false;        // paused, but the quorum worker runs

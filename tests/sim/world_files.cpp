@@ -1,6 +1,7 @@
 // The files of the nodes, and whom the promise Availability covers; see world.h.
 #include <algorithm>
 
+#include "libs/config/totem_settings.h"
 #include "tests/sim/world.h"
 
 namespace motet::sim {
@@ -118,7 +119,9 @@ void World::judge_availability() {
         // Their ring stands still for that long, and a node that has started meanwhile has had no count yet.
         if (arbiter_.waits_outside(nodes, due) && !promises_.reads_quorate(n->id_)) continue;
         // A node that is alone after a hang leaves the server the time to give it up.
-        if (nodes.size() == 1 && n->quorum_->holds_poll() && !promises_.reads_quorate(n->id_)) continue;
+        const Duration held_max = config::derive(n->in_force_.snapshot()).rule.device_timeout * 17 / 10 + seconds(1);
+        const bool after_hang = n->late_until_ != Instant{} && due <= n->late_until_ + held_max;
+        if (nodes.size() == 1 && after_hang && n->quorum_->holds_poll() && !promises_.reads_quorate(n->id_)) continue;
         if (is_owed_quorum(nodes)) owed.push_back(n->id_);
         if (plan_.settles != 0) judge_settling(*n, nodes);
     }

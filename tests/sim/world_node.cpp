@@ -538,6 +538,8 @@ void World::take_step(const Step& step) {
     const Duration length = lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{};
     const bool may_stall = step.act != Act::pause && step.act != Act::roll_back && length > plan_.token();
     if (!about_client) disturb(may_stall ? length + plan_.stay_alone() : length);
+    if (step.act == Act::hang || step.act == Act::fault)
+        at(step.node).late_until_ = std::max(at(step.node).late_until_, queue_.now() + microseconds(static_cast<std::int64_t>(step.a)));
     const auto ask = [&](Op op) {
         Client& c = client(step.node, step.client);
         if (!at(step.node).alive()) return;

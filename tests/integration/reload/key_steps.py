@@ -81,6 +81,8 @@ def strike(cluster, fault, process, held):
         if fault == "death":
             cluster.wait_members(2, on=(1, 2), seconds=60)
         node.start()
+    elif process == "motet-membership":
+        wait_for("the end of membership, which a SIGTERM brings a second later", lambda: not alive(pids[0]), 60)
 
 
 def steps_taken(node):
