@@ -51,7 +51,7 @@ class ArbitratedPair(Cluster):
         self.server.start()
         text = rack.run("alpha", "cat /etc/corosync/corosync.conf")
         rack.write("/etc/corosync/corosync.conf", text.replace("two_node: 1", DEVICE) + "\n")
-        rack.on_all("rm /etc/default/pacemaker; systemctl add-wants corosync corosync-qdevice")
+        rack.on_all("rm /etc/default/pacemaker; systemctl add-wants corosync.service corosync-qdevice")
         rack.run("alpha", f"mkfs.ext4 -q {self.device} 64M")
         self.follow_guide("sbd without a disk")
         self.add(self.mount_resource(), '<rsc_location id="place" rsc="data" node="alpha" score="100"/>')
