@@ -2,14 +2,20 @@ noinst_LTLIBRARIES += membership/transport/common/libcommon.la
 membership_transport_common_libcommon_la_SOURCES = membership/transport/key.cpp membership/transport/key.h membership/transport/common/guard.cpp membership/transport/common/guard.h \
 	membership/transport/common/watch.cpp membership/transport/common/watch.h membership/transport/common/segments.cpp \
 	membership/transport/common/segments.h membership/transport/configs.h membership/transport/key_change.h membership/transport/key_holder.h
+# The simulator runs it too, also where there is no libknet.
+noinst_LTLIBRARIES += membership/transport/knet/core/libknetcore.la
+membership_transport_knet_core_libknetcore_la_SOURCES = membership/transport/knet/core/complaints.h membership/transport/knet/core/config.h \
+	membership/transport/knet/core/detour.h membership/transport/knet/core/link_control.h membership/transport/knet/core/links.cpp \
+	membership/transport/knet/core/links.h membership/transport/knet/core/orders.h membership/transport/knet/core/path_search.cpp \
+	membership/transport/knet/core/path_search.h membership/transport/knet/core/ping_pace.h membership/transport/knet/core/router.h \
+	membership/transport/knet/core/stale_numbers.h
 if HAVE_KNET
 noinst_LTLIBRARIES += membership/transport/knet/libmotetknet.la
 membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/handle.cpp membership/transport/knet/handle.h \
 	membership/transport/knet/knet.cpp membership/transport/knet/knet.h membership/transport/knet/notes.cpp membership/transport/knet/notes.h \
 	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h \
-	membership/transport/knet/path_search.cpp membership/transport/knet/path_search.h membership/transport/knet/detour.h membership/transport/knet/router.h \
-	membership/transport/knet/link_setter.cpp membership/transport/knet/link_setter.h \
-	membership/transport/knet/ping_pace.h membership/transport/knet/send_progress.h membership/transport/knet/stale_numbers.h
+	membership/transport/knet/link_setter.cpp membership/transport/knet/link_setter.h membership/transport/knet/send_progress.h
+membership_transport_knet_libmotetknet_la_LIBADD = membership/transport/knet/core/libknetcore.la
 knet_objects = membership/transport/knet/libmotetknet.la $(KNET_LIBS)
 endif
 

@@ -32,7 +32,7 @@ private:
     struct Pair {
         std::vector<transport::udps::Path> paths;
         std::array<std::uint32_t, kCount> loss{};
-        transport::Detour detour;
+        transport::knet::Detour detour;
         Instant pinged_until;
     };
     Pair& pair(NodeId from, NodeId to) { return pairs_[(from - 1) * nodes_ + to - 1]; }

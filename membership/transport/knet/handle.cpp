@@ -26,7 +26,7 @@ extern "C" {
 #include "libs/base/log.h"
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
-#include "membership/transport/knet/path_search.h"
+#include "membership/transport/knet/core/links.h"
 #include "membership/transport/knet/send_progress.h"
 
 namespace motet::transport {
@@ -34,10 +34,7 @@ namespace {
 
 constexpr std::int8_t kChannel = 0;                 // Totem's, on every node
 constexpr int kDataBuffer = 8 << 20;                // bytes between us and libknet, asked for
-constexpr Duration kTick = milliseconds(200);       // libknet sends a ping up to so much later than it is due
-constexpr std::int64_t kSolePings = 5;              // lost in a row, before libknet gives up the only link to a node
 constexpr int kLogPipe = 1 << 20;                   // bytes; full, libknet's threads wait for the reader
-constexpr std::uint8_t kPolicies[] = {KNET_LINK_POLICY_PASSIVE, KNET_LINK_POLICY_ACTIVE, KNET_LINK_POLICY_RR};
 
 Error failed(const char* what) { return error("knet: %s: %s", what, std::strerror(errno)); }
 
@@ -147,13 +144,6 @@ bool nss_hashes_slowly() {
 #else
     return false;
 #endif
-}
-
-// libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings into an outage.
-LinkSetter::Timers timers_of(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
-    const KnetLink& link = config.links[n];
-    const Duration timeout = std::max(link.ping_timeout, config.keeps_link(node) ? (link.ping_interval + kTick) * kSolePings : Duration{});
-    return {pings.interval, timeout + pings.grace, link.ping_precision};
 }
 
 }  // namespace
@@ -302,7 +292,6 @@ void Handle::clear_link(NodeId node, std::uint8_t link) {
     const auto id = static_cast<knet_node_id_t>(node);
     (void)knet_link_set_enable(handle_, id, link, 0);
     (void)knet_link_clear_config(handle_, id, link);
-    graces_.erase({node, link});
 }
 
 void Handle::remove_node(NodeId node) {
@@ -327,10 +316,11 @@ Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const Kn
                                      : "check the address, the port and the permissions");
 }
 
-Status Handle::tune_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
-    const auto id = static_cast<knet_node_id_t>(node);
+Status Handle::tune_link(const KnetConfig& config, const knet::SetPings& timers) {
+    const auto id = static_cast<knet_node_id_t>(timers.id.peer);
+    const std::uint8_t n = timers.id.link;
     const KnetLink& link = config.links[n];
-    if (!setter_.set_now({node, n}, timers_of(config, node, n, {link.ping_interval, grace(node, n)}))) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
+    if (!setter_.set_now(timers)) return failed("knet_ping_interval, knet_ping_timeout, knet_ping_precision");
     if (knet_link_set_pong_count(handle_, id, n, 1) != 0) return failed("knet_pong_count");
     if (knet_link_set_priority(handle_, id, n, link.priority) != 0) return failed("knet_link_priority");
     return Done{};
@@ -341,29 +331,20 @@ Status Handle::enable_link(NodeId node, std::uint8_t n) {
     return Done{};
 }
 
-Status Handle::renew_link(const KnetConfig& config, NodeId node, std::uint8_t n) {
-    clear_link(node, n);
-    if (const Status set = set_link(config, *config.find(config.self), *config.find(node), n); !set) return set;
-    if (const Status tuned = tune_link(config, node, n); !tuned) return tuned;
-    return enable_link(node, n);
+Status Handle::renew_link(const KnetConfig& config, knet::LinkId id) {
+    clear_link(id.peer, id.link);
+    if (const Status set = set_link(config, *config.find(config.self), *config.find(id.peer), id.link); !set) return set;
+    if (const Status tuned = tune_link(config, knet::timers_of(config, id, {config.links[id.link].ping_interval})); !tuned) return tuned;
+    return enable_link(id.peer, id.link);
 }
 
-void Handle::set_route(const KnetConfig& config, NodeId node, Route route) {
-    const bool one = route.over == Route::Over::one_link;
-    const KnetConfig::Mode mode = one ? KnetConfig::Mode::passive : route.over == Route::Over::all_links ? KnetConfig::Mode::active : config.mode;
-    LinkSetter::Policy policy{kPolicies[static_cast<std::size_t>(mode)], {}};
-    for (std::uint8_t n = 0; n < kKnetLinksMax; ++n)
-        if (!config.find(node)->addresses[n].empty()) policy.priorities[n] = !one ? config.links[n].priority : n == route.link ? UINT8_MAX : 0;
-    setter_.set_soon(node, std::move(policy));
-}
-
-Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
+Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before, const TimersOf& timers_of) {
     const KnetNode* self = config.find(config.self);
     const KnetNode* self_before = before == nullptr ? nullptr : before->find(config.self);
     if (self == nullptr) return error("this node (%u) is not in the nodelist", config.self);
     // Each link that goes makes libknet measure the others. A measurement that begins during one of these calls is not ended by it, and keeps
     // libknet's lock for as long as it waits for a peer that has moved already. Under a limit there is none; set_parameters() lifts that.
-    if (before != nullptr) limit_packets(PathSearch::kSmallest);
+    if (before != nullptr) limit_packets(knet::PathSearch::kSmallest);
     for (const NodeId host : std::vector<NodeId>(hosts_))
         if (config.find(host) == nullptr) remove_node(host);
     std::vector<std::pair<NodeId, std::uint8_t>> links;
@@ -373,18 +354,17 @@ Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before) {
         const bool known = std::find(hosts_.begin(), hosts_.end(), node.id) != hosts_.end();
         if (!known && knet_host_add(handle_, id) != 0) return failed("adding a node");
         if (!known) hosts_.push_back(node.id);
-        if (knet_host_set_policy(handle_, id, kPolicies[static_cast<std::size_t>(config.mode)]) != 0) return failed("totem.link_mode");
+        if (knet_host_set_policy(handle_, id, policy_of(config.mode)) != 0) return failed("totem.link_mode");
         const KnetNode* was = known && before != nullptr ? before->find(node.id) : nullptr;
         for (std::uint8_t n = 0; n < kKnetLinksMax; ++n) {
             const bool wanted = !self->addresses[n].empty() && !node.addresses[n].empty();
             const bool there = was != nullptr && !self_before->addresses[n].empty() && !was->addresses[n].empty();
-            const bool same = there && self->addresses[n] == self_before->addresses[n] && node.addresses[n] == was->addresses[n] &&
-                              config.links[n].port == before->links[n].port;
+            const bool same = there && config.has_link_of(*before, node.id, n);
             if (there && !(wanted && same)) clear_link(node.id, n);
             if (!wanted) continue;
             if (!same)
                 if (const Status set = set_link(config, *self, node, n); !set) return set;
-            if (const Status tuned = tune_link(config, node.id, n); !tuned) return tuned;
+            if (const Status tuned = tune_link(config, timers_of({node.id, n})); !tuned) return tuned;
             links.emplace_back(node.id, n);
         }
     }
@@ -401,9 +381,24 @@ Status Handle::set_parameters(const KnetConfig& config) {
     return Done{};
 }
 
-void Handle::set_pings(const KnetConfig& config, NodeId node, std::uint8_t n, PingTimers pings) {
-    graces_[{node, n}] = pings.grace;
-    setter_.set_soon({node, n}, timers_of(config, node, n, pings));
+std::optional<knet::Sample> Handle::sample(knet::LinkId id) const {
+    knet_link_status status{};
+    if (knet_link_get_status(handle_, static_cast<knet_node_id_t>(id.peer), id.link, &status, sizeof status) != 0) return std::nullopt;
+    const knet_link_stats& s = status.stats;
+    return knet::Sample{
+        .id = id, .enabled = status.enabled != 0, .connected = status.connected != 0, .reachable = reaches(id.peer),
+        .mtu = status.mtu, .overhead = status.proto_overhead,
+        .latency_us = s.latency_ave, .latency_min_us = s.latency_min == UINT32_MAX ? 0 : s.latency_min, .latency_max_us = s.latency_max, .latency_samples = s.latency_samples,
+        .up_count = s.up_count, .down_count = s.down_count,
+        .kinds = {{{s.rx_data_packets, s.rx_data_bytes, s.tx_data_packets, s.tx_data_bytes, s.tx_data_errors, s.tx_data_retries},
+                   {s.rx_ping_packets, s.rx_ping_bytes, s.tx_ping_packets, s.tx_ping_bytes, s.tx_ping_errors, s.tx_ping_retries},
+                   {s.rx_pong_packets, s.rx_pong_bytes, s.tx_pong_packets, s.tx_pong_bytes, s.tx_pong_errors, s.tx_pong_retries},
+                   {s.rx_pmtu_packets, s.rx_pmtu_bytes, s.tx_pmtu_packets, s.tx_pmtu_bytes, s.tx_pmtu_errors, s.tx_pmtu_retries}}}};
+}
+
+std::size_t Handle::data_mtu() const {
+    unsigned bytes = 0;
+    return knet_handle_pmtud_get(handle_, &bytes) == 0 ? bytes : 0;
 }
 
 bool Handle::has_taken(std::uint64_t frames, Duration patience) { return routing_->progress.reaches(frames, patience); }
@@ -434,7 +429,7 @@ bool Handle::changed() {
 }
 
 // Whatever needs libknet's lock for writing ends the measurement that is going on; the next one begins by itself.
-void Handle::restart_path_measurement(const KnetConfig& config) { (void)knet_handle_pmtud_setfreq(handle_, config.pmtud_interval_s); }
+void Handle::end_measurement(const KnetConfig& config) { (void)knet_handle_pmtud_setfreq(handle_, config.pmtud_interval_s); }
 
 void Handle::limit_packets(std::uint32_t bytes) { (void)knet_handle_pmtud_set(handle_, bytes); }
 

@@ -2,17 +2,17 @@
 #pragma once
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "libs/base/result.h"
 #include "membership/transport/common/guard.h"
+#include "membership/transport/knet/core/orders.h"
 #include "membership/transport/knet/knet.h"
 #include "membership/transport/knet/note_reader.h"
-#include "membership/transport/knet/ping_pace.h"
 #include "membership/transport/knet/link_setter.h"
-#include "membership/transport/knet/router.h"
 
 struct knet_handle;
 
@@ -28,21 +28,23 @@ public:
     // The handle itself, its threads, the data socket and everything but hosts and links.
     Status open(const KnetConfig& config, const Key& key);
     // Makes hosts and links what `config` wants; `before` is what they are, null at the start. After a change, set_parameters() has to follow.
-    Status set_nodes(const KnetConfig& config, const KnetConfig* before);
+    using TimersOf = std::function<knet::SetPings(knet::LinkId)>;
+    Status set_nodes(const KnetConfig& config, const KnetConfig* before, const TimersOf& timers_of);
     Status set_parameters(const KnetConfig& config);
     // Takes a configured link away and makes it again.
-    Status renew_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    Status renew_link(const KnetConfig& config, knet::LinkId id);
     // These two take effect a moment later.
-    void set_route(const KnetConfig& config, NodeId node, Route route);
-    void set_pings(const KnetConfig& config, NodeId node, std::uint8_t link, PingTimers pings);
-    // It outlasts set_nodes(), as the last ping may be long ago.
-    Duration grace(NodeId node, std::uint8_t link) { return graces_[{node, link}]; }
+    void set_route(const knet::SetRoute& route) { setter_.set_soon(route); }
+    void set_pings(const knet::SetPings& pings) { setter_.set_soon(pings); }
+    // None: libknet lacks the link.
+    std::optional<knet::Sample> sample(knet::LinkId id) const;
+    std::size_t data_mtu() const;
     // Whether data is sent to this node at all: a link is up, and its path is measured.
     bool reaches(NodeId node) const;
     // Whether that has changed for somebody since the last call, and what is readable then.
     bool changed();
     int changes() const { return changes_.readable; }
-    void restart_path_measurement(const KnetConfig& config);
+    void end_measurement(const KnetConfig& config);
     void limit_packets(std::uint32_t bytes);    // 0: as measured
     // Flushes what was written, then takes everything down.
     void close();
@@ -64,7 +66,7 @@ public:
 private:
     static void tell_change(void* changes, std::uint16_t node, std::uint8_t, std::uint8_t, std::uint8_t);
     Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
-    Status tune_link(const KnetConfig& config, NodeId node, std::uint8_t link);
+    Status tune_link(const KnetConfig& config, const knet::SetPings& timers);
     Status enable_link(NodeId node, std::uint8_t link);
     void clear_link(NodeId node, std::uint8_t link);
     void remove_node(NodeId node);
@@ -75,7 +77,6 @@ private:
     knet_handle* handle_ = nullptr;
     NoteReader notes_;
     LinkSetter setter_;
-    std::map<LinkSetter::Link, Duration> graces_;
     bool prefers_openssl_ = false;
     int data_ = -1, log_[2] = {-1, -1};
     struct Changes {

@@ -7,27 +7,18 @@
 #include <map>
 #include <mutex>
 #include <thread>
-#include <utility>
 
-#include "libs/base/ids.h"
-#include "libs/base/time.h"
+#include "membership/transport/knet/core/orders.h"
 
 struct knet_handle;
 
 namespace motet::transport {
 
+// libknet's number for it.
+std::uint8_t policy_of(KnetConfig::Mode mode);
+
 class LinkSetter {
 public:
-    using Link = std::pair<NodeId, std::uint8_t>;
-    struct Timers {
-        Duration interval, timeout;
-        std::uint32_t precision = 0;
-    };
-    struct Policy {
-        std::uint8_t mode = 0;                            // libknet's number
-        std::map<std::uint8_t, std::uint8_t> priorities;  // by link
-    };
-
     LinkSetter() = default;
     LinkSetter(const LinkSetter&) = delete;
     ~LinkSetter() { stop(); }
@@ -37,22 +28,22 @@ public:
     void stop();
 
     // Whichever of these was called last for a link holds in the end.
-    void set_soon(Link link, const Timers& timers);
-    bool set_now(Link link, const Timers& timers);
-    void set_soon(NodeId node, Policy policy);
+    void set_soon(const knet::SetPings& pings);
+    bool set_now(const knet::SetPings& pings);
+    void set_soon(const knet::SetRoute& route);
 
 private:
     void run();
-    bool apply(Link link, const Timers& timers) const;
-    void apply(NodeId node, const Policy& policy) const;
+    bool apply(const knet::SetPings& pings) const;
+    void apply(const knet::SetRoute& route) const;
 
     knet_handle* handle_ = nullptr;
     std::thread thread_;
     std::mutex mutex_;  // of what follows; never held during a call of libknet
     std::condition_variable changed_;
-    std::map<Link, Timers> waiting_;
-    std::map<NodeId, Policy> policies_;  // these come first
-    Link in_hand_;                       // node 0: none
+    std::map<knet::LinkId, knet::SetPings> waiting_;
+    std::map<NodeId, knet::SetRoute> routes_;  // these come first
+    knet::LinkId in_hand_;                     // node 0: none
     bool stopping_ = false;
 };
 

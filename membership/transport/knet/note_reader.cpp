@@ -21,10 +21,10 @@ void NoteReader::join() {
 
 void NoteReader::watch(const std::vector<std::string>& addresses) {
     const std::lock_guard lock(mutex_);
-    std::map<std::string, OfAddress> peers;
+    std::map<std::string, Seen::OfAddress> peers;
     for (const std::string& address : addresses) {
         const auto known = seen_.peers.find(address);
-        peers[address] = known == seen_.peers.end() ? OfAddress{} : known->second;
+        peers[address] = known == seen_.peers.end() ? Seen::OfAddress{} : known->second;
     }
     seen_.peers = std::move(peers);
 }
@@ -78,7 +78,7 @@ void NoteReader::take(std::string_view line) {
         case Note::Kind::expected: return;
         case Note::Kind::other: break;
     }
-    if (seen_.others.size() < kOthersMax) seen_.others.emplace_back(line);
+    if (seen_.others.size() < Seen::kOthersMax) seen_.others.emplace_back(line);
 }
 
 }  // namespace motet::transport

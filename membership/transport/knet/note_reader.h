@@ -8,24 +8,14 @@
 #include <vector>
 
 #include "libs/base/time.h"
+#include "membership/transport/knet/core/orders.h"
 #include "membership/transport/knet/notes.h"
 
 namespace motet::transport {
 
 class NoteReader {
 public:
-    struct OfAddress {
-        std::uint64_t unauthenticated = 0;
-        int send_errno = 0;
-    };
-    struct Seen {
-        Rejected rejected;
-        std::map<std::string, OfAddress> peers;     // those that are watched
-        std::uint64_t unlisted = 0;                // packets that did not authenticate, from other addresses
-        std::string last_stranger;
-        std::vector<std::string> others;            // at most kOthersMax since the last look
-    };
-    static constexpr std::size_t kOthersMax = 8;
+    using Seen = knet::Noted;
 
     NoteReader() = default;
     NoteReader(const NoteReader&) = delete;

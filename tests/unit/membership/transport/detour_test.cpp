@@ -1,8 +1,8 @@
-#include "membership/transport/knet/detour.h"
+#include "membership/transport/knet/core/detour.h"
 
 #include <gtest/gtest.h>
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 TEST(Detour, LastsWhileTheDoubtDoesAndAMomentLonger) {
@@ -39,4 +39,4 @@ TEST(Detour, OneForAStopOrStartOfThePeerIsNoEvidenceAgainstTheLink) {
 }
 
 }  // namespace
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

@@ -11,6 +11,7 @@
 
 #include "libs/base/unique_fd.h"
 #include "libs/wire/hold_cancel.h"
+#include "membership/transport/knet/core/links.h"
 #include "membership/transport/knet/handle.h"
 
 namespace motet::transport {
@@ -47,7 +48,10 @@ protected:
         if (key != 0) config.crypto = {.cipher = "aes256", .hash = "sha256"};
         const Status opened = handle.open(config, key != 0 ? key_of(key) : Key());
         handle.notes().watch({peer});
-        return opened ? handle.set_nodes(config, nullptr) : opened;
+        const auto timers_of = [&](knet::LinkId id) {
+            return knet::timers_of(config, id, {config.links[0].ping_interval});
+        };
+        return opened ? handle.set_nodes(config, nullptr, timers_of) : opened;
     }
 
     bool relay_until(const std::function<bool()>& done) {

@@ -1,8 +1,8 @@
-#include "membership/transport/knet/path_search.h"
+#include "membership/transport/knet/core/path_search.h"
 
 #include <gtest/gtest.h>
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 class PathSearchTest : public testing::Test {
@@ -68,4 +68,4 @@ TEST_F(PathSearchTest, LibknetMeasuresAgainEverMoreRarely) {
 }
 
 }  // namespace
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

@@ -1,9 +1,9 @@
 // PingPace against a model of libknet's pings, with the default times.
-#include "membership/transport/knet/ping_pace.h"
+#include "membership/transport/knet/core/ping_pace.h"
 
 #include <gtest/gtest.h>
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 constexpr Duration kInterval = milliseconds(750), kGivenUpAfter = milliseconds(4750);
@@ -89,4 +89,4 @@ TEST(PingPace, FewerThanFiveLostPingsNeverCostTheLink) {
 }
 
 }  // namespace
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

@@ -1,5 +1,5 @@
 // Which links carry a peer's frames over knet, and when the ring counts as standing still.
-#include "membership/transport/knet/router.h"
+#include "membership/transport/knet/core/router.h"
 
 #include <gtest/gtest.h>
 
@@ -7,44 +7,50 @@
 
 #include "membership/standstill.h"
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 class ThreeLinks : public testing::Test {
 protected:
     ThreeLinks() {
-        links_.fill({true, 0, 0, 1, seconds(1)});
+        for (unsigned link = 0; link < links_.size(); ++link) links_.at(link) = {link, true, 0, 0, 1, seconds(1)};
         look({0, 1, 2});
     }
     Route look(std::initializer_list<unsigned> answering, Duration later = milliseconds(250)) {
         now_ = now_ + later;
         for (const unsigned link : answering) ++links_.at(link).pongs;
-        for (unsigned link = 0; link < links_.size(); ++link) router_.on_look(link, links_.at(link), now_);
-        return router_.route(now_, passive_);
+        for (unsigned link = 0; link < links_.size(); ++link) records_[link].health.on_look(links_.at(link), now_);
+        return LinkHealth::route(records_, passive_, false, now_);
+    }
+    void stand_still() {
+        for (Record& record : records_) record.health.on_standstill();
     }
 
-    Router router_;
+    struct Record {
+        LinkHealth health;
+    };
+    std::vector<Record> records_{3};
     bool passive_ = false;
-    std::array<Router::Look, 3> links_;
+    std::array<LinkHealth::Look, 3> links_;
     Instant now_ = Instant{} + seconds(100);
 };
 
 TEST_F(ThreeLinks, AreAllUsedUntilEachHasAnsweredOrIsDown) {
     EXPECT_EQ(look({}, seconds(60)), Route());
-    router_.on_standstill();
+    stand_still();
     EXPECT_EQ(look({1, 2}, seconds(60)).over, Route::Over::all_links);
     links_[0].connected = false;
     EXPECT_EQ(look({}), Route());
-    router_.on_standstill();
+    stand_still();
     EXPECT_EQ(look({1, 2}), Route());
 }
 
 TEST_F(ThreeLinks, AStandbyInDoubtGetsNoCopies) {
     passive_ = true;
     links_[1].priority = 5;
-    router_.on_standstill();
+    stand_still();
     EXPECT_EQ(look({0, 2}).over, Route::Over::all_links);
-    router_.on_standstill();
+    stand_still();
     EXPECT_EQ(look({1}), Route());
     links_[1].connected = false;
     EXPECT_EQ(look({}).over, Route::Over::all_links);
@@ -82,4 +88,4 @@ TEST(Standstill, NeedsARepeatAndSomeTimeAndIsToldABoundedNumberOfTimes) {
 }
 
 }  // namespace
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

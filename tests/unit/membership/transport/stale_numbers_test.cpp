@@ -1,9 +1,9 @@
 // When duplicates are taken for the packets of a restarted peer.
-#include "membership/transport/knet/stale_numbers.h"
+#include "membership/transport/knet/core/stale_numbers.h"
 
 #include <gtest/gtest.h>
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 Instant second(int count) { return Instant{} + seconds(count); }
@@ -27,4 +27,4 @@ TEST(StaleNumbers, ALinkThatWasDownHasNone) {
 }
 
 }  // namespace
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

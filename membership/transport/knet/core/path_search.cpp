@@ -1,8 +1,8 @@
-#include "membership/transport/knet/path_search.h"
+#include "membership/transport/knet/core/path_search.h"
 
 #include <algorithm>
 
-namespace motet::transport {
+namespace motet::transport::knet {
 namespace {
 
 constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path is then measured at once
@@ -40,4 +40,4 @@ PathSearch::Step PathSearch::lower(Instant now) {
     return {.changed = true};
 }
 
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

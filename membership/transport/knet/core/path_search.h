@@ -7,7 +7,7 @@
 
 #include "libs/base/time.h"
 
-namespace motet::transport {
+namespace motet::transport::knet {
 
 class PathSearch {
 public:
@@ -35,4 +35,4 @@ private:
     Duration lasts_{};  // of the limit; then libknet may try again
 };
 
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

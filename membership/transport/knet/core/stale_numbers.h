@@ -6,7 +6,7 @@
 
 #include "libs/base/time.h"
 
-namespace motet::transport {
+namespace motet::transport::knet {
 
 class StaleNumbers {
 public:
@@ -31,4 +31,4 @@ private:
     Instant suspected_until_, again_;
 };
 
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

@@ -7,7 +7,7 @@
 
 #include "libs/base/time.h"
 
-namespace motet::transport {
+namespace motet::transport::knet {
 
 struct PingTimers {
     Duration interval;
@@ -52,4 +52,4 @@ private:
     std::uint64_t pongs_ = 0;
 };
 
-}  // namespace motet::transport
+}  // namespace motet::transport::knet

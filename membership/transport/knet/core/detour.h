@@ -6,7 +6,7 @@
 
 #include "libs/base/time.h"
 
-namespace motet::transport {
+namespace motet::transport::knet {
 
 class Detour {
 public:
@@ -33,4 +33,4 @@ private:
     Duration lasts_;
 };
 
-}  // namespace motet::transport
+}  // namespace motet::transport::knet
