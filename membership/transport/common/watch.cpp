@@ -20,14 +20,16 @@ std::string errno_text(int why) {
     return std::string(name != nullptr ? name : "error " + std::to_string(why)) + ", " + std::strerror(why);
 }
 
-const char* remedy(int why) {
+std::string remedy(int why, const std::string& own_address) {
     switch (why) {
         case EPERM:
         case EACCES: return "; a firewall on this node refuses the packets: allow UDP to the peer's port";
         case ENOBUFS: return "; the interface's queue is full: look at its speed and queue length";
+        // The kernel gives these for a source address that the machine lacks, too.
         case ENETUNREACH:
-        case EHOSTUNREACH:
-        case EADDRNOTAVAIL: return "; there is no route to the peer: look at the interface and its routes";
+        case EADDRNOTAVAIL:
+            return "; this machine lacks its address " + (own_address.empty() ? "on the link" : own_address) + ", or a route to the peer: see \"ip address\" and \"ip route\"";
+        case EHOSTUNREACH: return "; there is no route to the peer: look at the interface and its routes";
         case EMSGSIZE: return "; the path takes smaller packets only; its MTU is measured again";
         default: return "";
     }
@@ -66,7 +68,7 @@ std::string LinkWatch::describe(Cause cause, Instant now) const {
             return "nothing heard of node " + peer + " for " + ms_text(silence);
         }
         case Cause::one_way: return "we hear node " + peer + ", node " + peer + " does not hear us";
-        case Cause::send_errors: return "sending fails: " + errno_text(state_.last_send_errno) + remedy(state_.last_send_errno);
+        case Cause::send_errors: return "sending fails: " + errno_text(state_.last_send_errno) + remedy(state_.last_send_errno, own_address_);
         case Cause::unauthenticated:
             return "packets from its address do not authenticate: its key, crypto_cipher or crypto_hash differs from this node's, or somebody forges packets; compare the two nodes' settings";
         case Cause::disabled: return "switched off";
@@ -138,7 +140,7 @@ std::vector<std::string> SendErrors::due(Instant now) {
     for (Peer& p : peers_) {
         if (p.total <= p.told) continue;
         lines.push_back(std::to_string(p.total - p.told) + " packets to node " + std::to_string(p.id) + " could not be sent in the last minute: " +
-                        errno_text(p.why) + remedy(p.why));
+                        errno_text(p.why) + remedy(p.why, ""));
         p.told = p.total;
     }
     return lines;

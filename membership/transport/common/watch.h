@@ -30,6 +30,7 @@ public:
 
     LinkWatch(NodeId peer, unsigned link, std::string address, Duration ping_interval);
 
+    void set_own_address(std::string address) { own_address_ = std::move(address); }
     // Updates the state; what is worth a line of the log is returned.
     std::optional<Line> on_sample(const LinkSample& sample, Instant now);
     // By other means than a ping.
@@ -44,6 +45,7 @@ private:
     std::string describe(Cause cause, Instant now) const;
 
     LinkState state_;
+    std::string own_address_;
     Duration ping_interval_;
     LinkSample last_{};
     Cause cause_ = Cause::never_up;

@@ -233,6 +233,7 @@ void Udps::watch_links() {
             watches.push_back(*old);
         else
             watches.emplace_back(link.peer, link.link, address, config_.links[link.link].ping_interval);
+        watches.back().set_own_address(own_node(config_)->addresses[link.link]);
     });
     watches_ = std::move(watches);
     links_.clear();

@@ -84,6 +84,13 @@ TEST(LinkWatch, FailingSendsAreTheCauseAndTellWhatToDo) {
     EXPECT_EQ(w.state().send_errors, 6u);
 }
 
+TEST(LinkWatch, AnUnreachableNetworkMayBeAnAddressThatTheMachineLacks) {
+    LinkWatch watch(2, 0, "10.0.0.2", seconds(1));
+    watch.set_own_address("10.0.0.3");
+    (void)watch.on_sample({.enabled = true, .send_errors = 1, .send_errno = ENETUNREACH}, Instant{} + seconds(1));
+    EXPECT_NE(watch.state().cause.find("lacks its address 10.0.0.3"), std::string::npos) << watch.state().cause;
+}
+
 TEST(LinkWatch, AnotherKeyIsSaidOnceAndNotAgainAndAgain) {
     Watched w;
     for (int i = 0; i < 200; ++i) {
