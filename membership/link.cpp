@@ -58,6 +58,7 @@ void Link::lease_table(const wire::LeaseTable& table) {
 
 void Link::verdict(std::uint64_t number, std::string_view failure) {
     scratch_.clear();
+    scratch_.reserve(sizeof number + failure.size());
     Writer out(scratch_);
     out.u64(number);
     out.bytes(as_bytes(failure));

@@ -17,7 +17,6 @@ constexpr loop::Spin::For kAwaited = loop::Spin::For::requests;
 constexpr int kReceives = 4;                    // batches of datagrams per round
 constexpr std::size_t kLoopedMax = 4096;        // own frames waiting; Totem never has more than a few under way
 constexpr unsigned kLookEvery = 32;             // busy rounds between two looks at the other descriptors
-constexpr Duration kTickEvery = milliseconds(250);
 constexpr Duration kThrottleMax = milliseconds(100);   // longest pause of receiving for the sake of a slow worker
 
 }  // namespace
@@ -162,8 +161,7 @@ bool Process::round() {
             socket_ready_ = true;
         }
     }
-    if (standstill_.due(node_->totem().counters(), now_)) transport_->stands_still(now_);
-    if (transport_->take_rerouted()) node_->repeat_token(now_);
+    hints_.follow_token(*node_, *transport_, now_);
     const bool nobody_waited = node_->totem().token_rests_here();
     if (node_->deadline() <= now_) {
         node_->on_time(now_);
@@ -190,17 +188,10 @@ void Process::limit_frames() {
 
 // What the parts have to tell each other a few times a second.
 void Process::tick() {
-    tick_due_ = now_ + kTickEvery;
+    tick_due_ = now_ + TransportHints::kLookEvery;
     key_change_->on_time(now_);
     follow_disk();
-    if (const std::uint64_t stalls = node_->totem().stalls(); stalls != std::exchange(stalls_told_, stalls))
-        transport_->stalled();
-    for (const auto& [id, peer] : node_->heartbeats().peers()) {
-        const bool loses = peer.loses_heartbeats_of(settings_.self().id);
-        if (loses) transport_->doubt(id, now_, peer.session_since);
-        transport_->vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
-    }
-    transport_->on_time(now_);
+    hints_.look(*node_, *transport_, now_);
     if (transport_->take_reopened()) ask_for_buffers();
     if (!trial_) addresses_->follow_family(now_);
     addresses_->follow_names(reporting_->members(), witness_.lookup(*node_, now_), now_);
@@ -258,7 +249,7 @@ void Process::sleep() {
         if (spin_.look_around(kAwaited, found, [&] { return !(ready = poller_->look()).empty(); })) return handle(ready);
     }
     if (!links_->arm(!token_will_come) && !throttling_) return;
-    Instant until = std::min({node_->deadline(), lifecycle_->deadline(), tick_due_, trial_deadline(), outbox_.deadline(), standstill_.deadline()});
+    Instant until = std::min({node_->deadline(), lifecycle_->deadline(), tick_due_, trial_deadline(), outbox_.deadline(), hints_.deadline()});
     if (throttling_) until = std::min(until, now_ + milliseconds(2));
     if (links_->needs_polling()) until = std::min(until, now_ + Outbox::kRetry);
     // Frames that are left waiting must not keep us awake: with real-time priority that could cost the slow worker its CPU.

@@ -18,9 +18,9 @@
 #include "membership/reporting.h"
 #include "membership/ring_file.h"
 #include "membership/settings.h"
-#include "membership/standstill.h"
 #include "membership/transport/key_change.h"
 #include "membership/trial/sockets.h"
+#include "membership/transport_hints.h"
 #include "membership/witness_contact.h"
 #include "membership/worker_links.h"
 
@@ -99,8 +99,7 @@ private:
     std::unique_ptr<loop::Poller> poller_;
     config::TotemSettings settings_;
     std::unique_ptr<transport::Transport> transport_;
-    std::uint64_t stalls_told_ = 0;
-    Standstill standstill_;
+    TransportHints hints_;
     std::unique_ptr<RingFile> ring_file_;
     std::optional<GrantFile> grant_file_;
     std::unique_ptr<node::Node> node_;

@@ -190,8 +190,7 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
     }
     errno = why;
     if (handle_ == nullptr) return failed("no handle");
-    // A copy of every message over each further link is a duplicate by intention: no line for each of them.
-    knet_log_set_loglevel(handle_, KNET_SUB_RX, config.mode == KnetConfig::Mode::active ? KNET_LOG_WARN : KNET_LOG_DEBUG);
+    knet_log_set_loglevel(handle_, KNET_SUB_RX, KNET_LOG_DEBUG);
     knet_log_set_loglevel(handle_, KNET_SUB_HEARTBEAT, KNET_LOG_DEBUG);
 
     routing_ = new Routing;
@@ -292,6 +291,7 @@ void Handle::clear_link(NodeId node, std::uint8_t link) {
     const auto id = static_cast<knet_node_id_t>(node);
     (void)knet_link_set_enable(handle_, id, link, 0);
     (void)knet_link_clear_config(handle_, id, link);
+    links_.erase({node, link});
 }
 
 void Handle::remove_node(NodeId node) {
@@ -304,14 +304,15 @@ void Handle::remove_node(NodeId node) {
     std::erase(hosts_, node);
 }
 
-Status Handle::set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t n) {
-    const KnetLink& link = config.links[n];
-    const auto id = static_cast<knet_node_id_t>(node.id);
-    Result<Address> from = parse_address(self.addresses[n], link.port), to = parse_address(node.addresses[n], link.port);
+Status Handle::set_link(knet::LinkId id, const KnetConfig::Ends& ends) {
+    Result<Address> from = parse_address(ends.own, ends.port), to = parse_address(ends.peer, ends.port);
     if (!from) return from.error();
     if (!to) return to.error();
-    if (knet_link_set_config(handle_, id, n, KNET_TRANSPORT_UDP, &from->storage, &to->storage, KNET_LINK_FLAG_TRAFFICHIPRIO) == 0) return Done{};
-    return error("cannot open link %u at %s port %u: %s; %s", n, self.addresses[n].c_str(), link.port, std::strerror(errno),
+    if (knet_link_set_config(handle_, static_cast<knet_node_id_t>(id.peer), id.link, KNET_TRANSPORT_UDP, &from->storage, &to->storage, KNET_LINK_FLAG_TRAFFICHIPRIO) == 0) {
+        links_[id] = ends;
+        return Done{};
+    }
+    return error("cannot open link %u at %s port %u: %s; %s", id.link, ends.own.c_str(), ends.port, std::strerror(errno),
                  errno == EADDRINUSE ? "another program, perhaps another node on this machine, has the port"
                                      : "check the address, the port and the permissions");
 }
@@ -332,19 +333,19 @@ Status Handle::enable_link(NodeId node, std::uint8_t n) {
 }
 
 Status Handle::renew_link(const KnetConfig& config, knet::LinkId id) {
+    const std::optional<KnetConfig::Ends> ends = config.ends(id.peer, id.link);
+    if (!ends) return Done{};
     clear_link(id.peer, id.link);
-    if (const Status set = set_link(config, *config.find(config.self), *config.find(id.peer), id.link); !set) return set;
+    if (const Status set = set_link(id, *ends); !set) return set;
     if (const Status tuned = tune_link(config, knet::timers_of(config, id, {config.links[id.link].ping_interval})); !tuned) return tuned;
     return enable_link(id.peer, id.link);
 }
 
-Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before, const TimersOf& timers_of) {
-    const KnetNode* self = config.find(config.self);
-    const KnetNode* self_before = before == nullptr ? nullptr : before->find(config.self);
-    if (self == nullptr) return error("this node (%u) is not in the nodelist", config.self);
+Status Handle::set_nodes(const KnetConfig& config, const TimersOf& timers_of) {
+    if (config.find(config.self) == nullptr) return error("this node (%u) is not in the nodelist", config.self);
     // Each link that goes makes libknet measure the others. A measurement that begins during one of these calls is not ended by it, and keeps
     // libknet's lock for as long as it waits for a peer that has moved already. Under a limit there is none; set_parameters() lifts that.
-    if (before != nullptr) limit_packets(knet::PathSearch::kSmallest);
+    if (!hosts_.empty()) limit_packets(knet::PathSearch::kSmallest);
     for (const NodeId host : std::vector<NodeId>(hosts_))
         if (config.find(host) == nullptr) remove_node(host);
     std::vector<std::pair<NodeId, std::uint8_t>> links;
@@ -354,16 +355,13 @@ Status Handle::set_nodes(const KnetConfig& config, const KnetConfig* before, con
         const bool known = std::find(hosts_.begin(), hosts_.end(), node.id) != hosts_.end();
         if (!known && knet_host_add(handle_, id) != 0) return failed("adding a node");
         if (!known) hosts_.push_back(node.id);
-        if (knet_host_set_policy(handle_, id, policy_of(config.mode)) != 0) return failed("totem.link_mode");
-        const KnetNode* was = known && before != nullptr ? before->find(node.id) : nullptr;
+        if (knet_host_set_policy(handle_, id, policy_of(config.mode_to(node.id))) != 0) return failed("totem.link_mode");
         for (std::uint8_t n = 0; n < kKnetLinksMax; ++n) {
-            const bool wanted = !self->addresses[n].empty() && !node.addresses[n].empty();
-            const bool there = was != nullptr && !self_before->addresses[n].empty() && !was->addresses[n].empty();
-            const bool same = there && config.has_link_of(*before, node.id, n);
-            if (there && !(wanted && same)) clear_link(node.id, n);
+            const std::optional<KnetConfig::Ends> wanted = config.ends(node.id, n);
+            if (const auto there = links_.find({node.id, n}); there != links_.end() && there->second != wanted) clear_link(node.id, n);
             if (!wanted) continue;
-            if (!same)
-                if (const Status set = set_link(config, *self, node, n); !set) return set;
+            if (!links_.contains({node.id, n}))
+                if (const Status set = set_link({node.id, n}, *wanted); !set) return set;
             if (const Status tuned = tune_link(config, timers_of({node.id, n})); !tuned) return tuned;
             links.emplace_back(node.id, n);
         }

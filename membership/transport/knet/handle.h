@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,9 +28,9 @@ public:
 
     // The handle itself, its threads, the data socket and everything but hosts and links.
     Status open(const KnetConfig& config, const Key& key);
-    // Makes hosts and links what `config` wants; `before` is what they are, null at the start. After a change, set_parameters() has to follow.
+    // Makes hosts and links what `config` wants, also after an attempt that failed halfway. After a change, set_parameters() has to follow.
     using TimersOf = std::function<knet::SetPings(knet::LinkId)>;
-    Status set_nodes(const KnetConfig& config, const KnetConfig* before, const TimersOf& timers_of);
+    Status set_nodes(const KnetConfig& config, const TimersOf& timers_of);
     Status set_parameters(const KnetConfig& config);
     // Takes a configured link away and makes it again.
     Status renew_link(const KnetConfig& config, knet::LinkId id);
@@ -65,7 +66,7 @@ public:
 
 private:
     static void tell_change(void* changes, std::uint16_t node, std::uint8_t, std::uint8_t, std::uint8_t);
-    Status set_link(const KnetConfig& config, const KnetNode& self, const KnetNode& node, std::uint8_t link);
+    Status set_link(knet::LinkId id, const KnetConfig::Ends& ends);
     Status tune_link(const KnetConfig& config, const knet::SetPings& timers);
     Status enable_link(NodeId node, std::uint8_t link);
     void clear_link(NodeId node, std::uint8_t link);
@@ -84,6 +85,7 @@ private:
         std::atomic<bool> any{false};       // set behind the write: whoever sees it finds something to read
     } changes_;
     std::vector<NodeId> hosts_;
+    std::map<knet::LinkId, KnetConfig::Ends> links_;    // as libknet has them
     std::uint8_t slot_ = 0;                   // of the key that is sent with; 0: in clear
     struct Other {
         std::uint8_t slot;

@@ -50,7 +50,7 @@ public:
     Status open(const KnetConfig& config, const Key& key, std::vector<std::string>& missing) {
         if (const Status opened = handle_.open(config, key); !opened) return opened;
         // Nobody's packets are taken in before his link is up, so none gets past the guard.
-        if (const Status added = set_nodes(config, nullptr); !added) return added;
+        if (const Status added = set_nodes(config); !added) return added;
         if (const Status guarded = take_config(config); !guarded) return guarded;
         if (!guard_.complete) missing.emplace_back("packet filter on the links' sockets");
         if (guard_.smallest_buffer < kSocketBuffer)
@@ -115,8 +115,8 @@ private:
         reopened_ = true;
     }
 
-    Status set_nodes(const KnetConfig& config, const KnetConfig* before) {
-        return handle_.set_nodes(config, before, [&](knet::LinkId id) { return links_.timers_with(config, id); });
+    Status set_nodes(const KnetConfig& config) {
+        return handle_.set_nodes(config, [&](knet::LinkId id) { return links_.timers_with(config, id); });
     }
     // libknet has been given it.
     Status take_config(const KnetConfig& config) {
@@ -159,17 +159,17 @@ Status Knet::reconfigure(const Configs& all) {
         wanted.compression_level != before.compression_level)
         return error("the compression of knet cannot change while the node runs; restart motet to use it");
     if (!links_.differs_from(wanted)) return Done{};
-    Status set = set_nodes(wanted, &before);
+    Status set = set_nodes(wanted);
     if (set) set = handle_.set_parameters(wanted);
     if (!set) {
-        if (const Status back = set_nodes(before, &wanted); !back)
+        if (const Status back = set_nodes(before); !back)
             MOTET_LOG(error, "knet: the earlier settings of the links cannot be restored: %s", back.error().text.c_str());
         (void)handle_.set_parameters(before);
-        return set;
     }
-    Status guarded = take_config(wanted);
+    // Also the way back may have opened sockets, and has reset the timers.
+    const Status guarded = take_config(set ? wanted : before);
     if (!guard_.complete) MOTET_LOG(warning, "%s", kNoFilter);
-    return guarded;
+    return set ? guarded : set;
 }
 
 // Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -60,20 +61,25 @@ struct KnetConfig {
             if (node.id == id) return &node;
         return nullptr;
     }
-    // Whether libknet's link `n` to this node outlasts the change from `before`.
-    bool has_link_of(const KnetConfig& before, NodeId id, std::uint8_t n) const {
-        const auto same_address = [&](NodeId end) {
-            const KnetNode *is = find(end), *was = before.find(end);
-            return is != nullptr && was != nullptr && !is->addresses[n].empty() && is->addresses[n] == was->addresses[n];
-        };
-        return same_address(self) && same_address(id) && links[n].port == before.links[n].port;
+    // libknet's link outlasts every change but one of these.
+    struct Ends {
+        std::string own, peer;
+        std::uint16_t port = 0;
+        bool operator==(const Ends&) const = default;
+    };
+    // None: there is no such link.
+    std::optional<Ends> ends(NodeId id, std::uint8_t n) const {
+        const KnetNode *own = find(self), *peer = find(id);
+        if (own == nullptr || peer == nullptr || own->addresses[n].empty() || peer->addresses[n].empty())
+            return std::nullopt;
+        return Ends{own->addresses[n], peer->addresses[n], links[n].port};
     }
-    // Whether it is the only link to this listed node, and stays in use while it is reported as down. In the mode `active`
-    // libknet does not tell of duplicates, which that depends on (StaleNumbers).
+    // Whether it is the only link to this listed node, and stays in use while it is reported as down.
     bool keeps_link(NodeId id) const {
-        return mode != Mode::active &&
-               std::ranges::count_if(find(id)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
+        return std::ranges::count_if(find(id)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
     }
+    // With one link all modes send alike. But in the mode `active` libknet would not tell of duplicates (StaleNumbers).
+    Mode mode_to(NodeId id) const { return keeps_link(id) ? Mode::passive : mode; }
 };
 
 }  // namespace motet::transport

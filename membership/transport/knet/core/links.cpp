@@ -47,7 +47,7 @@ bool Links::differs_from(const KnetConfig& wanted) const {
 
 SetPings Links::timers_with(const KnetConfig& wanted, LinkId id) const {
     const Link* const link = find(id);
-    const bool stays = link != nullptr && wanted.has_link_of(config_, id.peer, id.link);
+    const bool stays = link != nullptr && wanted.ends(id.peer, id.link) == config_.ends(id.peer, id.link);
     return timers_of(wanted, id, {wanted.links[id.link].ping_interval, stays ? link->pings.timers.grace : Duration{}});
 }
 
@@ -70,8 +70,9 @@ void Links::configure(const KnetConfig& config) {
                 link.watch = old->watch;
                 link.health = old->health;
                 link.pings.pace = old->pings.pace;
-                if (config.has_link_of(config_, node.id, n)) link.pings.timers.grace = old->pings.timers.grace;
+                if (config.ends(node.id, n) == config_.ends(node.id, n)) link.pings.timers.grace = old->pings.timers.grace;
             }
+            link.watch.set_own_address(config.find(config.self)->addresses[n]);
             states_.push_back(link.watch.state());
         }
         peer.links = std::move(links);
@@ -177,7 +178,7 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
 void Links::show(Link& link, const Sample& sample, bool silent, Instant now) {
     LinkState& state = link.watch.state();
     state.mtu = sample.mtu;
-    if (sample.connected) overhead_ = sample.overhead;
+    if (sample.connected && sample.overhead != 0) overhead_ = sample.overhead;
     state.latency_us = sample.latency_us;
     state.latency_min_us = sample.latency_min_us;
     state.latency_max_us = sample.latency_max_us;
@@ -248,7 +249,11 @@ void Links::follow_routes(Instant now) {
         const Route route = LinkHealth::route(peer.links, config_.mode == Mode::passive, peer.detour.taken(now), now);
         if (std::exchange(peer.route, route) == route) continue;
         const bool one = route.over == Route::Over::one_link;
-        SetRoute order{id, one ? Mode::passive : route.over == Route::Over::all_links ? Mode::active : config_.mode, {}};
+        SetRoute order{id,
+                       one                                    ? Mode::passive
+                       : route.over == Route::Over::all_links ? Mode::active
+                                                              : config_.mode_to(id),
+                       {}};
         for (const Link& link : peer.links) {
             const std::uint8_t n = link.id.link;
             order.priorities[n] = !one ? config_.links[n].priority : n == route.link ? UINT8_MAX : 0;
@@ -260,23 +265,30 @@ void Links::follow_routes(Instant now) {
 void Links::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;  // nothing is measured
-    // Before a link is measured libknet cuts data to what every path takes. One that is set up anew is down for a moment.
-    // One that has fallen silent is no narrow path, and under a limit libknet would not use it when it returns.
-    bool cut_off = now - renewed_ < kUnusedMax * 2;
+    // Before a link is measured libknet cuts data to what every path takes.
+    // One that has fallen silent is no narrow path, but holds up the measurement of all others until libknet gives it up.
+    bool cut_off = false, held_up = false;
+    Duration round_trips;
     for (const auto& [id, peer] : peers_) {
-        for (const Link& link : peer.links)
-            cut_off |=
-                link.watch.state().connected && link.traffic.answers && link.watch.state().mtu <= PathSearch::kSmallest;
+        for (const Link& link : peer.links) {
+            const LinkState& state = link.watch.state();
+            held_up |= state.carries && !link.traffic.answers;
+            if (!state.connected || !link.traffic.answers) continue;
+            round_trips = round_trips + microseconds(state.latency_us);
+            // A path may take no more than the size of a new link. But only a measurement puts that size into use.
+            cut_off |= state.mtu <= PathSearch::kSmallest && packet_max_ < state.mtu;
+        }
     }
-    const PathSearch::Step step = paths_.on_time(cut_off, stalled, now, states_.size());
+    const PathSearch::Step step = paths_.on_time(cut_off && !held_up, stalled, now, states_.size(), round_trips);
     if (!step.restart && !step.changed) return;
-    // Also without a limit: that has all links measured again, and libknet takes a late answer for a sign of a narrow path.
-    orders_.emplace_back(LimitPackets{paths_.limit()});
-    // It counts only when the running measurement has ended, which on such a path takes hours.
+    // On a path that drops large packets the running measurement would take hours, and libknet heeds nothing meanwhile.
     orders_.emplace_back(EndMeasurement{});
+    // Also without a limit: that has all links measured again. After an end libknet would stop at the first that is not
+    // due.
+    orders_.emplace_back(LimitPackets{paths_.limit()});
     if (paths_.limit() == 0) return;
     say(log::Level::warning,
-        "a path drops large packets and sends no ICMP error, or loses many packets of all sizes; packets of " +
+        "a path drops large packets and sends no ICMP error, or loses or repeats many packets of all sizes; packets of " +
             std::to_string(paths_.limit()) +
             " bytes are used for a while. Set the MTU of the interface, or totem.knet_mtu, to the MTU of the path");
 }
@@ -292,7 +304,7 @@ void Links::renew_unused_links(Instant now) {
     unused_since_ = kNever;
     for (auto& [id, peer] : peers_) {
         for (Link& link : peer.links)
-            if (unused(link.watch.state())) renew(peer, link, "libknet has failed to measure the MTU of the link", now);
+            if (unused(link.watch.state())) renew(peer, link, "libknet has failed to measure the MTU of the link");
     }
 }
 
@@ -300,18 +312,17 @@ void Links::renew_stale_links(Instant now) {
     if (noted_.rejected.duplicate == std::exchange(duplicates_, noted_.rejected.duplicate)) return;
     for (auto& [id, peer] : peers_) {
         if (config_.keeps_link(id) && peer.links[0].watch.state().carries && peer.stale.on_duplicates(now))
-            renew(peer, peer.links[0], "libknet takes packets for duplicates, as it can after a restart of that node", now);
+            renew(peer, peer.links[0], "libknet takes packets for duplicates, as it can after a restart of that node");
     }
 }
 
-void Links::renew(Peer& peer, Link& link, const char* why, Instant now) {
+void Links::renew(Peer& peer, Link& link, const char* why) {
     say(log::Level::notice,
         "link " + std::to_string(link.id.link) + " to node " + std::to_string(link.id.peer) + " is set up anew: " + why);
     orders_.emplace_back(RenewLink{link.id});
     link.traffic = {};
     link.pings = {{config_.links[link.id.link].ping_interval}};
     if (peer.route != Route()) peer.route.reset();
-    renewed_ = now;
 }
 
 void Links::check_invariants() const {

@@ -103,7 +103,7 @@ private:
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
     void renew_stale_links(Instant now);
-    void renew(Peer& peer, Link& link, const char* why, Instant now);
+    void renew(Peer& peer, Link& link, const char* why);
     void say(log::Level level, std::string text) { orders_.emplace_back(Log{level, std::move(text)}); }
     void check_invariants() const;
 
@@ -116,8 +116,7 @@ private:
     bool reaches_any_ = false, stalled_ = false, rerouted_ = false;
     PathSearch paths_;
     Instant unused_since_ = kNever;  // some link is up and gets no frames
-    Instant renewed_;
-    std::uint64_t duplicates_ = 0;  // at the last look
+    std::uint64_t duplicates_ = 0;   // at the last look
     SendErrors send_errors_;
     Complaints complaints_;
 };

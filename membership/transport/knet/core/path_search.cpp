@@ -7,12 +7,13 @@ namespace {
 
 constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path is then measured at once
 constexpr Duration kPerLink = milliseconds(100);  // it measures one link after the other
+constexpr std::int64_t kProbesMax = 16;           // for one link, each of which waits for the answer to the one before
 // The path may have been mended, or was only losing packets. Each further limit lasts twice as long.
 constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 
 }  // namespace
 
-PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now, std::size_t links) {
+PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now, std::size_t links, Duration round_trips) {
     if (stalled && now - lowered_ > kMeasurement * 2) return lower(now);
     if (limit_ != 0) {
         if (now - lowered_ < lasts_) return {};
@@ -25,7 +26,8 @@ PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now, st
         return {};
     }
     waiting_since_ = std::min(waiting_since_, now);
-    if (now - waiting_since_ < std::max(kMeasurement, kPerLink * static_cast<std::int64_t>(links))) return {};
+    const Duration all_links = kPerLink * static_cast<std::int64_t>(links) + round_trips * kProbesMax;
+    if (now - waiting_since_ < std::max(kMeasurement, all_links)) return {};
     waiting_since_ = now;
     return ++restarts_ > kRestarts ? lower(now) : Step{.restart = true};
 }

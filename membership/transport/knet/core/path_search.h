@@ -21,7 +21,8 @@ public:
         bool changed = false;  // limit() has
     };
     // `cut_off`: a peer answers pings, and its path is not measured. `stalled`: frames are sent again and again in vain.
-    Step on_time(bool cut_off, bool stalled, Instant now, std::size_t links);
+    // `round_trips`: the sum of those of all links.
+    Step on_time(bool cut_off, bool stalled, Instant now, std::size_t links, Duration round_trips);
 
     // 0: libknet measures.
     std::uint32_t limit() const { return limit_; }

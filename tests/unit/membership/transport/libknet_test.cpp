@@ -51,7 +51,7 @@ protected:
         const auto timers_of = [&](knet::LinkId id) {
             return knet::timers_of(config, id, {config.links[0].ping_interval});
         };
-        return opened ? handle.set_nodes(config, nullptr, timers_of) : opened;
+        return opened ? handle.set_nodes(config, timers_of) : opened;
     }
 
     bool relay_until(const std::function<bool()>& done) {

@@ -10,7 +10,7 @@ protected:
     void run(Duration span, bool cut_off, bool stalled) {
         for (const Instant end = now + span; now < end; now = now + milliseconds(250)) {
             const std::uint32_t before = search.limit();
-            const PathSearch::Step step = search.on_time(cut_off, stalled, now, links);
+            const PathSearch::Step step = search.on_time(cut_off, stalled, now, links, round_trips);
             EXPECT_EQ(step.changed, search.limit() != before);
             restarts += step.restart ? 1 : 0;
         }
@@ -20,6 +20,7 @@ protected:
     Instant now = Instant{} + seconds(1000);
     unsigned restarts = 0;
     std::size_t links = 2;
+    Duration round_trips;
 };
 
 TEST_F(PathSearchTest, AGoodPathIsLeftAlone) {
@@ -46,6 +47,14 @@ TEST_F(PathSearchTest, ManyLinksGetMoreTime) {
     run(seconds(3), true, false);
     EXPECT_EQ(restarts, 0U);
     run(seconds(8), true, false);
+    EXPECT_EQ(search.limit(), PathSearch::kSmall);
+}
+
+TEST_F(PathSearchTest, LongWaysGetMoreTime) {
+    round_trips = milliseconds(200);
+    run(seconds(3), true, false);
+    EXPECT_EQ(restarts, 0U);
+    run(seconds(9), true, false);
     EXPECT_EQ(search.limit(), PathSearch::kSmall);
 }
 
