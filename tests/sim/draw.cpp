@@ -317,8 +317,16 @@ Plan draw_kind(std::uint64_t seed) {
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed) {
-    Plan plan = draw_kind(seed);
-    Prng chance(seed, 12);
+    Prng chance(seed, 12), links(seed, 22);
+    const bool over_knet = seed < kRollbackSeeds && (seed >= kKnetSeeds || seed % 11 == 10);
+    Plan plan = over_knet && links.percent(50) ? draw_knet(seed) : draw_kind(seed);
+    if (over_knet && plan.link.knet == 0) {
+        plan.link.knet = static_cast<std::uint32_t>(links.between(std::exchange(plan.link.two, 0) + 1, 3));
+        plan.link.mode = links.percent(70) ? 0 : static_cast<std::uint32_t>(links.between(1, 2));
+        // A new membership process has its links up with its second ping.
+        if (std::ranges::count(plan.steps, Act::replace_membership, &Step::act) != 0)
+            for (Cost& cost : plan.costs) cost.most_us += 400'000;
+    }
     plan.quick_rest = chance.percent(50);
     plan.boots |= chance.percent(50);
     if (chance.percent(33)) plan.read_us = 20'000;

@@ -84,7 +84,6 @@ private:
     void one_of_two_links() {
         plan_.nodes = number(2, 5);
         plan_.link.two = 1;
-        plan_.link.knet = number(0, 1);
         keep(up_to(plan_.nodes), now_us_);
         std::uint32_t link = 0;
         for (std::uint32_t n = number(1, 3); n > 0; --n, link ^= 1U) {

@@ -7,13 +7,12 @@ namespace motet::sim {
 
 using transport::udps::Path;
 
-Links::Links(const Plan& plan) : nodes_(plan.nodes), knet_(plan.link.knet != 0), chance_(plan.seed, 8) {
-    Path::Settings settings{
+Links::Links(const Plan& plan) : nodes_(plan.nodes), chance_(plan.seed, 8) {
+    const Path::Settings settings{
         .interval = plan.token() / 4, .timeout = plan.token() / 2, .most = transport::udps::PathMtu::kUsual};
-    if (knet_) settings.quick = settings.interval;
     Path path(settings);
     path.begin({});
-    pairs_.assign(std::size_t{nodes_} * nodes_, {std::vector(kCount, path), {}, {}, {}});
+    pairs_.assign(std::size_t{nodes_} * nodes_, {std::vector(kCount, path), {}, {}});
 }
 
 void Links::ping(NodeId from, NodeId to, Instant now) {
@@ -42,9 +41,8 @@ bool Links::passes(NodeId from, NodeId to, wire::FrameRole role, Instant now) {
         there.paths[link].used(0, role, now);
         return there.paths[link].up() && !chance_.per_million(there.loss.at(link));
     };
-    const auto worth = [&](const Path& path) { return !path.up() ? -1 : knet_ ? 0 : path.worth(now); };
-    const bool passed = knet_ && there.detour.taken(now) ? arrives(0) || arrives(1)
-                                                         : arrives(worth(there.paths[1]) > worth(there.paths[0]) ? 1 : 0);
+    const auto worth = [&](const Path& path) { return !path.up() ? -1 : path.worth(now); };
+    const bool passed = arrives(worth(there.paths[1]) > worth(there.paths[0]) ? 1 : 0);
     if (passed && role == wire::FrameRole::answer)
         for (Path& path : pair(to, from).paths) path.heartbeat_answered(now);
     return passed;

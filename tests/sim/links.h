@@ -1,12 +1,10 @@
-// Two links between all nodes, and the choice between them. For udps it is made by the transport's own Path. For knet a
-// Path stands in for libknet, which stays with a link while some pings are answered, and the transport's Detour is added.
+// Two links between all nodes, and the choice between them by the Path of udps.
 #pragma once
 #include <array>
 #include <cstdint>
 #include <vector>
 
 #include "libs/base/ids.h"
-#include "membership/transport/knet/core/detour.h"
 #include "membership/transport/udps/path.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/prng.h"
@@ -21,7 +19,6 @@ public:
 
     // Whether a frame that is sent now arrives.
     bool passes(NodeId from, NodeId to, wire::FrameRole role, Instant now);
-    void doubt(NodeId from, NodeId to, Instant now) { pair(from, to).detour.doubt(now, {}); }
     // `to` 0: all.
     void set_loss(NodeId from, NodeId to, std::uint32_t link, std::uint32_t per_million, Instant now);
     void heal(Instant now);
@@ -32,7 +29,6 @@ private:
     struct Pair {
         std::vector<transport::udps::Path> paths;
         std::array<std::uint32_t, kCount> loss{};
-        transport::knet::Detour detour;
         Instant pinged_until;
     };
     Pair& pair(NodeId from, NodeId to) { return pairs_[(from - 1) * nodes_ + to - 1]; }
@@ -41,7 +37,6 @@ private:
     void ping_all(Instant now);
 
     std::uint32_t nodes_;
-    bool knet_;
     Prng chance_;
     std::vector<Pair> pairs_;
 };

@@ -8,8 +8,9 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/quorum_worker.cpp tests/sim/quorum_worker.h tests/sim/file.cpp tests/sim/file.h tests/sim/world_files.cpp tests/sim/draw_operation.cpp \
 	tests/sim/world_processors.cpp tests/sim/links.cpp tests/sim/links.h tests/sim/arbiter.h tests/sim/disk.h tests/sim/draw_sites.cpp tests/sim/story.h \
 	tests/sim/processes.cpp tests/sim/processes.h tests/sim/plain_worker.h tests/sim/world_processes.cpp tests/sim/draw_processes.cpp supervisor/children/state.cpp \
-	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_rollbacks.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h membership/transport/udps/path.cpp
-tests_sim_libs = membership/trial/libtrial.la witness/libcore.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
+	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_rollbacks.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h \
+	tests/sim/draw_knet.cpp tests/sim/knet.cpp tests/sim/knet.h tests/sim/libknet.cpp tests/sim/libknet.h tests/sim/libknet_paths.cpp tests/sim/world_knet.cpp
+tests_sim_libs = membership/transport/knet/core/libknetcore.la $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/trial/libtrial.la witness/libcore.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
 	$(WORKER_LIBS)
 
 check_LTLIBRARIES += tests/sim/libsim.la
@@ -23,12 +24,15 @@ tests_sim_sim_mutants_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 
 if HAVE_RDMA
 # It brings its own librdmacm and libibverbs.
-check_PROGRAMS += tests/sim/fabric/fabric
-tests_sim_fabric_fabric_SOURCES = tests/sim/fabric/faults.cpp tests/sim/fabric/faults.h tests/sim/fabric/ibverbs.cpp tests/sim/fabric/libc.cpp \
-	tests/sim/fabric/main.cpp tests/sim/fabric/member.cpp tests/sim/fabric/member.h tests/sim/fabric/model.cpp tests/sim/fabric/model.h tests/sim/fabric/rdmacm.cpp tests/sim/fabric/scenarios.h
-tests_sim_fabric_fabric_LDADD = membership/transport/rdma/libmotetrdma.la membership/transport/sealed/libsealed.la libs/seal/libseal.la \
+check_LTLIBRARIES += tests/sim/fabric/libfabricmodel.la
+tests_sim_fabric_libfabricmodel_la_SOURCES = tests/sim/fabric/faults.cpp tests/sim/fabric/faults.h tests/sim/fabric/ibverbs.cpp tests/sim/fabric/libc.cpp \
+	tests/sim/fabric/model.cpp tests/sim/fabric/model.h tests/sim/fabric/rdmacm.cpp
+tests_sim_fabric_libs = tests/sim/fabric/libfabricmodel.la membership/transport/rdma/libmotetrdma.la membership/transport/sealed/libsealed.la libs/seal/libseal.la \
 	membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/wire/libwire.la libs/loop/libloop.la libs/base/libbase.la -lcrypto
+check_PROGRAMS += tests/sim/fabric/fabric
+tests_sim_fabric_fabric_SOURCES = tests/sim/fabric/main.cpp tests/sim/fabric/member.cpp tests/sim/fabric/member.h tests/sim/fabric/scenarios.h
+tests_sim_fabric_fabric_LDADD = $(tests_sim_fabric_libs)
 TESTS += tests/sim/fabric/fabric
 endif
 

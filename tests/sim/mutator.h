@@ -7,6 +7,7 @@
 #include "libs/base/ids.h"
 #include "libs/wire/heartbeat.h"
 #include "libs/wire/leases.h"
+#include "membership/transport/knet/core/orders.h"
 #include "tests/sim/observer.h"
 
 namespace motet::sim {
@@ -58,6 +59,8 @@ public:
     virtual bool skips_trial() { return false; }
     // One that goes on without a worker as soon as it has told the supervisor.
     virtual bool awaits_no_confirmation() { return false; }
+    // False: libknet never gets this order.
+    virtual bool obeys(const transport::knet::Order&) { return true; }
     // A supervisor that leaves a broken link to the successor of a dead worker.
     virtual bool cuts_only_running_workers() { return false; }
 };

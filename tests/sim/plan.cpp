@@ -14,7 +14,7 @@ struct Word {
     Act act;
 };
 constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop", Act::leave_ring}, {"pause", Act::pause}, {"hang", Act::hang}, {"roll-back", Act::roll_back}, {"fault", Act::fault},
-                          {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss},
+                          {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss}, {"interface", Act::interface},
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"disk-hangs", Act::disk_hangs}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
                           {"witness-path", Act::witness_path}, {"witness-name", Act::witness_name}, {"witness-rekey", Act::witness_rekey}, {"witness-disk", Act::witness_disk},
@@ -75,7 +75,8 @@ struct LinkSetting {
 constexpr LinkSetting kLinkSettings[] = {{"loss", &LinkProfile::loss}, {"duplicate", &LinkProfile::duplicate}, {"reorder", &LinkProfile::reorder},
                                          {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us},
                                          {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib},
-                                         {"two", &LinkProfile::two}, {"knet", &LinkProfile::knet}};
+                                         {"two", &LinkProfile::two}, {"knet", &LinkProfile::knet}, {"mode", &LinkProfile::mode},
+                                         {"clear", &LinkProfile::clear}, {"mtu", &LinkProfile::mtu}};
 
 // node.client
 bool handle(std::string_view word, Step& s) {
@@ -135,7 +136,10 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
         if (!next(node) || !next(other) || !next(s.a)) return false;
         break;
     case Act::link_loss:
-        if (!next(node) || !next(other) || !next(s.b) || !next(s.a) || s.b > 1) return false;
+        if (!next(node) || !next(other) || !next(s.b) || !next(s.a) || s.b > 2) return false;
+        break;
+    case Act::interface:
+        if (!next(node) || !next(other) || !next(s.a) || other > 2) return false;
         break;
     case Act::edit:
         if (!next(node) || !next(s.a) || !next(s.b) || !next(s.c)) return false;
@@ -244,6 +248,7 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
     if (words.size() != 2) return false;
     if (words[0] == "seed") return number(words[1], plan.seed);
     if (words[0] == "steady") return millis(words[1], plan.steady_from_us);
+    if (words[0] == "flows") return millis(words[1], plan.flows_us);
     if (words[0] == "keep-until") return millis(words[1], plan.keep_until_us);
     if (words[0] == "met") return millis(words[1], plan.met_us);
     if (words[0] == "end") return millis(words[1], plan.end_us);
@@ -295,7 +300,7 @@ std::string to_text(const Step& s) {
     case Act::fault: out << ' ' << s.node << ' ' << kProcessNames.at(s.other) << ' ' << kFaultNames.at(s.b) << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:
-    case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
+    case Act::interface: case Act::loss: case Act::mtu: case Act::lag: case Act::jitter: case Act::witness_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.a; break;
     case Act::edit: out << ' ' << s.node << ' ' << s.a << ' ' << s.b << ' ' << s.c; break;
     case Act::limit_network: out << ' ' << s.node << ' ' << s.other << ' ' << s.a << ' ' << s.b; break;
     case Act::token: out << ' ' << s.node << ' ' << s.a << ' ' << s.b; break;
@@ -341,6 +346,7 @@ std::string to_text(const Plan& plan) {
     for (const File& file : plan.files) out << "file " << to_text(file) << '\n';
     if (plan.keep_until_us != 0) out << "keep-until " << millis(plan.keep_until_us) << '\n';
     if (plan.met_us != 0) out << "met " << millis(plan.met_us) << '\n';
+    if (plan.flows_us != 0) out << "flows " << millis(plan.flows_us) << '\n';
     if (plan.steady_from_us != 0) out << "steady " << millis(plan.steady_from_us) << '\n';
     for (const Step& s : plan.steps) out << to_text(s) << '\n';
     out << "end " << millis(plan.end_us) << '\n';

@@ -40,7 +40,8 @@ enum class Act : std::uint8_t {
     cut, mend,       // node -> other, one way
     deaf, hear,      // node: no multicasts reach it, tokens do
     loss,            // node -> other (0: all), a: per million
-    link_loss,       // with two links: node -> other (0: all), b: over this one, a: per million
+    link_loss,       // with several links: node -> other (0: all), b: over this one, a: per million
+    interface,       // over knet: node, other: a link, a: the MTU of its interface; 0: it is down
     slow,            // node, a: longest worker delay in microseconds; 0: quick again
     starve,          // node, a: a frame takes it so many microseconds, in a plan with processors; 0: as long as the others
     disk_fails, disk_works,   // node: its ring sequence cannot be stored
@@ -92,7 +93,9 @@ struct LinkProfile {
     std::uint32_t delay_us = 60, jitter_us = 40, reorder_us = 2000;
     // Lines with a rate: each node's card, which never drops, then a switch port with a queue. `loss` is then that of each packet.
     std::uint32_t mbit = 0, narrow_mbit = 0, queue_kib = 128;   // 0: no limit; of the port to node 2, if it is slower
-    std::uint32_t two = 0, knet = 0;                       // 1: there are two links; knet chooses between them, not udps
+    std::uint32_t two = 0;                                 // 1: there are two links, and udps chooses between them
+    std::uint32_t knet = 0, mode = 0, clear = 0;           // so many links of knet; passive, active or rr; 1: without encryption
+    std::uint32_t mtu = 1500;                              // of knet's interfaces
     bool fifo = true;                                      // without reordering, a later frame never overtakes
 };
 
@@ -149,6 +152,8 @@ struct Plan {
     std::int64_t met_us = 0;
     // Progress: from then on one quorate ring of all nodes but one stands. 0: not promised.
     std::int64_t steady_from_us = 0;
+    // Flow: by then every message has reached every process. 0: not promised.
+    std::int64_t flows_us = 0;
 
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
@@ -175,6 +180,8 @@ Plan draw_processes(std::uint64_t seed);       // for another sixteenth, and for
 inline constexpr std::uint64_t kProcessSeeds = 300'000'000'000;
 Plan draw_rollbacks(std::uint64_t seed);       // for every thirty-second, and for all from kRollbackSeeds up to kProcessSeeds
 inline constexpr std::uint64_t kRollbackSeeds = 200'000'000'000;
+Plan draw_knet(std::uint64_t seed);            // for half of the seeds over knet; the others are drawn as all the rest
+inline constexpr std::uint64_t kKnetSeeds = 100'000'000'000;   // these go over knet up to kRollbackSeeds, and so does every eleventh below
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

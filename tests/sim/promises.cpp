@@ -172,6 +172,10 @@ void Promises::judge(Instant now) {
 
 void Promises::healed(Instant now) {
     judge(now);
+    excuse();
+}
+
+void Promises::excuse() {
     healed_ = true;
     steady_.clear();
 }

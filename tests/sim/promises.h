@@ -44,6 +44,8 @@ public:
     void judge(Instant now);
     // The faults are taken away: only Order and Availability hold from here on.
     void healed(Instant now);
+    // The same after a fault that the plan has not foreseen, and that the manual excepts.
+    void excuse();
 
 private:
     struct Node {

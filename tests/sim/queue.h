@@ -12,11 +12,14 @@ namespace motet::sim {
 
 using Frame = std::shared_ptr<const Bytes>;
 
+struct Packet;      // libknet.h
+
 struct Event {
-    enum class Kind : std::uint8_t { frame, timer, worker, quorum, keys, step, client, resume, boot, processor, processes, to_witness, from_witness, poll } kind = Kind::poll;
+    enum class Kind : std::uint8_t { frame, timer, worker, quorum, keys, step, client, resume, boot, processor, processes, to_witness, from_witness, packet, knet, poll } kind = Kind::poll;
     std::uint32_t node = 0;         // or client, step or processor
     std::uint64_t generation = 0;   // of the node or its timer; a stale one is ignored. 0: whoever is there
     Frame frame;
+    std::shared_ptr<const Packet> packet{};
 };
 
 class EventQueue {

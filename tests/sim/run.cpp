@@ -29,7 +29,7 @@ bool figure(const Figures& f, const std::string& name, std::uint64_t& value) {
         {"big", f.big}, {"one-way", f.one_way}, {"stepped-aside", f.stepped_aside}, {"merges", f.merges}, {"taken-over", f.taken_over},
         {"disconnected", f.disconnected}, {"ended", f.ended},
         {"given-again", f.given_again}, {"owed-quorum", f.owed_quorum}, {"new-keys", f.new_keys}, {"moves", f.moves}, {"refused-frames", f.refused_frames},
-        {"unanswered", f.unanswered}};
+        {"unanswered", f.unanswered}, {"renewed", f.renewed}, {"limited", f.limited}, {"packet-size", f.packet_size}, {"mistaken", f.mistaken}};
     for (const auto& [n, v] : all)
         if (name == n) {
             value = v;

@@ -45,7 +45,10 @@ void World::run() {
     for (NodeId id = 1; id <= plan_.nodes; ++id)
         if (std::find(plan_.late.begin(), plan_.late.end(), id) == plan_.late.end()) start(at(id));
     disturb();
+    if (plan_.flows_us != 0) judge_flow();
     run_until(Instant{} + microseconds(plan_.end_us));
+    for (const auto& n : nodes_)
+        if (std::uint64_t& least = history_.figures.packet_size; n->knet_ && (least == 0 || n->knet_->ip_packet_size() < least)) least = n->knet_->ip_packet_size();
     finish();
     history_.figures.frames = network_.frames();
     history_.figures.fail_to_receive = gave_up();
@@ -102,6 +105,10 @@ void World::dispatch(Event event) {
         if (!n.alive() || n.paused_ || event.generation != n.timer_generation_) return;
         return processors_.empty() ? handle_time(n) : make_runnable(n);
     }
+    case Event::Kind::packet: return on_packet(at(event.node), event.packet);
+    case Event::Kind::knet:
+        if (SimNode& n = at(event.node); n.knet_ && !n.paused_ && event.generation == n.knet_generation_) run_knet(n);
+        return;
     case Event::Kind::processor: return run_processor(event.node);
     case Event::Kind::processes:
         if (SimNode& n = at(event.node); n.alive() && event.generation == n.processes_generation_) run_processes(n);

@@ -10,10 +10,12 @@
 
 #include "membership/node/lifecycle.h"
 #include "membership/totem/pieces.h"
+#include "membership/transport_hints.h"
 #include "tests/sim/client.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/history.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/knet.h"
 #include "tests/sim/mutator.h"
 #include "tests/sim/network.h"
 #include "tests/sim/observer.h"
@@ -96,10 +98,17 @@ private:
     Instant processes_at_ = kNever;
     std::uint64_t processes_generation_ = 0;
     bool ready_sent_ = false;
+    // In a plan over knet.
+    std::unique_ptr<Knet> knet_;
+    TransportHints hints_;
+    std::deque<std::shared_ptr<const Packet>> packets_;     // while it stands still
+    Instant look_due_, knet_at_ = kNever;
+    std::uint64_t knet_generation_ = 0;
+    std::uint32_t knet_network_ = 0;
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
-    Instant timer_at_ = kNever, quorum_at_ = kNever, doubts_due_{}, late_until_{};
+    Instant timer_at_ = kNever, quorum_at_ = kNever, late_until_{};
     std::uint64_t quorum_generation_ = 0;
     bool runnable_ = false;     // it has a processor, or waits for one
     bool hangs_ = false;        // paused, but the quorum worker runs
@@ -194,6 +203,20 @@ private:
     void judge_recovery(SimNode& n);
     void judge_watchdog(SimNode& n);
 
+    // world_knet.cpp
+    transport::KnetConfig knet_config(const SimNode& n) const;
+    void open_knet(SimNode& n);
+    void reconfigure_knet(SimNode& n);
+    static void close_knet(SimNode& n);
+    bool on_order(SimNode& n, const transport::knet::Order& order);
+    void on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet);
+    void take_packet(SimNode& n, const Packet& packet);
+    void resume_knet(SimNode& n);
+    void run_knet(SimNode& n);
+    void serve_knet(SimNode& n);
+    void schedule_knet(SimNode& n);
+    bool shows_all_links(std::string* why);
+
     // world_processors.cpp
     struct Processor {
         std::deque<NodeId> runnable;    // the first one runs
@@ -203,6 +226,7 @@ private:
     void make_runnable(SimNode& n);
     void run_processor(std::uint32_t number);
 
+    void judge_flow();
     void finish();                   // heal, E1 to E3 and E5
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
     bool converged(std::string* why);

@@ -6,6 +6,14 @@
 
 namespace motet::sim {
 
+void World::judge_flow() {
+    run_until(Instant{} + microseconds(plan_.flows_us));
+    for (const Message& m : history_.messages)
+        for (const Life& life : history_.lives)
+            if (life.end == Life::End::alive && !life.delivered.contains(m.id))
+                return history_.violate("Flow", "message %u has not reached %s in time", m.id, text(history_, life.id).c_str());
+}
+
 void World::finish() {
     if (over_) return;
     ended_ = true;
@@ -38,7 +46,8 @@ void World::finish() {
     }
     // D of the properties: ten token times and five seconds.
     const Duration bound = plan_.longest_token() * 10 + seconds(5);
-    const std::uint64_t gave_up_before = gave_up();
+    const auto upsets = [this] { return gave_up() + history_.figures.renewed; };
+    const std::uint64_t upsets_before = upsets();
     const auto wait = [&](auto&& reached, const char* property, Duration most) {
         const Instant limit = queue_.now() + most;
         std::string why;
@@ -54,6 +63,7 @@ void World::finish() {
     };
     if (!wait([&](std::string* why) { return one_key(why); }, "K2", seconds(120))) return;
     if (!wait([&](std::string* why) { return converged(why); }, "E1", bound)) return;
+    if (!wait([&](std::string* why) { return shows_all_links(why); }, "Truth", bound)) return;
     if (!wait([&](std::string* why) { return views_full(why); }, "E2", bound)) return;
     for (Client& c : clients_) {
         if (c.standing() != Client::Standing::joining) continue;
@@ -69,11 +79,12 @@ void World::finish() {
     if (!wait([&](std::string* why) { return markers_delivered(why); }, "E3", bound)) return;
     run_until(queue_.now() + milliseconds(20));
     // A node that heard no messages until the heal may find out after it that it has missed too many, and leave once more.
+    // Nor does it show sooner that libknet takes new packets for duplicates.
     std::string why;
-    if (const std::uint64_t gave_up_once = gave_up(); !over_ && gave_up_once != gave_up_before) {
+    if (const std::uint64_t upsets_once = upsets(); !over_ && upsets_once != upsets_before) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
-        if (gave_up() != gave_up_once) history_.violate("E1", "nodes leave again and again without faults");
+        if (upsets() != upsets_once) history_.violate("E1", "nodes leave again and again without faults");
     }
     // Until its witness has confirmed a ring, a half forms further ones.
     for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && awaits_witness();) {

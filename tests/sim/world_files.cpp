@@ -26,6 +26,7 @@ void World::reload_alone(SimNode& n) {
     if (!n.alive() || !n.quorum_ || !n.on_disk_.lists(n.id_)) return;
     take_file(n);
     n.node_->reconfigure(node_config(n));
+    reconfigure_knet(n);
     n.quorum_->reload(n.in_force_, n.token_);
     if (!n.paused_) settle(n);
 }
@@ -56,6 +57,8 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
     const std::uint32_t light_loss = plan_.token_ms < 1000                     ? 20'000
                                      : std::ranges::any_of(nodes, dispensable) ? 150'000
                                                                                : 200'000;
+    // Nor for links of knet that are set up anew, as they can be where packets are duplicated.
+    if (plan_.token_ms < 1000 && plan_.link.knet != 0 && plan_.link.duplicate != 0) return false;
     for (const NodeId id : nodes) {
         const SimNode& n = at(id);
         if (n.disk_fails_ || n.starved_us_ != 0 || n.worker_delay_us_ > plan_.worker_delay_us) return false;

@@ -20,8 +20,9 @@ Frame make_frame(ByteView bytes) { return std::make_shared<const Bytes>(bytes.be
 // --- one node and the world
 
 void SimNode::multicast(ByteView bytes) {
+    if (knet_) knet_->multicast(bytes);
     const Frame frame = make_frame(bytes);
-    for (NodeId to = 1; to <= world_.plan_.nodes; ++to)
+    for (NodeId to = 1; to <= world_.plan_.nodes && world_.plan_.link.knet == 0; ++to)
         if (to != id_ && world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, true);
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated() || mcast->system_from != id_) return;
@@ -55,6 +56,7 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
         wire::encode_heartbeat(*beat, falsified);
         bytes = falsified;
     }
+    if (to != id_ && world_.plan_.link.knet != 0) return knet_ ? knet_->unicast(to, bytes) : void();
     const Frame frame = make_frame(bytes);
     if (to == id_) world_.network_.send_self(id_, generation_, frame);
     else if (to == 0 || to > world_.plan_.nodes || world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, false);
@@ -238,11 +240,7 @@ void World::settle(SimNode& n) {
         n.keys_scheduled_ = true;
         queue_.at(queue_.now() + microseconds(static_cast<std::int64_t>(100 + n.keys_delay_.below(plan_.read_us))), {Event::Kind::keys, n.id_, n.lives_, nullptr});
     }
-    if (Links* const links = network_.links(); links != nullptr && n.doubts_due_ <= queue_.now()) {
-        n.doubts_due_ = queue_.now() + milliseconds(250);   // as often as motet-membership looks
-        for (const auto& [id, peer] : n.node_->heartbeats().peers())
-            if (peer.loses_heartbeats_of(n.id_)) links->doubt(n.id_, id, queue_.now());
-    }
+    serve_knet(n);
     collect_events(n);
     if (const char* broken = n.node_->totem().broken_invariant())
         history_.violate("Invariant", "node %u: %s: %s", n.id_, broken, n.node_->totem().describe().c_str());
@@ -378,6 +376,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     n.own_next_ = n.alone_without_disk_ = 0;
     n.disk_hangs_ = n.has_peers_ = false;
     n.inbox_.clear();
+    close_knet(n);
     if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));
     auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
     made->on_stored_length(n.stored_lease_);
@@ -448,6 +447,7 @@ void World::stop(SimNode& n) {
     arbiter_.forget(n.id_);
     promises_.notified(n.id_, {}, queue_.now());
     n.inbox_.clear();
+    close_knet(n);
     ++n.generation_;
     ++n.timer_generation_;
     ++n.worker_generation_;
@@ -460,6 +460,7 @@ void World::resume(SimNode& n) {
     n.lifecycle_->read_quorum_state(queue_.now());    // each round of the process begins with that
     n.paused_ = n.hangs_ = false;
     if (n.lifecycle_->misled() != nullptr) return exit_membership(n);
+    resume_knet(n);
     // Whether the timers or the sockets are looked at first after a pause is anybody's guess.
     const bool timers_first = chance_.percent(50);
     if (timers_first && n.node_->deadline() <= queue_.now()) n.node_->on_time(queue_.now());
@@ -594,10 +595,8 @@ void World::take_step(const Step& step) {
     case Act::deaf: network_.set_deaf(step.node, true); break;
     case Act::hear: network_.set_deaf(step.node, false); break;
     case Act::loss: network_.set_loss(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
-    case Act::link_loss:
-        if (Links* const links = network_.links())
-            links->set_loss(step.node, step.other, static_cast<std::uint32_t>(step.b), static_cast<std::uint32_t>(step.a), queue_.now());
-        break;
+    case Act::link_loss: network_.set_link_loss(step.node, step.other, static_cast<std::uint32_t>(step.b), static_cast<std::uint32_t>(step.a)); break;
+    case Act::interface: network_.set_interface(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::slow: at(step.node).worker_delay_us_ = step.a == 0 ? plan_.worker_delay_us : static_cast<std::uint32_t>(step.a); break;
     case Act::starve: at(step.node).starved_us_ = static_cast<std::uint32_t>(step.a); break;
     case Act::disk_fails: at(step.node).disk_fails_ = true; break;

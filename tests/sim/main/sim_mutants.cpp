@@ -355,6 +355,15 @@ struct DeafSuccessor : Mutator {
     bool cuts_only_running_workers() override { return true; }
 };
 
+namespace knet = motet::transport::knet;
+
+// libknet never gets one kind of order.
+template <class Kind>
+struct Disobey : Mutator {
+    explicit Disobey(std::uint64_t) {}
+    bool obeys(const knet::Order& order) override { return !std::holds_alternative<Kind>(order); }
+};
+
 struct Mutant {
     const char* name;
     std::function<std::unique_ptr<Mutator>(std::uint64_t)> make;
@@ -363,7 +372,7 @@ struct Mutant {
     std::uint64_t first = 1;         // seed
 };
 constexpr bool kRare = true;
-constexpr std::uint64_t kFurtherSeedsInCi = 200;   // of processes, of leases and of witnesses, as in more_seeds.sh
+constexpr std::uint64_t kFurtherSeedsInCi = 200;   // of knet, of processes, of leases and of witnesses, as in more_seeds.sh
 
 template <class T>
 Mutant mutant(const char* name, std::set<std::string> fitting, bool rare = false) {
@@ -388,6 +397,13 @@ template <class T>
 Mutant witness_mutant(const char* name, const char* property) {
     Mutant made = mutant<T>(name, {property});
     made.first = kWitnessSeeds;
+    return made;
+}
+
+template <class Kind>
+Mutant knet_mutant(const char* name, std::set<std::string> fitting) {
+    Mutant made = mutant<Disobey<Kind>>(name, std::move(fitting));
+    made.first = kKnetSeeds;
     return made;
 }
 
@@ -440,6 +456,10 @@ int main(int argc, char** argv) {
         lease_mutant<Without<vouching>>("nobody tells a node that boots who cannot be quorate", "Cost"),
         process_mutant<HastyMembership>("a service is given up before its clients are disconnected", "Notice"),
         process_mutant<DeafSuccessor>("a successor gets a link that membership has given up", "Recovery"),
+        knet_mutant<knet::SetRoute>("libknet alone chooses among the links", {"Patience"}),
+        knet_mutant<knet::RenewLink>("no link of knet is set up anew", {"Patience", "Settling"}),
+        knet_mutant<knet::LimitPackets>("libknet alone finds the size of packets", {"Patience", "Flow"}),
+        knet_mutant<knet::SetPings>("a link that is down is pinged as rarely as any", {"Cost", "Patience"}),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
         mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),

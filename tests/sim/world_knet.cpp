@@ -1,0 +1,170 @@
+// Nodes whose frames go over knet; see world.h. libknet's threads are part of the membership process, and stand still
+// with it.
+#include <algorithm>
+
+#include "membership/transport/configs.h"
+#include "tests/sim/world.h"
+
+namespace motet::sim {
+namespace {
+
+namespace knet = transport::knet;
+
+constexpr std::size_t kPacketsWaitingMax = 8000;  // in the socket of a node that stands still
+
+std::string describe_order(const knet::Order& order) {
+    const auto name = [](knet::LinkId id) { return "link " + std::to_string(id.link) + " to " + std::to_string(id.peer); };
+    if (const auto* const line = std::get_if<knet::Log>(&order)) return line->text;
+    if (const auto* const renew = std::get_if<knet::RenewLink>(&order)) return "renew " + name(renew->id);
+    if (const auto* const limit = std::get_if<knet::LimitPackets>(&order)) return "limit " + std::to_string(limit->bytes);
+    if (const auto* const pings = std::get_if<knet::SetPings>(&order))
+        return "ping " + name(pings->id) + " every " + std::to_string(pings->interval.ms()) + ", time-out " +
+               std::to_string(pings->timeout.ms());
+    const auto* const route = std::get_if<knet::SetRoute>(&order);
+    if (route == nullptr) return "end the measurement";
+    std::string text =
+        "to " + std::to_string(route->peer) + " in mode " + std::to_string(static_cast<int>(route->mode)) + ", priorities";
+    for (const auto& [link, priority] : route->priorities) text += " " + std::to_string(priority);
+    return text;
+}
+
+}  // namespace
+
+transport::KnetConfig World::knet_config(const SimNode& n) const {
+    transport::KnetConfig config;
+    config.self = n.id_;
+    config.mode = static_cast<transport::KnetConfig::Mode>(plan_.link.mode);
+    if (plan_.link.clear == 0) config.crypto = {.cipher = "aes256", .hash = "sha256"};
+    for (transport::KnetLink& link : config.links) {
+        link.ping_interval = n.token_ / 4;
+        link.ping_timeout = std::max(n.token_ / 2, milliseconds(200));
+    }
+    std::set<NodeId> ids(n.in_force_.nodes.begin(), n.in_force_.nodes.end());
+    ids.insert(n.id_);
+    for (const NodeId id : ids) {
+        transport::KnetNode& node = config.nodes.emplace_back(transport::KnetNode{id, {}});
+        for (std::uint32_t link = 0; link < plan_.link.knet; ++link)
+            node.addresses.at(link) =
+                "10." + std::to_string(n.knet_network_) + "." + std::to_string(link) + "." + std::to_string(id);
+    }
+    return config;
+}
+
+void World::open_knet(SimNode& n) {
+    const auto send = [this, &n](NodeId to, const Packet& packet) {
+        const bool understood =
+            to <= plan_.nodes && understands(at(to), n, packet.size - std::min(packet.size, Network::kHeaders));
+        return network_.send(to, packet, understood);
+    };
+    const auto watch = [this, &n](const knet::Order& order) { return on_order(n, order); };
+    n.knet_network_ = n.keys_->network();
+    n.knet_ =
+        std::make_unique<Knet>(knet_config(n), send, watch, queue_, scrambled(plan_.seed) + n.lives_ * kNodesMax + n.id_);
+    n.hints_ = {};
+    n.look_due_ = queue_.now();
+}
+
+void World::reconfigure_knet(SimNode& n) {
+    if (!n.knet_) return;
+    n.knet_network_ = n.keys_->network();
+    (void)n.knet_->reconfigure({.knet = knet_config(n)});
+}
+
+bool World::on_order(SimNode& n, const knet::Order& order) {
+    if (mutator_ != nullptr && !mutator_->obeys(order)) return false;
+    if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
+    history_.figures.renewed += std::holds_alternative<knet::RenewLink>(order) ? 1 : 0;
+    if (const auto* const limit = std::get_if<knet::LimitPackets>(&order); limit != nullptr && limit->bytes != 0) {
+        ++history_.figures.limited;
+        if (!network_.has_lost())
+            history_.violate("Truth", "at %lld ms node %u blames a path, and no path has lost or repeated a packet",
+                             static_cast<long long>(queue_.now().ns / 1'000'000), n.id_);
+    }
+    return true;
+}
+
+// docs/reference/links.md states this limit: Motet sets a link up anew for this only if it is the only one.
+void World::take_packet(SimNode& n, const Packet& packet) {
+    const std::uint64_t mistaken = n.knet_->mistaken();
+    n.knet_->on_packet(packet);
+    if (n.knet_->mistaken() == mistaken) return;
+    ++history_.figures.mistaken;
+    if (plan_.link.knet == 1) return;
+    disturb();
+    promises_.excuse();
+}
+
+void World::on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet) {
+    if (!n.knet_) return;
+    if (n.paused_) {
+        if (n.packets_.size() < kPacketsWaitingMax) n.packets_.push_back(packet);
+        return;
+    }
+    take_packet(n, *packet);
+    Frame frame;
+    n.knet_->receive([&](ByteView) { frame = packet->frame; });
+    if (frame) dispatch({Event::Kind::frame, n.id_, 0, frame});
+    if (!frame && n.knet_->news()) return settle(n);
+    if (n.knet_) schedule_knet(n);
+}
+
+// Its threads run on at once, in any order.
+void World::resume_knet(SimNode& n) {
+    if (!n.knet_) return;
+    if (chance_.percent(50)) n.knet_->run_threads();
+    for (const auto& packet : std::exchange(n.packets_, {})) {
+        take_packet(n, *packet);
+        n.knet_->receive([&](ByteView) { n.inbox_.push_back(packet->frame); });
+    }
+    n.knet_at_ = kNever;
+}
+
+void World::run_knet(SimNode& n) {
+    n.knet_at_ = kNever;
+    n.knet_->run_threads();
+    if (n.knet_->news() || std::min(n.look_due_, n.hints_.deadline()) <= queue_.now()) return settle(n);
+    schedule_knet(n);
+}
+
+// What motet-membership does for its transport in each round.
+void World::serve_knet(SimNode& n) {
+    if (plan_.link.knet == 0 || n.booting()) return;
+    if (!n.knet_) open_knet(n);
+    if (n.knet_network_ != n.keys_->network()) reconfigure_knet(n);
+    if (n.look_due_ <= queue_.now() || n.knet_->news()) {
+        n.look_due_ = queue_.now() + TransportHints::kLookEvery;
+        n.hints_.look(*n.node_, *n.knet_, queue_.now());
+        n.node_->limit_frames(SIZE_MAX, n.knet_->packet_max());
+    }
+    n.hints_.follow_token(*n.node_, *n.knet_, queue_.now());
+    schedule_knet(n);
+}
+
+void World::schedule_knet(SimNode& n) {
+    const Instant due =
+        n.knet_->news() ? queue_.now() : std::min({n.knet_->threads_due(), n.look_due_, n.hints_.deadline()});
+    if (due >= n.knet_at_) return;
+    n.knet_at_ = due;
+    queue_.at(due, {Event::Kind::knet, n.id_, ++n.knet_generation_, nullptr});
+}
+
+void World::close_knet(SimNode& n) {
+    n.knet_.reset();
+    n.packets_.clear();
+    n.knet_at_ = kNever;
+}
+
+bool World::shows_all_links(std::string* why) {
+    for (const auto& n : nodes_) {
+        if (!n->knet_) continue;
+        for (const transport::LinkState& link : n->knet_->links()) {
+            if (link.peer > plan_.nodes || !at(link.peer).alive() || (link.connected && link.carries)) continue;
+            *why = "node " + std::to_string(n->id_) + " does not use link " + std::to_string(link.link) + " to node " +
+                   std::to_string(link.peer);
+            return false;
+        }
+    }
+    return true;
+}
+
+}  // namespace motet::sim
