@@ -1,5 +1,5 @@
 // The installed libknet is made to write the lines of its log on which decisions rest, so a release that rewords one fails
-// here.
+// here. And it is made to keep its lock, as it does on a machine that is short of processor time.
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <poll.h>
@@ -7,7 +7,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+extern "C" {
+#include <libknet.h>
+}
+
+#include <atomic>
 #include <chrono>
+#include <thread>
 
 #include "libs/base/unique_fd.h"
 #include "libs/wire/hold_cancel.h"
@@ -31,6 +37,36 @@ Key key_of(char filling) {
     return std::move(*Key::read(file.get()));
 }
 
+// Holds libknet's lock for reading, from a call of its filter, until it is destroyed or the time is over.
+class SlowReader {
+public:
+    SlowReader(Handle& handle, std::chrono::milliseconds most) : until_(std::chrono::steady_clock::now() + most) {
+        knet_handle_enable_filter(handle.get(), this, filter);
+        thread_ = std::thread([&handle] { handle.send_directly(Bytes(wire::kHeaderSize)); });
+        while (!entered_ && std::chrono::steady_clock::now() < until_) usleep(1000);
+    }
+    SlowReader(const SlowReader&) = delete;
+    ~SlowReader() {
+        done_ = true;
+        thread_.join();
+    }
+    bool holds() const { return entered_ && !done_; }
+
+private:
+    static int filter(void* self, const unsigned char*, ssize_t, std::uint8_t, knet_node_id_t, knet_node_id_t, std::int8_t*,
+                      knet_node_id_t*, std::size_t*) {
+        auto& reader = *static_cast<SlowReader*>(self);
+        reader.entered_ = true;
+        while (!reader.done_ && std::chrono::steady_clock::now() < reader.until_) usleep(1000);
+        reader.done_ = true;
+        return -1;
+    }
+
+    const std::chrono::steady_clock::time_point until_;
+    std::atomic<bool> entered_ = false, done_ = false;
+    std::thread thread_;
+};
+
 // Two nodes, each of which takes a socket of a relay for the other. The relay passes every packet on twice.
 class Libknet : public testing::Test {
 protected:
@@ -39,19 +75,24 @@ protected:
         ASSERT_TRUE(open_socket(as_first_, kFirstByRelay));
     }
 
-    Status open(Handle& handle, NodeId self, const char* own, const char* peer, char key) const {
+    KnetConfig config_of(NodeId self, const char* own, const char* peer) const {
         KnetConfig config;
         config.self = self;
         config.nodes = {{self, {own}}, {3 - self, {peer}}};
         config.links[0].port = port_;
         config.links[0].ping_interval = milliseconds(200);
+        return config;
+    }
+    static Status set_nodes(Handle& handle, const KnetConfig& config) {
+        return handle.set_nodes(
+            config, [&](knet::LinkId id) { return knet::timers_of(config, id, {config.links[0].ping_interval}); });
+    }
+    Status open(Handle& handle, NodeId self, const char* own, const char* peer, char key) const {
+        KnetConfig config = config_of(self, own, peer);
         if (key != 0) config.crypto = {.cipher = "aes256", .hash = "sha256"};
         const Status opened = handle.open(config, key != 0 ? key_of(key) : Key());
         handle.notes().watch({peer});
-        const auto timers_of = [&](knet::LinkId id) {
-            return knet::timers_of(config, id, {config.links[0].ping_interval});
-        };
-        return opened ? handle.set_nodes(config, timers_of) : opened;
+        return opened ? set_nodes(handle, config) : opened;
     }
 
     bool relay_until(const std::function<bool()>& done) {
@@ -67,6 +108,7 @@ protected:
     }
 
     std::uint16_t port_ = 0;
+    ssize_t largest_ = 65536;  // that the relay passes on
 
 private:
     // The kernel chooses the port of the first.
@@ -83,7 +125,7 @@ private:
     void pass_on(const UniqueFd& in, const UniqueFd& out, const char* address) {
         const ssize_t size = recv(in.get(), packet_.data(), packet_.size(), MSG_DONTWAIT);
         const sockaddr_in to = place(address, port_);
-        for (int copy = 0; copy < 2 && size > 0; ++copy)
+        for (int copy = 0; copy < 2 && size > 0 && size <= largest_; ++copy)
             sendto(out.get(), packet_.data(), static_cast<std::size_t>(size), 0, reinterpret_cast<const sockaddr*>(&to),
                    sizeof to);
     }
@@ -110,6 +152,31 @@ TEST_F(Libknet, TellsWhoHasAnotherKey) {
     ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 'a'));
     ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 'b'));
     EXPECT_TRUE(relay_until([&] { return second.notes().look().peers[kFirstByRelay].unauthenticated != 0; }));
+}
+
+TEST_F(Libknet, NobodyWaitsForItsLockToChangePingsOrRoutes) {
+    Handle first;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
+    const SlowReader reader(first, std::chrono::seconds(60));
+    first.set_pings({{2, 0}, seconds(1), seconds(2), 2048});
+    first.set_route({2, KnetConfig::Mode::active, {{0, 1}}});
+    EXPECT_TRUE(reader.holds());
+}
+
+// A call ends only the measurement that it finds. One that begins while it waits for the lock would keep it waiting.
+TEST_F(Libknet, NoMeasurementBeginsWhileLinksChange) {
+    largest_ = 200;
+    Handle first, second;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
+    ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 0));
+    const auto probes = [&] {
+        return first.sample({2, 0}).value_or(knet::Sample{}).kinds[knet::Sample::kProbe].tx_packets;
+    };
+    ASSERT_TRUE(relay_until([&] { return first.reaches(2) && probes() != 0; }));
+    const std::uint64_t before = probes();
+    const SlowReader reader(first, std::chrono::seconds(1));
+    ASSERT_TRUE(set_nodes(first, config_of(1, kFirst, kSecondByRelay)));
+    EXPECT_EQ(probes(), before);
 }
 
 // The kernel refuses to send to port 0.
