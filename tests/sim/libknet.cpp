@@ -231,8 +231,9 @@ void Libknet::set_connected(Link& link, bool connected, Instant now) {
 }
 
 void Libknet::choose_links_soon(NodeId peer, Instant now) {
+    const bool ends_pass = measurement_.has_value();
     lock_for_writing(now);
-    if (!chance_.percent(kLosesRacePercent)) return choose_links(peer);
+    if (ends_pass || !chance_.percent(kLosesRacePercent)) return choose_links(peer);
     to_choose_.insert(peer);
     paths_due_ = now;
 }

@@ -73,7 +73,10 @@ void World::reconfigure_knet(SimNode& n) {
 bool World::on_order(SimNode& n, const knet::Order& order) {
     if (mutator_ != nullptr && !mutator_->obeys(order)) return false;
     if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
-    history_.figures.renewed += std::holds_alternative<knet::RenewLink>(order) ? 1 : 0;
+    if (std::holds_alternative<knet::RenewLink>(order)) {
+        ++history_.figures.renewed;
+        if (plan_.link.duplicate != 0) disturb();  // docs/reference/links.md states this limit too
+    }
     if (const auto* const limit = std::get_if<knet::LimitPackets>(&order); limit != nullptr && limit->bytes != 0) {
         ++history_.figures.limited;
         if (!network_.has_lost())

@@ -47,6 +47,9 @@ def play(checks: Checks, fault: str, node: int, mode: str) -> None:
             flood = Member(cluster.node(node), "flood", 120, 200, big_every=1, linger=0)
             wait_for("more than the socket holds", lambda: sent(cluster, 1, "bytes") > FULL_SOCKET, 120)
             flood.finish(stop=True)
+        if fault == "drops":
+            retries = sum(link[f"tx_{kind}_retries"] for link in cluster.node(node).links().values() for kind in ("data", "ping", "pong"))
+            checks.that(f"{name}: libknet, which would hold its locks meanwhile, repeats no packet", retries == 0, retries)
         set_fault(cluster, node, fault, False)
         if mode == "passive":
             checks.that(f"{name}: the first link is used again", wait_for("the first link", lambda: is_back(cluster), 60))
