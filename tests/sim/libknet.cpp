@@ -10,7 +10,7 @@ using transport::knet::Sample;
 
 constexpr std::uint32_t kHeader = 26, kSaltAndHash = 48, kBlock = 16;
 constexpr std::uint16_t kFramesPerPing = 8191, kBuffersOfParts = 32;
-// On a busy machine a pass can begin between a thread's request for the lock and its getting it.
+// On a busy machine the next pass can begin between a thread's request for the lock and its getting it.
 constexpr unsigned kLosesRacePercent = 2;
 
 std::size_t column_of(Packet::Kind kind) { return std::min(static_cast<std::size_t>(kind), Sample::kProbe); }
@@ -231,11 +231,9 @@ void Libknet::set_connected(Link& link, bool connected, Instant now) {
 }
 
 void Libknet::choose_links_soon(NodeId peer, Instant now) {
-    const bool ends_pass = measurement_.has_value();
     lock_for_writing(now);
-    if (ends_pass || !chance_.percent(kLosesRacePercent)) return choose_links(peer);
-    to_choose_.insert(peer);
-    paths_due_ = now;
+    if (chance_.percent(kLosesRacePercent)) return void(to_choose_.insert(peer));
+    choose_links(peer);
 }
 
 void Libknet::choose_links(NodeId peer) {

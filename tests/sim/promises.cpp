@@ -91,6 +91,7 @@ void Promises::judge_parts(Instant now) {
 
 void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now) {
     if (plan_.votes_of(members) * 2 > plan_.votes_in_all()) nodes_[node].left_by_choice = {};  // it is back
+    nodes_[node].entered_all = members.size() == plan_.nodes;
     if (!kept(node, now)) return;
     for (const NodeId other : plan_.keep)
         if (!among(members, other))
@@ -99,8 +100,8 @@ void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Ins
 
 // A ring of all may work for a while over bad links. The time of Progress counts from its end, once.
 void Promises::ring_left(NodeId node, Instant now) {
-    if (!suffered_ && plan_.witness_us == 0 && nodes_[node].notice.members.size() == plan_.nodes &&
-        steady_from_ != Instant{} && now > steady_from_ - plan_.timeout() * 2) {
+    if (!suffered_ && plan_.witness_us == 0 && nodes_[node].entered_all && steady_from_ != Instant{} &&
+        now > steady_from_ - plan_.timeout() * 2) {
         suffered_ = true;
         due_ = false;
         steady_.clear();
@@ -117,7 +118,11 @@ void Promises::stepped_aside(NodeId node, Instant now) {
     std::vector<NodeId> gone;
     for (NodeId id = 1; id < nodes_.size(); ++id)
         if (nodes_[id].left_by_choice == ring) gone.push_back(id);
-    if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all())
+    // Nothing is lost if there would be no quorum even with only one of them gone.
+    std::vector<NodeId> absent{node};
+    for (NodeId id = 1; id < nodes_.size(); ++id)
+        if (!among(gone, id) && nodes_[id].notice.ring != ring) absent.push_back(id);
+    if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all() && plan_.votes_of(absent) * 2 < plan_.votes_in_all())
         history_.violate("Availability", "%zu nodes step aside from ring %s at %lld ms, and the rest is no quorum",
                          gone.size(), text(ring).c_str(), ms(now));
 }

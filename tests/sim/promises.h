@@ -51,7 +51,8 @@ private:
     struct Node {
         Notice notice;
         bool still = false;
-        Instant synchronised;  // last
+        bool entered_all = false;  // its last ring had all nodes
+        Instant synchronised;      // last
         RingId left_by_choice;
         RingId excluded_by;  // the last quorate ring without this node
     };

@@ -246,7 +246,9 @@ void Links::doubt_all_links() {
 
 void Links::follow_routes(Instant now) {
     for (auto& [id, peer] : peers_) {
-        const Route route = LinkHealth::route(peer.links, config_.mode == Mode::passive, peer.detour.taken(now), now);
+        Route route = LinkHealth::route(peer.links, config_.mode == Mode::passive, peer.detour.taken(now), now);
+        // Each order ends a measurement, so none is given that changes nothing.
+        if (config_.mode == Mode::active && route.over == Route::Over::all_links) route = {};
         if (std::exchange(peer.route, route) == route) continue;
         const bool one = route.over == Route::Over::one_link;
         SetRoute order{id,
