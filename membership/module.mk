@@ -62,7 +62,7 @@ motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp mem
 	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/reporting.h membership/early_warnings.cpp membership/early_warnings.h membership/loss_meter.h membership/near_misses.h membership/addresses.cpp membership/addresses.h membership/outbox.h membership/worker_links.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_contact.cpp membership/witness_contact.h membership/witness_file.cpp membership/witness_file.h membership/worker_links.cpp \
 	membership/evidence/contact.h membership/evidence/interfaces.cpp membership/evidence/interfaces.h membership/evidence/recorder.cpp \
 	membership/evidence/recorder.h \
-	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h membership/transport_hints.h \
+	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h membership/hints.h \
 	membership/transport/udp/udp.cpp membership/transport/udp/udp.h
 motet_membership_LDADD = membership/trial/libtrial.la libs/witness/libchannel.la $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/feed/libfeed.la libs/ring/libring.la libs/config/libconfig.la libs/control/libcontrol.la \

@@ -20,7 +20,7 @@
 #include "membership/settings.h"
 #include "membership/transport/key_change.h"
 #include "membership/trial/sockets.h"
-#include "membership/transport_hints.h"
+#include "membership/hints.h"
 #include "membership/witness_contact.h"
 #include "membership/worker_links.h"
 
