@@ -53,7 +53,7 @@ public:
     void set_route(const transport::knet::SetRoute& route, Instant now);
     void set_measuring_interval(Duration interval, Instant now);
     // These do not.
-    void limit_packets(std::uint32_t bytes);
+    void limit_packets(std::uint32_t bytes, Instant now);
     std::optional<transport::knet::Sample> sample(LinkId id) const;
     std::size_t data_mtu() const { return data_mtu_; }
     std::uint64_t duplicates() const { return duplicates_; }
@@ -131,7 +131,7 @@ private:
     std::uint32_t data_mtu_, manual_mtu_ = 0;
     std::uint64_t duplicates_ = 0, mistaken_ = 0, ticks_ = 0;
     bool news_ = false;
-    Instant life_, pings_due_, paths_due_;
+    Instant life_, interrupted_at_, pings_due_, paths_due_;
     Duration measuring_interval_ = seconds(60);
     std::optional<Measurement> measurement_;
     bool forced_ = false;         // the next pass measures every link

@@ -17,14 +17,16 @@ void Libknet::set_measuring_interval(Duration interval, Instant now) {
     measuring_interval_ = interval;
 }
 
-void Libknet::limit_packets(std::uint32_t bytes) {
+// A pass that was just ended gives the lock away before it notes that it has ended.
+void Libknet::limit_packets(std::uint32_t bytes, Instant now) {
     manual_mtu_ = bytes;
-    forced_ |= !measurement_;
+    forced_ |= !measurement_ && now != interrupted_at_;
 }
 
 void Libknet::lock_for_writing(Instant now) {
     if (!measurement_) return;
     interrupted_ = true;
+    interrupted_at_ = now;
     end_pass(now);
 }
 

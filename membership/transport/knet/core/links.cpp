@@ -15,6 +15,8 @@ constexpr Duration kUnusedMax = milliseconds(500);      // libknet takes a momen
 constexpr Duration kSilenceUnseen = milliseconds(500);  // a silence begins before one look and ends after another
 constexpr Duration kYoung = seconds(10);    // so long a link that has come up is asked as often as one that is down
 constexpr Duration kPongLate = seconds(1);  // libknet pings five times a second at most, and some pings get lost
+// libknet halves its probes from 64 KiB, so those of a link that takes 1280 bytes are all larger than this.
+constexpr std::uint64_t kWideProbe = 1000;
 // Many nodes must not drown in pings: after a start or a split most links of the cluster connect at once.
 constexpr Duration kFastestPing = milliseconds(20), kEagerPerNode = milliseconds(25);
 
@@ -110,9 +112,9 @@ void Links::on_time(std::span<const Sample> samples, Noted noted, std::size_t pa
     reaches_any_ = std::ranges::any_of(states_, &LinkState::carries);
     if (stalled_ && has_second_link()) doubt_all_links();  // the link in use may lose only long packets
     follow_routes(now);
-    search_paths(now);
     renew_unused_links(now);
     renew_stale_links(now);
+    search_paths(now);  // last, so that no order waits for a measurement that it has asked for
     for (std::string& line : send_errors_.due(now)) say(log::Level::warning, std::move(line));
     complaints_.tell_intruders(noted_, states_, now, orders_);
     check_invariants();
@@ -267,26 +269,30 @@ void Links::follow_routes(Instant now) {
 void Links::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;  // nothing is measured
-    // Before a link is measured libknet cuts data to what every path takes.
-    // One that has fallen silent is no narrow path, but holds up the measurement of all others until libknet gives it up.
-    bool cut_off = false, held_up = false;
-    Duration round_trips;
+    PathSearch::Look look{.stalled = stalled, .links = states_.size()};
+    bool held_up = false;
     for (const auto& [id, peer] : peers_) {
         for (const Link& link : peer.links) {
             const LinkState& state = link.watch.state();
+            // libknet counts only the probes that the interface takes.
+            const LinkState::Kind& probes = state.kinds[Sample::kProbe];
+            look.narrow |= probes.tx_bytes < probes.tx_packets * kWideProbe;
+            // A link that has fallen silent is no narrow path, but holds up the measurement until libknet gives it up.
             held_up |= state.carries && !link.traffic.answers;
             if (!state.connected || !link.traffic.answers) continue;
-            round_trips = round_trips + microseconds(state.latency_us);
-            // A path may take no more than the size of a new link. But only a measurement puts that size into use.
-            cut_off |= state.mtu <= PathSearch::kSmallest && packet_max_ < state.mtu;
+            look.round_trips = look.round_trips + microseconds(state.latency_us);
+            // A new link has the smallest size. Its path may take no more, but only a measurement puts that size into use.
+            look.cut_off |= state.mtu <= PathSearch::kSmallest && packet_max_ < state.mtu;
         }
     }
-    const PathSearch::Step step = paths_.on_time(cut_off && !held_up, stalled, now, states_.size(), round_trips);
-    if (!step.restart && !step.changed) return;
-    // On a path that drops large packets the running measurement would take hours, and libknet heeds nothing meanwhile.
-    orders_.emplace_back(EndMeasurement{});
-    // Also without a limit: that has all links measured again. After an end libknet would stop at the first that is not
-    // due.
+    look.cut_off &= !held_up;
+    const PathSearch::Step step = paths_.on_time(look, now);
+    // On a path that drops large packets the running measurement would take hours, and libknet heeds no limit meanwhile.
+    if (step.restart || (step.changed && paths_.limit() != 0)) orders_.emplace_back(EndMeasurement{});
+    // After that end libknet stops at the first link that is not due. It ignores the wish to measure all of them until its
+    // thread has noticed the end, so that comes one look later.
+    const bool ended = std::exchange(measurement_ended_, step.restart);
+    if (!step.changed && !(ended && look.cut_off)) return;
     orders_.emplace_back(LimitPackets{paths_.limit()});
     if (paths_.limit() == 0) return;
     say(log::Level::warning,

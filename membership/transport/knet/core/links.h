@@ -115,8 +115,9 @@ private:
     std::size_t next_sample_ = 0, packet_max_ = 0, overhead_ = 0;
     bool reaches_any_ = false, stalled_ = false, rerouted_ = false;
     PathSearch paths_;
-    Instant unused_since_ = kNever;  // some link is up and gets no frames
-    std::uint64_t duplicates_ = 0;   // at the last look
+    bool measurement_ended_ = false;  // at the last look
+    Instant unused_since_ = kNever;   // some link is up and gets no frames
+    std::uint64_t duplicates_ = 0;    // at the last look
     SendErrors send_errors_;
     Complaints complaints_;
 };

@@ -13,32 +13,32 @@ constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 
 }  // namespace
 
-PathSearch::Step PathSearch::on_time(bool cut_off, bool stalled, Instant now, std::size_t links, Duration round_trips) {
-    if (stalled && now - lowered_ > kMeasurement * 2) return lower(now);
+PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
+    if (look.stalled && now - lowered_ > kMeasurement * 2) return lower(look.narrow, now);
     if (limit_ != 0) {
         if (now - lowered_ < lasts_) return {};
         limit_ = 0;
         return {.changed = true};
     }
-    if (!cut_off) {
+    if (!look.cut_off) {
         waiting_since_ = kNever;
         restarts_ = 0;
         return {};
     }
     waiting_since_ = std::min(waiting_since_, now);
-    const Duration all_links = kPerLink * static_cast<std::int64_t>(links) + round_trips * kProbesMax;
+    const Duration all_links = kPerLink * static_cast<std::int64_t>(look.links) + look.round_trips * kProbesMax;
     if (now - waiting_since_ < std::max(kMeasurement, all_links)) return {};
     waiting_since_ = now;
-    return ++restarts_ > kRestarts ? lower(now) : Step{.restart = true};
+    return ++restarts_ > kRestarts ? lower(look.narrow, now) : Step{.restart = true};
 }
 
-PathSearch::Step PathSearch::lower(Instant now) {
+PathSearch::Step PathSearch::lower(bool narrow, Instant now) {
     if (limit_ == 0) lasts_ = std::clamp(lasts_ * 2, kLastsFirst, kLastsMost);
     lowered_ = now;
     waiting_since_ = kNever;
     restarts_ = 0;
     if (limit_ == kSmallest) return {};
-    limit_ = limit_ == 0 ? kSmall : kSmallest;
+    limit_ = limit_ == 0 && !narrow ? kSmall : kSmallest;
     return {.changed = true};
 }
 

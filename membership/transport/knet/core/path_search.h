@@ -20,15 +20,20 @@ public:
         bool restart = false;  // the measurement that is going on
         bool changed = false;  // limit() has
     };
-    // `cut_off`: a peer answers pings, and its path is not measured. `stalled`: frames are sent again and again in vain.
-    // `round_trips`: the sum of those of all links.
-    Step on_time(bool cut_off, bool stalled, Instant now, std::size_t links, Duration round_trips);
+    struct Look {
+        bool cut_off = false;  // a peer answers pings, and its path is not measured
+        bool stalled = false;  // frames are sent again and again in vain
+        bool narrow = false;   // some link is known not to take packets of kSmall bytes
+        std::size_t links = 0;
+        Duration round_trips{};  // the sum of those of all links
+    };
+    Step on_time(const Look& look, Instant now);
 
     // 0: libknet measures.
     std::uint32_t limit() const { return limit_; }
 
 private:
-    Step lower(Instant now);
+    Step lower(bool narrow, Instant now);
 
     std::uint32_t limit_ = 0;
     unsigned restarts_ = 0;

@@ -10,7 +10,7 @@ protected:
     void run(Duration span, bool cut_off, bool stalled) {
         for (const Instant end = now + span; now < end; now = now + milliseconds(250)) {
             const std::uint32_t before = search.limit();
-            const PathSearch::Step step = search.on_time(cut_off, stalled, now, links, round_trips);
+            const PathSearch::Step step = search.on_time({cut_off, stalled, false, links, round_trips}, now);
             EXPECT_EQ(step.changed, search.limit() != before);
             restarts += step.restart ? 1 : 0;
         }
