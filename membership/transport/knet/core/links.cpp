@@ -166,7 +166,12 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
     const Duration timeout = config_.links[link.id.link].ping_timeout;
     const LinkState::Kind &pings = sample.kinds[Sample::kPing], &pongs = sample.kinds[Sample::kPong];
     const std::uint64_t packets = sample.kinds[Sample::kData].rx_packets + pings.rx_packets + pongs.rx_packets;
-    if (std::exchange(traffic.packets, packets) != packets) traffic.heard = now, traffic.pings = pings.tx_packets;
+    const bool heard = std::exchange(traffic.packets, packets) != packets;
+    if (heard) traffic.heard = now, traffic.pings = pings.tx_packets;
+    const LinkState::Kind& probes = sample.kinds[Sample::kProbe];
+    const LinkState::Kind earlier = std::exchange(traffic.probes, probes);
+    traffic.silent_since_probe |= probes.tx_packets != earlier.tx_packets;
+    traffic.silent_since_probe &= !heard && probes.rx_packets == earlier.rx_packets;
     if (!sample.connected) {
         peer.stale.link_down();
     } else if (pings.tx_packets != traffic.pings && now - traffic.heard + kSilenceUnseen >= timeout) {
@@ -278,7 +283,7 @@ void Links::search_paths(Instant now) {
             const LinkState::Kind& probes = state.kinds[Sample::kProbe];
             look.narrow |= probes.tx_bytes < probes.tx_packets * kWideProbe;
             // A link that has fallen silent is no narrow path, but holds up the measurement until libknet gives it up.
-            held_up |= state.carries && !link.traffic.answers;
+            held_up |= state.carries && link.traffic.silent_since_probe;
             if (!state.connected || !link.traffic.answers) continue;
             look.round_trips = look.round_trips + microseconds(state.latency_us);
             // A new link has the smallest size. Its path may take no more, but only a measurement puts that size into use.

@@ -68,6 +68,8 @@ private:
         std::uint64_t pongs = 0;    // received
         Instant answered;           // when that last grew
         bool answers = false;       // pings, as of the last look
+        LinkState::Kind probes{};
+        bool silent_since_probe = false;
     };
     struct Pings {
         PingTimers timers;  // as libknet has them
