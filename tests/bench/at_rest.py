@@ -10,7 +10,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from many_nodes import ENGINES, REST, SETTLE, bytes_sent, cell
+from many_nodes import BYTES, ENGINES, REST, SETTLE, cell, sent
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 from harness import Cluster, has_corosync, tree, wait_for  # noqa: E402
@@ -62,13 +62,13 @@ def one_run(engine: str, size: int, options: argparse.Namespace) -> dict[str, fl
             start_pacemaker(cluster)
         time.sleep(max(settled - time.monotonic(), 3))
         tasks = threads(cluster)
-        began, sent, before = time.monotonic(), bytes_sent(cluster.network), counted(tasks)
+        began, earlier, before = time.monotonic(), sent(cluster.network, BYTES), counted(tasks)
         time.sleep(options.seconds)
-        share, sent = size * (time.monotonic() - began), bytes_sent(cluster.network) - sent
+        share, later = size * (time.monotonic() - began), sent(cluster.network, BYTES)
         used, woken = (now - then for now, then in zip(counted(tasks), before))
     for name in sorted(used) if options.threads else ():
         print(f"    {name:20} {used[name] / 1e6 / share:6.2f} ms/s {woken[name] / share:6.1f} wake-ups/s")
-    return dict(zip(FIGURES, (used.total() / 1e6 / share, woken.total() / share, sent / 1e3 / share)))
+    return dict(zip(FIGURES, (used.total() / 1e6 / share, woken.total() / share, (later - earlier) / 1e3 / share)))
 
 
 def main() -> None:
