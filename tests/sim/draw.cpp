@@ -323,9 +323,9 @@ Plan draw_plan(std::uint64_t seed) {
     if (over_knet && plan.link.knet == 0) {
         plan.link.knet = static_cast<std::uint32_t>(links.between(std::exchange(plan.link.two, 0) + 1, 3));
         plan.link.mode = links.percent(70) ? 0 : static_cast<std::uint32_t>(links.between(1, 2));
-        // A new membership process has its links up with its second ping.
-        if (std::ranges::count(plan.steps, Act::replace_membership, &Step::act) != 0)
-            for (Cost& cost : plan.costs) cost.most_us += 400'000;
+        // A membership process that starts has its links up with its second ping.
+        const bool replaced = std::ranges::count(plan.steps, Act::replace_membership, &Step::act) != 0;
+        for (Cost& cost : plan.costs) cost.most_us += replaced || cost.from_us == 0 ? 400'000 : 0;
     }
     plan.quick_rest = chance.percent(50);
     plan.boots |= chance.percent(50);

@@ -158,6 +158,8 @@ struct Plan {
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
     Duration timeout() const { return token() + consensus(); }
+    // libknet looks at its links five times a second, and cannot keep to timers of a few hundred milliseconds.
+    bool outruns_knet() const { return link.knet != 0 && token_ms < 1000; }
     Duration longest_token() const;          // that any node has at any time
     Duration longest_timeout() const { return longest_token() + milliseconds(longest_token().ms() * 12 / 10); }
     Duration stay_alone() const { return stay_alone_ms != 0 ? milliseconds(stay_alone_ms) : timeout(); }

@@ -9,11 +9,13 @@ namespace {
 bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 long long ms(Instant at) { return static_cast<long long>(at.ns / 1'000'000); }
 
-// None of three nodes that are cut off from each other can tell that from a fault of its own.
+// None of three nodes that are cut off from each other can tell that from a fault of its own. A link of knet that
+// loses half of its packets is often down altogether.
 bool has_dead_triangle(const Plan& plan) {
     std::set<std::pair<NodeId, NodeId>> dead;
     for (const Step& step : plan.steps)
-        if (step.act == Act::loss && step.a == 1'000'000) dead.insert(std::minmax(step.node, step.other));
+        if (step.act == Act::loss && step.a >= (plan.link.knet != 0 ? 500'000 : 1'000'000))
+            dead.insert(std::minmax(step.node, step.other));
     for (const auto& [one, two] : dead)
         for (NodeId three = two + 1; three <= plan.nodes; ++three)
             if (dead.contains({one, three}) && dead.contains({two, three})) return true;
@@ -111,7 +113,7 @@ void Promises::ring_left(NodeId node, Instant now) {
 }
 
 void Promises::stepped_aside(NodeId node, Instant now) {
-    if (has_dead_triangle(plan_)) return;
+    if (has_dead_triangle(plan_) || plan_.outruns_knet()) return;
     const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
     if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
         return;

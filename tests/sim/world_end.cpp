@@ -86,8 +86,8 @@ void World::finish() {
         run_until(queue_.now() + milliseconds(20));
         if (upsets() != upsets_once) history_.violate("E1", "nodes leave again and again without faults");
     }
-    // Until its witness has confirmed a ring, a half forms further ones.
-    for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && awaits_witness();) {
+    // Until its witness has confirmed a ring, a half forms further ones. Under short timers, links of knet come and go.
+    for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && (awaits_witness() || plan_.outruns_knet());) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
     }

@@ -57,8 +57,7 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
     const std::uint32_t light_loss = plan_.token_ms < 1000                     ? 20'000
                                      : std::ranges::any_of(nodes, dispensable) ? 150'000
                                                                                : 200'000;
-    // Nor can libknet, which looks at its links five times a second, keep to them.
-    if (plan_.token_ms < 1000 && plan_.link.knet != 0) return false;
+    if (plan_.outruns_knet()) return false;
     for (const NodeId id : nodes) {
         const SimNode& n = at(id);
         if (n.disk_fails_ || n.starved_us_ != 0 || n.worker_delay_us_ > plan_.worker_delay_us) return false;

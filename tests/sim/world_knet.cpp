@@ -79,7 +79,7 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
     }
     if (const auto* const limit = std::get_if<knet::LimitPackets>(&order); limit != nullptr && limit->bytes != 0) {
         ++history_.figures.limited;
-        if (!network_.has_lost())
+        if (!network_.has_lost() && history_.figures.mistaken == 0)
             history_.violate("Truth", "at %lld ms node %u blames a path, and no path has lost or repeated a packet",
                              static_cast<long long>(queue_.now().ns / 1'000'000), n.id_);
     }

@@ -233,7 +233,10 @@ void World::settle(SimNode& n) {
         if (reason == wire::Departure::rolled_back && std::exchange(n.rollbacks_, 0) == 0) history_.violate("Patience", "node %u takes itself for rolled back", n.id_);
         // Nobody can use the vote of a node that is cut off.
         const auto is_cut_off = [&](const auto& other) { return other->id_ == n.id_ || network_.is_dead(n.id_, other->id_); };
-        if (reason == wire::Departure::bad_links && !std::ranges::all_of(nodes_, is_cut_off)) promises_.stepped_aside(n.id_, queue_.now());
+        // Nor is one there to vote whose new membership process has yet to open its links.
+        const auto lacks_links = [&](const auto& other) { return plan_.link.knet != 0 && other->alive() && !other->knet_; };
+        if (reason == wire::Departure::bad_links && !std::ranges::all_of(nodes_, is_cut_off) && std::ranges::none_of(nodes_, lacks_links))
+            promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
