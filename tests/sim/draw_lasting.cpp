@@ -143,8 +143,8 @@ private:
         plan_.steady_from_us = begin_us_ + 2 * timeout_us_;
         // After an outage, both ends of a dead link may join at the same moment, which is an exception of the promise.
         if (before == 1 && peers.size() == 1 && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
-        // Another one: with its two votes the node may be in a quorate ring before those that it does not reach come.
-        if (before == 1 && peers.size() > 1 && node == plan_.heavy) plan_.steady_from_us = 0;
+        // Another one: the node may be in a quorate ring before those that it does not reach come.
+        if (before == 1 && peers.size() > 1 && quorum_without(peers)) plan_.steady_from_us = 0;
         plan_.end_us += timeout_us_;
     }
 

@@ -187,6 +187,8 @@ Frame Libknet::on_data(Host& host, const Packet& packet) {
     }
     if (packet.number == host.numbers.highest) host.numbers.life = packet.life;
     if (packet.parts > 1) {
+        // Behind the numbers of an earlier process, each part is thrown away as too old when the next one comes.
+        if (host.numbers.life != packet.life) ++mistaken_;
         std::set<unsigned>& parts = host.numbers.parts[packet.number];
         parts.insert(packet.part);
         if (parts.size() < packet.parts) return nullptr;

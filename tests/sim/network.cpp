@@ -128,7 +128,10 @@ void Network::set_deaf(NodeId node, bool deaf) {
 }
 
 bool Network::is_dead(NodeId from, NodeId to) {
-    return component_[from] != component_[to] || link(from, to).cut || link(from, to).loss >= 1'000'000;
+    bool has_link = profile_.knet == 0;
+    for (std::uint32_t n = 0; n < profile_.knet; ++n)
+        has_link |= interfaces_[from][n] != 0 && interfaces_[to][n] != 0 && link(from, to).knet_loss[n] < 1'000'000;
+    return !has_link || component_[from] != component_[to] || link(from, to).cut || link(from, to).loss >= 1'000'000;
 }
 
 bool Network::carries(NodeId from, NodeId to, std::uint32_t loss) {
