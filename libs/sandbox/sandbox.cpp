@@ -213,7 +213,7 @@ Result<Report> enter(const Options& options) {
     // Changing the user cleared both; the parent may have died in between.
     if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0) return error("sandbox: PR_SET_DUMPABLE: %s", std::strerror(errno));
     if (prctl(PR_SET_PDEATHSIG, options.death_signal, 0, 0, 0) != 0) return error("sandbox: PR_SET_PDEATHSIG: %s", std::strerror(errno));
-    if (getppid() != parent) return error("sandbox: the supervisor is gone");
+    if (options.death_signal != 0 && getppid() != parent) return error("sandbox: the supervisor is gone");
 
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return error("sandbox: PR_SET_NO_NEW_PRIVS: %s", std::strerror(errno));
     if (!keeps_files(options.profile)) {
