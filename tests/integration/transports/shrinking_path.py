@@ -58,7 +58,7 @@ def failed_measurement(checks: Checks) -> None:
         measure_every_second(cluster)
         before = buffers(cluster)
         cluster.must(1, "nft", "table inet small { chain out { type filter hook output priority 0; udp length > 300 drop; }; }")
-        cluster.node(1).wait_log("packets of 1280 bytes are used", 30)
+        cluster.node(1).wait_log("bytes are used for a while", 30)
         cluster.must(1, "nft", "delete table inet small")
         cluster.wait_members(2, seconds=20)
         check_traffic(checks, "after a failed measurement", [member.finish() for member in load(cluster, "again", 1)])

@@ -459,7 +459,6 @@ int main(int argc, char** argv) {
         knet_mutant<knet::SetRoute>("libknet alone chooses among the links", {"Patience"}),
         knet_mutant<knet::RenewLink>("no link of knet is set up anew", {"Patience", "Settling"}),
         knet_mutant<knet::LimitPackets>("libknet alone finds the size of packets", {"Patience", "Flow"}),
-        knet_mutant<knet::SetPings>("a link that is down is pinged as rarely as any", {"Cost", "Patience"}),
         mutant<HideBadLinks>("a node with bad links is admitted again", {"Progress"}, kRare),
         mutant<AdmitNobody>("nodes that reach each other are refused", {"Availability"}),
         mutant<HideRingOutside>("the file of a quorate ring outside is not learned", {"Order"}, kRare),

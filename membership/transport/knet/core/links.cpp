@@ -274,8 +274,10 @@ void Links::follow_routes(Instant now) {
 void Links::search_paths(Instant now) {
     const bool stalled = std::exchange(stalled_, false);
     if (config_.mtu != 0) return;  // nothing is measured
-    PathSearch::Look look{.stalled = stalled, .links = states_.size()};
+    // A link that is set up anew is down for a moment. If its measurement fails each time, only a limit ends that.
+    PathSearch::Look look{.cut_off = now - renewed_ < kUnusedMax * 2, .stalled = stalled, .links = states_.size()};
     bool held_up = false;
+    std::uint32_t smallest = UINT32_MAX;
     for (const auto& [id, peer] : peers_) {
         for (const Link& link : peer.links) {
             const LinkState& state = link.watch.state();
@@ -286,10 +288,12 @@ void Links::search_paths(Instant now) {
             held_up |= state.carries && link.traffic.silent_since_probe;
             if (!state.connected || !link.traffic.answers) continue;
             look.round_trips = look.round_trips + microseconds(state.latency_us);
-            // A new link has the smallest size. Its path may take no more, but only a measurement puts that size into use.
-            look.cut_off |= state.mtu <= PathSearch::kSmallest && packet_max_ < state.mtu;
+            smallest = std::min(smallest, state.mtu);
         }
     }
+    // A new link has the smallest size, and one whose measurement has failed may have less. A path may really take no more,
+    // but then that size is in use.
+    look.cut_off |= smallest <= PathSearch::kSmallest && smallest != packet_max_;
     look.cut_off &= !held_up;
     const PathSearch::Step step = paths_.on_time(look, now);
     // On a path that drops large packets the running measurement would take hours, and libknet heeds no limit meanwhile.
@@ -317,7 +321,7 @@ void Links::renew_unused_links(Instant now) {
     unused_since_ = kNever;
     for (auto& [id, peer] : peers_) {
         for (Link& link : peer.links)
-            if (unused(link.watch.state())) renew(peer, link, "libknet has failed to measure the MTU of the link");
+            if (unused(link.watch.state())) renew(peer, link, "libknet has failed to measure the MTU of the link", now);
     }
 }
 
@@ -325,17 +329,18 @@ void Links::renew_stale_links(Instant now) {
     if (noted_.rejected.duplicate == std::exchange(duplicates_, noted_.rejected.duplicate)) return;
     for (auto& [id, peer] : peers_) {
         if (config_.keeps_link(id) && peer.links[0].watch.state().carries && peer.stale.on_duplicates(now))
-            renew(peer, peer.links[0], "libknet takes packets for duplicates, as it can after a restart of that node");
+            renew(peer, peer.links[0], "libknet takes packets for duplicates, as it can after a restart of that node", now);
     }
 }
 
-void Links::renew(Peer& peer, Link& link, const char* why) {
+void Links::renew(Peer& peer, Link& link, const char* why, Instant now) {
     say(log::Level::notice,
         "link " + std::to_string(link.id.link) + " to node " + std::to_string(link.id.peer) + " is set up anew: " + why);
     orders_.emplace_back(RenewLink{link.id});
     link.traffic = {};
     link.pings = {{config_.links[link.id.link].ping_interval}};
     if (peer.route != Route()) peer.route.reset();
+    renewed_ = now;
 }
 
 void Links::check_invariants() const {

@@ -105,7 +105,7 @@ private:
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
     void renew_stale_links(Instant now);
-    void renew(Peer& peer, Link& link, const char* why);
+    void renew(Peer& peer, Link& link, const char* why, Instant now);
     void say(log::Level level, std::string text) { orders_.emplace_back(Log{level, std::move(text)}); }
     void check_invariants() const;
 
@@ -119,7 +119,8 @@ private:
     PathSearch paths_;
     bool measurement_ended_ = false;  // at the last look
     Instant unused_since_ = kNever;   // some link is up and gets no frames
-    std::uint64_t duplicates_ = 0;    // at the last look
+    Instant renewed_;
+    std::uint64_t duplicates_ = 0;  // at the last look
     SendErrors send_errors_;
     Complaints complaints_;
 };

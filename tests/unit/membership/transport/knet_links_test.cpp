@@ -24,13 +24,19 @@ protected:
             ++sample_.kinds[Sample::kPing].tx_packets;
             sample_.kinds[Sample::kPong].rx_packets += answers_ ? 1 : 0;
             if (heartbeats_) links_.vouch(2, now_);
-            links_.on_time({&sample_, 1}, noted_, sample_.mtu, now_);
+            links_.on_time({&sample_, 1}, noted_, std::max(sample_.mtu, 421U), now_);
             for (Order& order : links_.take_orders()) orders_.push_back(std::move(order));
         }
     }
     template <class Kind>
     bool ordered() const {
         return std::ranges::any_of(orders_, [](const Order& order) { return std::holds_alternative<Kind>(order); });
+    }
+
+    bool ordered_limit() const {
+        return std::ranges::any_of(orders_, [](const Order& order) {
+            return std::holds_alternative<LimitPackets>(order) && std::get<LimitPackets>(order).bytes != 0;
+        });
     }
 
     KnetConfig config_;
@@ -50,6 +56,17 @@ TEST_F(KnetLinks, ALinkThatWaitsForTheLockIsNotSetUpAnew) {
     sample_.reachable = true;
     run(seconds(10));
     EXPECT_FALSE(ordered<RenewLink>());
+}
+
+TEST_F(KnetLinks, ALimitEndsMeasurementsThatFailEachTime) {
+    sample_.mtu = 200;
+    sample_.reachable = false;
+    // Each new link is down at first.
+    for (int look = 0; look < 24 && !ordered_limit(); ++look) {
+        sample_.connected = !ordered<RenewLink>();
+        run(milliseconds(250));
+    }
+    EXPECT_TRUE(ordered_limit());
 }
 
 TEST_F(KnetLinks, DuplicatesCountAfterASilenceOfANodeWithoutHeartbeats) {
