@@ -130,14 +130,7 @@ private:
             return;
         }
         const std::uint64_t loss = chance_.percent(40) ? kAll : number(50'000, 950'000);
-        const auto lose = [&](NodeId from, NodeId to) {
-            Step& step = add(Act::link_loss, from);
-            step.other = to;
-            step.a = loss;
-            step.b = link;
-        };
-        if (hit != 0 && chance_.percent(70)) lose(hit, 0);
-        for (const NodeId from : up_to(plan_.nodes)) lose(from, hit);
+        lose_on_link(hit, link, loss);
     }
 
     void traffic(unsigned times) {

@@ -89,14 +89,7 @@ private:
         for (std::uint32_t n = number(1, 3); n > 0; --n, link ^= 1U) {
             const NodeId hit = chance_.percent(50) ? 0 : number(1, plan_.nodes);
             const std::uint64_t loss = chance_.percent(25) ? 1'000'000 : number(50'000, 950'000);
-            const auto lose = [&](NodeId from, NodeId to) {
-                Step& step = add(Act::link_loss, from);
-                step.other = to;
-                step.a = loss;
-                step.b = link;
-            };
-            if (hit != 0 && chance_.percent(70)) lose(hit, 0);
-            for (const NodeId from : up_to(plan_.nodes)) lose(from, hit);
+            lose_on_link(hit, link, loss);
             send(number(1, plan_.nodes), number(1, 12), timeout_us_ / 4);
             add(Act::heal);
             pass(timeout_us_);

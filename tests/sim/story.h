@@ -66,6 +66,17 @@ protected:
             step.a = 1024;
         }
     }
+    // What goes to this node, and mostly what comes from it. Node 0: all.
+    void lose_on_link(NodeId hit, std::uint32_t link, std::uint64_t loss) {
+        const auto lose = [&](NodeId from, NodeId to) {
+            Step& step = add(Act::link_loss, from);
+            step.other = to;
+            step.a = loss;
+            step.b = link;
+        };
+        if (hit != 0 && chance_.percent(70)) lose(hit, 0);
+        for (const NodeId from : up_to(plan_.nodes)) lose(from, hit);
+    }
     void keep(Ids nodes, std::int64_t from_us) {
         plan_.keep = std::move(nodes);
         plan_.keep_from_us = from_us;
