@@ -21,8 +21,8 @@ from harness.losses import Loss, lose  # noqa: E402
 from harness.namespaces import Namespaces  # noqa: E402
 from harness.witness import Witness, story, together  # noqa: E402
 
-ENGINES = {"corosync": ("c", "knet"), "udps": ("m", "udps"), "knet": ("m", "knet")}
-ENGINES |= {"other-udps": ("o", "udps"), "other-knet": ("o", "knet")}  # the release that is built in MOTET_OTHER_BUILD
+ENGINES = {"corosync": ("c", "knet"), "udps": ("m", "udps"), "knet": ("m", "knet"), "both": ("m", "both")}
+ENGINES |= {f"other-{name}": ("o", name) for name in ("udps", "knet", "both")}  # the release that is built in MOTET_OTHER_BUILD
 STEPS = ("start", "stop", "return", "cut", "heal")
 FIGURES = ("ms/s", "kB/s", "MiB", *STEPS, *(f"{step}, k packets" for step in STEPS))
 BYTES, PACKETS = 0, 1  # columns of /proc/net/dev

@@ -13,6 +13,12 @@ EXTRA_DIST += tests/bench/rsm.py tests/bench/raftload.cpp
 EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/wires/delay.c \
 	tests/bench/wires/measure.py tests/bench/wires/network.py tests/bench/wires/wires.py
 
+# The traffic of pmxcfs, part of make bench.
+EXTRA_PROGRAMS += tests/bench/replicated_files
+tests_bench_replicated_files_SOURCES = tests/bench/replicated_files.c
+tests_bench_replicated_files_LDADD = libs/client/libcpg.la libs/client/libquorum.la libs/client/libcorosync_common.la
+EXTRA_DIST += tests/bench/replicated_files.py
+
 # cmap beside corosync's, part of make bench.
 EXTRA_PROGRAMS += tests/bench/cmapload
 tests_bench_cmapload_SOURCES = tests/bench/cmapload.c

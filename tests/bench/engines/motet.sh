@@ -1,5 +1,5 @@
 # Engine hooks: Motet from a build tree or the prefix of an installation (MOTET_BUILD) on the same corosync.conf as the reference.
-# Options as for corosync, and transport=udps; crash=NAME narrows a kill to one process by name; hang_ms=N is motet's --hang-ms.
+# Options as for corosync, and transport=udps or transport_next=udps; crash=NAME narrows a kill to one process by name; hang_ms=N is motet's --hang-ms.
 # build=DIRECTORY stands for MOTET_BUILD, so that two builds can take turns.
 MOTET_BUILD=${OPT_build:-${MOTET_BUILD:-}}
 PROGRAM=${MOTET_BUILD:-}/motet LIBRARIES=${MOTET_BUILD:-}/libs/client/.libs

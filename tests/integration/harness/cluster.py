@@ -95,7 +95,8 @@ class Cluster:
 
     `nodes` is a count of Motet nodes, which run on loopback unless `namespaces` is set. Or it has one letter for each node, and they run in
     namespaces: m for Motet, c for Corosync, o for the release of Motet that is built in MOTET_OTHER_BUILD. The transport is udps, or knet
-    with a Corosync node. `options` are those of Loopback or Namespaces. The test is skipped if the machine lacks what this takes."""
+    with a Corosync node; in namespaces, "both" is knet with udps beside it. `options` are those of Loopback or Namespaces. The test is
+    skipped if the machine lacks what this takes."""
 
     def __init__(self, nodes: int | str = 1, transport: str | None = None, namespaces: bool = False, **options: Any) -> None:
         self.kinds = nodes if isinstance(nodes, str) else "m" * nodes
@@ -106,7 +107,7 @@ class Cluster:
             need_namespaces()
         if "c" in self.kinds:
             need_corosync()
-        if self.transport == "knet" and "m" in self.kinds:
+        if self.transport in ("knet", "both") and "m" in self.kinds:
             need_knet()
         self.dir = tempfile.mkdtemp(prefix="motet-test-")
         os.chmod(self.dir, 0o755)  # some clients run as other users

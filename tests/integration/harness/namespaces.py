@@ -106,6 +106,8 @@ class Namespaces:
     ) -> None:
         self.cluster, self.lifetime = cluster, lifetime
         self.id = f"t{os.getpid()}-{id(self) & 0xFFFF}"
+        if transport == "both":
+            transport, options = "knet", {"transport_next": "udps", **options}
         crypto = "aes256/sha256" if transport == "knet" else "none"
         self.options = {"kinds": cluster.kinds, "transport": transport, "crypto": crypto, "start": "yes" if start else "no", **options}
         self.env = dict(os.environ, MOTET_BUILD=BUILD, BENCH_STATE=cluster.file("state"), CPGLOAD=binary("tests/bench/cpgload"))
