@@ -45,6 +45,8 @@ struct LinkState {
     NodeId peer = 0;
     unsigned link = 0;
     std::string address;                  // the peer's on this link
+    const char* over = nullptr;           // the transport of which this tells, where a node speaks two
+    std::string fallback_down;            // udps carries, and knet has been down for a while: the cause
     bool enabled = false, connected = false;
     bool closed = false;                  // at this end, for all peers; `cause` says why
     bool one_way = false;                 // it is heard, and does not hear us

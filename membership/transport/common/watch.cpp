@@ -104,7 +104,10 @@ std::optional<LinkWatch::Line> LinkWatch::on_sample(const LinkSample& sample, In
     const Cause cause = cause_now(sample, now);
     state_.one_way = cause == Cause::one_way;
     state_.unauthenticated = cause == Cause::unauthenticated;
-    const auto where = [this] { return "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")"; };
+    const auto where = [this] {
+        return "link " + std::to_string(state_.link) + " to node " + std::to_string(state_.peer) + " (" + state_.address + ")" +
+               (state_.over == nullptr ? "" : std::string(" over ") + state_.over);
+    };
     if (changed) state_.changed = now;
     if (changed || cause != cause_ || cause == Cause::silent) state_.cause = describe(cause, now);
     cause_ = cause;

@@ -31,6 +31,8 @@ public:
     LinkWatch(NodeId peer, unsigned link, std::string address, Duration ping_interval);
 
     void set_own_address(std::string address) { own_address_ = std::move(address); }
+    // Where a node speaks two transports, the log names this one. Null: it does not.
+    void set_transport(const char* name) { state_.over = name; }
     // Updates the state; what is worth a line of the log is returned.
     std::optional<Line> on_sample(const LinkSample& sample, Instant now);
     // By other means than a ping.

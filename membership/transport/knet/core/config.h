@@ -40,6 +40,7 @@ struct KnetConfig {
     Mode mode = Mode::passive;
     Crypto crypto;
     bool block_unlisted = true;
+    bool beside_udps = false;
     std::uint8_t dscp = 0;  // mark of all packets; 0: none
     std::uint32_t pmtud_interval_s = 30, mtu = 0;
     std::string compression_model = "none";

@@ -1,6 +1,7 @@
 #include "membership/transport/knet/core/path_search.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace motet::transport::knet {
 namespace {
@@ -20,10 +21,11 @@ PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
         limit_ = 0;
         return {.changed = true};
     }
-    if (!look.cut_off) {
+    const bool changed = follow_links(look, now);
+    if (!look.cut_off || changed || interim_) {
         waiting_since_ = kNever;
         restarts_ = 0;
-        return {};
+        return {.changed = changed};
     }
     waiting_since_ = std::min(waiting_since_, now);
     const Duration all_links = kPerLink * static_cast<std::int64_t>(look.links) + look.round_trips * kProbesMax;
@@ -32,7 +34,17 @@ PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
     return ++restarts_ > kRestarts ? lower(look.narrow, now) : Step{.restart = true};
 }
 
+// True: the interim size begins or ends.
+bool PathSearch::follow_links(const Look& look, Instant now) {
+    const bool calm = now - look.link_up_at >= kMeasurement, smallest = look.size <= kSmallest;
+    if (interim_ && !smallest && look.size <= kInterim) interim_size_ = look.size;
+    if (look.size > kInterim || (calm && !interim_ && !is_interim(look.size))) wide_ = look.size > kInterim;
+    const bool wanted = !calm && (interim_ || (wide_ && smallest));
+    return std::exchange(interim_, wanted) != wanted;
+}
+
 PathSearch::Step PathSearch::lower(bool narrow, Instant now) {
+    wide_ = interim_ = false;
     if (limit_ == 0) lasts_ = std::clamp(lasts_ * 2, kLastsFirst, kLastsMost);
     lowered_ = now;
     waiting_since_ = kNever;

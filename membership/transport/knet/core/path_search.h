@@ -1,9 +1,13 @@
 // libknet measures the largest packet that reaches a peer, and waits long for each answer: on a path that drops large
 // packets without a word, for hours. Meanwhile it sends packets of the last size it knew. Here it is decided when it
 // has to start anew, and when it is told a small size instead.
+//
+// Each link that comes up also makes it fall back to its smallest packets, and measure all paths from the beginning. Where
+// large packets have passed so far, it is told a medium size until links have stopped coming up.
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "libs/base/time.h"
 
@@ -14,6 +18,8 @@ public:
     // Bytes of an IP packet: what every path of IPv6 takes, which passes nearly all tunnels, and what every path of IPv4
     // takes.
     static constexpr std::uint32_t kSmall = 1280, kSmallest = 576;
+    // No real path has this size, so the result of a measurement can be told from it.
+    static constexpr std::uint32_t kInterim = kSmall - 16;
     static constexpr unsigned kRestarts = 2;  // of a measurement, before its answers count as dropped for their size
 
     struct Step {
@@ -26,19 +32,29 @@ public:
         bool narrow = false;   // some link is known not to take packets of kSmall bytes
         std::size_t links = 0;
         Duration round_trips{};  // the sum of those of all links
+        std::size_t size = 0;    // of libknet's IP packets now
+        Instant link_up_at{};    // when the last link has come up
     };
     Step on_time(const Look& look, Instant now);
 
     // 0: libknet measures.
-    std::uint32_t limit() const { return limit_; }
+    std::uint32_t limit() const { return limit_ == 0 && interim_ ? kInterim : limit_; }
+    // The limit is for a path that loses packets.
+    bool blames_path() const { return limit_ != 0; }
+    // Whether packets of this size show that no measurement has ended since links came up.
+    bool is_interim(std::size_t size) const { return size == interim_size_; }
 
 private:
+    bool follow_links(const Look& look, Instant now);
     Step lower(bool narrow, Instant now);
 
     std::uint32_t limit_ = 0;
     unsigned restarts_ = 0;
     Instant waiting_since_ = kNever, lowered_{};
-    Duration lasts_{};  // of the limit; then libknet may try again
+    Duration lasts_{};   // of the limit; then libknet may try again
+    bool wide_ = false;  // the last measurement has found more than kInterim
+    bool interim_ = false;
+    std::optional<std::size_t> interim_size_;  // what the cipher's blocks make of kInterim
 };
 
 }  // namespace motet::transport::knet

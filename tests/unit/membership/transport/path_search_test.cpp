@@ -42,6 +42,22 @@ TEST_F(PathSearchTest, APathThatIsNeverMeasuredGetsSmallPackets) {
     EXPECT_EQ(search.limit(), PathSearch::kSmall);
 }
 
+TEST_F(PathSearchTest, WhileLinksComeUpPacketsHaveAMediumSizeOnlyWhereLargerOnesHavePassed) {
+    const auto look = [&](std::size_t size, Instant link_up_at) {
+        search.on_time({.size = size, .link_up_at = link_up_at}, now = now + milliseconds(250));
+        return search.limit();
+    };
+    EXPECT_EQ(look(536, now), 0U);
+    EXPECT_EQ(look(1500, {}), 0U);
+    EXPECT_EQ(look(536, now), PathSearch::kInterim);
+    EXPECT_EQ(look(1250, now), PathSearch::kInterim);
+    EXPECT_FALSE(search.blames_path());
+    EXPECT_EQ(look(1250, {}), 0U);
+    EXPECT_TRUE(search.is_interim(1250));
+    EXPECT_EQ(look(1000, {}), 0U);
+    EXPECT_EQ(look(536, now), 0U);
+}
+
 TEST_F(PathSearchTest, ManyLinksGetMoreTime) {
     links = 31;
     run(seconds(3), true, false);
