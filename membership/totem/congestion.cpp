@@ -9,6 +9,9 @@ namespace {
 // The frames of a rotation may take four times as long as an empty one, which uses four fifths of the line; at least this
 // long, so that a fast line is not paced by the scheduler; and at most an eighth of `token`.
 constexpr Duration kLoadedLeast = milliseconds(20);
+// And this long for each other sender. Otherwise many senders would get one packet each, and a frame that short costs a
+// receiver twice as much for each byte.
+constexpr Duration kLoadedPerSender = milliseconds(8);
 constexpr std::size_t kPacket = 1500;
 // The first window, in bytes that leave the sender: each frame goes to every other member.
 constexpr std::size_t kFirst = std::size_t{32} << 10;
@@ -59,13 +62,15 @@ bool Congestion::overflowed() const {
 
 void Congestion::fit(Duration took, Duration token) {
     const Duration empty = std::min(base(), took);
-    const Duration target = empty + std::min(std::max(empty * 4, kLoadedLeast), token / 8);
+    const Duration target = empty + std::min(std::max({empty * 4, kLoadedLeast, kLoadedPerSender * senders_}), token / 8);
     // The ring is in danger: the faster rotations before this one no longer count.
     if (took > token / 4) fitting_ = decltype(fitting_){0};
     const double fits = static_cast<double>(bytes_) * static_cast<double>(target.ns) /
                         static_cast<double>(std::max<std::int64_t>(took.ns, 1));
     fitting_.add(static_cast<std::size_t>(std::min(fits, double{kMost})));
-    const std::size_t grown = window_ < threshold_ ? std::min(2 * window_, threshold_) : window_ + kPacket + window_ / 64;
+    // Many senders carry more than a small window, as each may send one packet.
+    const std::size_t doubled = 2 * std::max(window_, std::min(bytes_, kLeast * senders_));
+    const std::size_t grown = window_ < threshold_ ? std::min(doubled, threshold_) : window_ + kPacket + window_ / 64;
     window_ = std::clamp(std::ranges::max(fitting_.values), kLeast, recovering_ > 0 ? window_ : grown);
 }
 

@@ -78,6 +78,8 @@ std::size_t Core::admission(Instant now) const {
 std::size_t Core::frame_body_max() const {
     std::size_t most = among_motet_ && packet_ != 0 ? congestion_.frame_max(packet_) : SIZE_MAX;
     most = std::min(most, std::max(byte_room(), kFrameLeast));
+    // Among many nodes a visit has room for few packets, so a last one that is half empty would cost much.
+    if (packet_ != 0 && most > packet_) most -= most % packet_;
     return std::min(body_max_, body_max(most));
 }
 

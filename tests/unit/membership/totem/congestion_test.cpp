@@ -63,6 +63,29 @@ TEST(Congestion, UsesFourFifthsOfALongLineAndNoMoreThanAnEighthOfTheToken) {
     EXPECT_LT(far.run(100), 600_ms + 3_s / 8 + 5_ms);
 }
 
+TEST(Congestion, ManySendersGetManyPacketsEachWithinAFewRotations) {
+    constexpr NodeId kMembers = 32;
+    std::vector<Congestion> members(kMembers, Congestion(kMembers));
+    std::vector<Instant> left(kMembers);
+    Instant now;
+    for (Congestion& one : members) one.begin_visit(now, 5_ms, 3_s);
+    std::size_t least = 0;
+    for (int rotation = 0; rotation < 10; ++rotation) {
+        least = SIZE_MAX;
+        for (NodeId at = 0; at < kMembers; ++at) {
+            EXPECT_LT((now - left[at]).ms(), 750) << rotation;
+            members[at].begin_visit(now, rotation == 0 ? std::nullopt : std::optional(now - left[at]), 3_s);
+            const std::size_t bytes = members[at].budget();
+            least = std::min(least, bytes);
+            for (NodeId id = 0; id < kMembers; ++id)
+                id == at ? members[id].sent(bytes, false, now) : members[id].received(at + 1, bytes, false, now);
+            // At 1 Gbit/s, and each byte goes to all.
+            left[at] = now = now + 150_us + Duration{8} * static_cast<std::int64_t>(bytes * (kMembers - 1));
+        }
+    }
+    EXPECT_GT(least, 12 * kPacket);
+}
+
 TEST(Congestion, FollowsALineThatGetsSlowerOrLonger) {
     Line line;
     line.idle();
