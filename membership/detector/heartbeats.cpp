@@ -156,6 +156,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         return false;
     }
     const bool was_good = peer.link.good();
+    if (!peer.link.usable()) peer.usable_since = now;
     if (beat.session != peer.session) {
         if (beat.probe.number <= peer.session_from) return false;
         peer.session = beat.session;
@@ -329,8 +330,11 @@ void Heartbeats::set_members(std::span<const NodeId> members) {
 }
 
 void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
-    for (auto& [node, peer] : peers_)
-        peer.considered_since = std::ranges::binary_search(nodes, node) ? std::min(peer.considered_since, now) : kNever;
+    for (auto& [node, peer] : peers_) {
+        const bool considered = std::ranges::binary_search(nodes, node);
+        if (peer.considered() && !considered) peer.lost_at = now;
+        peer.considered_since = considered ? std::min(peer.considered_since, now) : kNever;
+    }
     schedule();
 }
 

@@ -39,6 +39,7 @@ struct Peer {
     bool member = false;
     // Since when Totem has counted on it: as a member, or as one that it tries to form a ring with.
     Instant considered_since = kNever;
+    Instant lost_at;  // when that last ended; zero: never
     bool considered() const { return considered_since != kNever; }
     std::uint32_t votes = 1;
     bool heartbeats = false;  // false for Corosync, older releases of Motet, and nodes that have never been heard
@@ -56,6 +57,7 @@ struct Peer {
     Duration least_round_trip = seconds(60);  // of the recent answers
     Instant awaited_since;                    // the last answer, or the first probe after it if none was under way
     Instant answered_at;
+    Instant usable_since;  // when the link last became so
     Report report;
 
     bool at_work() const { return report.quorate && link.usable(); }

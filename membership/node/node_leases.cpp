@@ -8,6 +8,9 @@
 namespace motet::node {
 namespace {
 
+// In a large cluster libknet takes up to two seconds to bring all links back, and the last of them still has to be proved.
+constexpr Duration kMergeWaitMax = seconds(3);
+
 // The frames by which a node makes itself known to other rings.
 bool introduces(ByteView frame) {
     if (frame.size() < wire::kHeaderSize) return false;
@@ -47,7 +50,9 @@ void Node::note_kind(ByteView frame) {
 
 bool Node::may_merge(NodeId node) {
     const detector::MergePolicy policy = heartbeats_.merge_policy();
-    return policy.may_merge(node) && !policy.postpones(node);
+    if (!policy.may_merge(node) || policy.postpones(node)) return false;
+    // A ring that is changing anyway takes all who are ready.
+    return !leases_.counted() || !policy.awaits_others(node, std::min(config_.timeout() / 2, kMergeWaitMax), now_);
 }
 
 void Node::on_heartbeat(ByteView frame) {

@@ -108,5 +108,37 @@ TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsANodeThatMissesAMember) {
     EXPECT_TRUE(MergePolicy(peers, true, false).may_merge(3));
 }
 
+TEST(MergePolicy, AQuorateRingTakesNewcomersTogetherButDoesNotWaitForLong) {
+    Peers peers = Ring{4, {}}.seen_by(1);
+    for (const NodeId id : {3U, 4U}) peers.at(id).member = false, peers.at(id).usable_since = kNow;
+    const auto waits = [&](Instant now) { return MergePolicy(peers, true, false).awaits_others(3, seconds(3), now); };
+    EXPECT_FALSE(waits(kNow));
+    peers.at(4).report.reachable = {1};
+    EXPECT_TRUE(waits(kNow));
+    peers.at(4).usable_since = kNow + seconds(3);
+    EXPECT_FALSE(waits(kNow + seconds(3))) << "a link that comes and goes must not keep another node out";
+}
+
+TEST(MergePolicy, ASilentNodeIsAwaitedOnlyIfItWasLostWithTheNewcomer) {
+    Peers peers = Ring{4, {{1, 4}}}.seen_by(1);
+    peers.at(3).member = peers.at(4).member = false;
+    peers.at(3).usable_since = kNow;
+    const auto waits = [&] { return MergePolicy(peers, true, false).awaits_others(3, seconds(3), kNow); };
+    EXPECT_FALSE(waits());
+    peers.at(3).lost_at = peers.at(4).lost_at = kBegin;
+    EXPECT_TRUE(waits());
+    peers.at(4).lost_at = kBegin - kTimeout;
+    EXPECT_FALSE(waits());
+}
+
+TEST(MergePolicy, NewcomersDoNotMergeWithEachOtherOnTheirWayToAQuorateRing) {
+    Peers peers = Ring{3, {}}.seen_by(3);
+    for (auto& [id, peer] : peers) peer.member = false, peer.usable_since = kNow;
+    EXPECT_FALSE(MergePolicy(peers, false, false).awaits_others(2, kTimeout, kNow));
+    peers.at(1).report.quorate = true;
+    EXPECT_TRUE(MergePolicy(peers, false, false).awaits_others(2, kTimeout, kNow));
+    EXPECT_FALSE(MergePolicy(peers, false, false).awaits_others(1, kTimeout, kNow));
+}
+
 }  // namespace
 }  // namespace motet::detector
