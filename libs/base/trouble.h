@@ -24,7 +24,7 @@ inline constexpr auto kTroubleNames = std::to_array<std::string_view>(
      "device-silent",     "device-no-vote",     "device-outdated",    "node-unclean",         "no-fence-device",
      "pacemaker-offline", "pacemaker-stalled",  "pacemaker-loops",    "pacemaker-other-name", "packet-loss",
      "node-paused",       "token-late",         "member-not-quorate", "timeout-too-long",     "file-missing",
-     "clock-slewed",      "link-closed"});
+     "clock-slewed",      "link-closed",        "no-fallback"});
 
 class TroubleName {
 public:

@@ -111,14 +111,34 @@ def takes_back(site: Site) -> None:
     site.edit(1, 'cluster_name: "other"', 'cluster_name: "motet"')
 
 
+def way_back(site: Site) -> None:
+    """From udps to both transports, which lasts, and on to knet. No command needs --stop-members."""
+
+    def all_speak(what: str) -> None:
+        told = [site.report(n, "status")["membership"]["transport"] for n in (1, 2, 3)]
+        checks.that(f"all speak {what}", site.alike(1, 2, 3) and told == [what] * 3, told)
+
+    site.edit(1, "transport: udps", "transport: knet\n  transport_next: udps")
+    site.edit(1, "5415", "5405")
+    does(site, 1, "apply", "--restart")
+    all_speak("knet and udps")
+    site.edit(1, "totem:\n", "totem:\n  token_warning: 60\n")
+    does(site, 1, "apply", "--restart")
+    all_speak("knet and udps")
+    site.edit(1, "  transport_next: udps\n", "")
+    does(site, 1, "apply", "--restart")
+    all_speak("knet")
+
+
 def restarts(site: Site) -> None:
-    """From knet to udps in one command, and the whole cluster down and up."""
+    """From knet to udps in one command, back in two, and the whole cluster down and up."""
     site.wipe()
     does(site, 1, "create", "--start", "--transport", "knet", "a=10.9.0.1", "b=10.9.0.2", "c=10.9.0.3")
     site.edit(2, "transport: knet", "transport: udps")
     does(site, 2, "apply", "--restart")
     transports = [site.report(n, "status")["membership"]["transport"] for n in (1, 2, 3)]
     checks.that("all speak udps", site.alike(1, 2, 3) and all(one.startswith("udps") for one in transports), transports)
+    way_back(site)
     for word, state in (("stop", "stopped"), ("start", "good"), ("restart", "good")):
         does(site, 3, "cluster", word)
         rows = site.report(1, "cluster", "status")["nodes"]

@@ -252,6 +252,28 @@ TEST_F(ChangeCases, AMoveFromKnetKeepsQuorumAndPacemakerWhereverItFails) {
     EXPECT_FALSE(reached);
 }
 
+TEST_F(ChangeCases, BothTransportsLastAlsoWhereTheCommandThatBringsThemIsInterrupted) {
+    bool reached = true;
+    for (std::size_t turn = 0; reached && turn < 1000; ++turn) {
+        for (Host& one : world.hosts) one = {one.name, one.address};
+        start({&a, &b, &c}, "knet");
+        edit(a, [](Settings& file) { file.set("totem.transport_next", "udps"); });
+        reached = false;
+        fault = [&, count = std::size_t{0}](Host&) mutable {
+            if (count++ != turn) return false;
+            reached = true;
+            throw Interrupted{};
+        };
+        run(a, {"apply", "--restart"});
+        EXPECT_EQ(run(a, {"apply", "--restart"}).kind, Kind::done);
+        for (const Host& one : std::span(world.hosts).first(3))
+            EXPECT_EQ(one.in_force.get("totem.transport") + one.in_force.get("totem.transport_next"), "knetudps");
+        ASSERT_FALSE(HasFailure()) << "turn " << turn << "\n" << said;
+        said.clear();
+    }
+    EXPECT_FALSE(reached);
+}
+
 TEST_F(ChangeCases, ANewIdForThisNodeDoesNotRetireIt) {
     start({&a, &b, &c});
     edit(a, [&](Settings& file) {

@@ -127,6 +127,7 @@ Words steps_by_hand(const Survey& survey, const Request& request, const Plan& pl
     script.run_here("rm -f " + ctl::quoted(file.path + ".proposed") +
                     (file.key_path.empty() ? "" : " " + ctl::quoted(file.key_path + ".proposed")));
     script.add(plan.last);
+    if (plan.moves_to_udps) script.lines.emplace_back("# then write \"transport: udps\" again, and remove transport_next");
     if (plan.continues) script.lines.emplace_back("# then this command again, on a node of the cluster");
     return script.lines;
 }

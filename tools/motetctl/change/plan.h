@@ -76,6 +76,7 @@ public:
     Words notes, missed;
     std::vector<std::pair<std::string, Advice>> left;  // to a person, so that the command is not finished
     bool offers_restart = false;
+    bool moves_to_udps = false;  // by way of a file that has both transports
 
     bool lacks_ssh = false;  // nothing else is the reason of the refusal
     // For an assumed survey the plan ends after its first reload, which has these files.

@@ -86,7 +86,9 @@ void restart_for_file(const Survey& survey, const Request& request, bool edits, 
 }
 
 void plan_apply(const Survey& survey, const Request& request, Plan& plan) {
-    const auto course = feasible(course_of_apply(survey, request), survey, plan);
+    const Course whole = course_of_apply(survey, request);
+    plan.moves_to_udps = whole && whole->size() > 1;
+    const auto course = feasible(whole, survey, plan);
     if (!course) return;
     Reloads reloads(survey, request, *course, plan);
     if (!reloads.begin()) return;

@@ -36,8 +36,9 @@ std::string line_of(const Words& words) {
 
 // Such a message of Health outlasts a command's waits, and does not say why one has failed.
 bool is_forewarning(const std::string& name) {
-    constexpr auto kNames = std::to_array<TroubleName>({"restart-needed", "packet-loss", "node-paused", "token-late",
-                                                        "timeout-too-long", "clock-slewed", "member-not-quorate"});
+    constexpr auto kNames =
+        std::to_array<TroubleName>({"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long",
+                                    "clock-slewed", "member-not-quorate", "no-fallback"});
     return std::ranges::count(kNames, TroubleName::read(name)) != 0;
 }
 
@@ -486,14 +487,15 @@ Status Run::take(const Step& step) {
     return Done{};
 }
 
-// The first line is for health, the second tells the command. The mark of another command stays while it may be true.
+// The first line is for health, the last tells the command. The mark of another command stays while it may be true.
 Status Run::mark(bool finished, bool undone) {
     const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
     const std::string own =
         "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
         survey_[kHere].called() +
         " has not finished; unless it still runs, run it there again, or remove that node if it is lost" +
-        (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") + identity;
+        (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") +
+        std::string(plan_.moves_to_udps ? kMovesToUdps : "") + identity;
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
     std::string earlier;
     for (const Index machine : marked_)

@@ -121,7 +121,11 @@ Course Editor::apply() {
     if (!file.settings) return Error{file.fault};
     Settings target = *file.settings;
     if (target.nodes().size() == 2 && target.get("quorum.two_node").empty()) fit_two_node(target, before_);
-    const bool udps = target.get("totem.transport") == "udps" || !target.get("totem.transport_next").empty();
+    const auto was_moving = [](const Machine& one) {
+        return one.ours && one.seen.unfinished.find(kMovesToUdps) != std::string::npos;
+    };
+    const bool udps = target.get("totem.transport") == "udps" ||
+                      (!target.get("totem.transport_next").empty() && std::ranges::any_of(survey_.machines, was_moving));
     if (request_.restart && udps) move_to_udps(target);
     if (all_.empty()) all_.push_back({target, "", false, {}});
     // A machine that is to take a node's place must be reached; a node that is down may get another address.

@@ -13,6 +13,9 @@ struct Wanted {
     std::vector<Node> named;  // the command is about them, so they must be reached and run afterwards
 };
 
+// A line in the mark of an unfinished change. Without it, knet with udps beside it is what the administrator wants.
+inline constexpr std::string_view kMovesToUdps = "\nIt moves the cluster from knet to udps.";
+
 // The file that the settings come from, and whose text a new node gets.
 const File& source_of(const Survey& survey, const Request& request);
 
