@@ -24,8 +24,8 @@ totem:
   # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
   # [none|md5|sha1|sha256|sha384|sha512]
   crypto_hash: sha256
-  # Second transport, for moving a running ring: the node speaks udps beside knet. See docs/reference/udps.md.
-  # [udps]
+  # Second transport: the node speaks udps beside knet, on each link's port + 10. For large clusters, and to
+  # move between the two. See docs/reference/udps.md. [udps]
   #transport_next:
   # Version of the configuration; motetctl raises it with every change. See outdated_node for a node that
   # starts with a lower version than the ring has.

@@ -47,8 +47,13 @@ void EarlyWarnings::measure(Watched& watched, NodeId id, const detector::Peer& p
         watched.links[link].on_counts(by_heartbeats ? peer.link.sent() : pings, by_heartbeats ? peer.link.answers() : pongs,
                                       timeout_, now);
     };
-    for (const transport::LinkState& link : links)
-        if (link.peer == id) count(link.link, link.pings, link.answers);
+    for (const transport::LinkState& link : links) {
+        if (link.peer != id) continue;
+        // Each transport counts its own pings.
+        if (std::exchange(watched.over[link.link], link.over) != link.over && !by_heartbeats)
+            watched.links.erase(link.link);
+        count(link.link, link.pings, link.answers);
+    }
     if (numbers.none()) numbers.set(0), count(0, 0, 0);  // udp and udpu list no links
     std::erase_if(watched.links, [&](const auto& each) { return !numbers[each.first % kLinkNumbers]; });
 }

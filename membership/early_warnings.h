@@ -25,6 +25,7 @@ public:
 private:
     struct Watched {
         std::map<unsigned, LossMeter> links;
+        std::map<unsigned, const char*> over;
         // What the meters count, and since when that process of the peer is known.
         bool by_heartbeats = false;
         Instant known_since;

@@ -92,6 +92,7 @@ transport::UdpsConfig udps_config(const config::TotemSettings& s, const std::str
                                                      : transport::udps::Mode::passive;
     c.mtu = k.mtu;
     c.mtu_interval_s = k.pmtud_interval_s;
+    c.beside_knet = s.next_udps;
     c.dscp = s.ip_dscp;
     c.block_unlisted = s.block_unlisted_ips;
     return c;
@@ -115,6 +116,7 @@ transport::KnetConfig knet_config(const config::TotemSettings& s) {
     c.crypto = {.model = k.crypto.model, .cipher = k.crypto.cipher, .hash = k.crypto.hash};
     c.block_unlisted = s.block_unlisted_ips;
     c.pmtud_interval_s = k.pmtud_interval_s;
+    c.beside_udps = s.next_udps;
     c.dscp = s.ip_dscp;
     c.mtu = k.mtu;
     c.compression_model = k.compression_model;

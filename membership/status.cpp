@@ -48,6 +48,8 @@ void links(JsonWriter& out, const transport::Transport& transport, const std::ve
         out.field("link", l.link);
         out.key("address").value(l.address, kNodeTextMax).field("enabled", l.enabled).field("connected", l.connected);
         out.field("one_way", l.one_way).field("unauthenticated", l.unauthenticated).key("cause").value(l.cause, 2 * kNodeTextMax);
+        if (l.over != nullptr) out.field("transport", l.over);
+        if (!l.fallback_down.empty()) out.key("knet_down").value(l.fallback_down, 2 * kNodeTextMax);
         if (l.closed) out.field("closed", true);
         if (shown <= unresolved.size()) out.field("unresolved", true);
         out.field("changed_ms_ago", l.changed.ns == 0 ? 0 : static_cast<std::uint64_t>(std::max<std::int64_t>((now - l.changed).ms(), 0)));

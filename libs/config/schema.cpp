@@ -55,7 +55,7 @@ constexpr Key kKeys[] = {
     {kTotem, "cluster_name", text, "", 0, 0, "", N, 0, "Name of the cluster; with udp the multicast address is derived from it."},
     {kTotem, "cluster_uuid", text, "", 0, 0, "", R, kInert, "Written by pcs into every cluster that it makes."},
     {kTotem, "transport", word, "knet udpu udp rdma iba udps", 0, 0, "knet", N, 0, "What carries the ring: knet (encrypted, several links), udps (UDP, always encrypted, several links; Motet nodes only), udpu (UDP unicast), udp (UDP multicast), or rdma (InfiniBand and RoCE, encrypted; also called iba)."},
-    {kTotem, "transport_next", word, "udps", 0, 0, "", N, 0, "Second transport, for moving a running ring: the node speaks udps beside knet. See docs/reference/udps.md."},
+    {kTotem, "transport_next", word, "udps", 0, 0, "", N, 0, "Second transport: the node speaks udps beside knet, on each link's port + 10. For large clusters, and to move between the two. See docs/reference/udps.md."},
     {kTotem, "config_version", u64, "", 0, kU64, "0", R, 0, "Version of the configuration; motetctl raises it with every change. See outdated_node for a node that starts with a lower version than the ring has."},
     {kTotem, "outdated_node", word, "stop stay", 0, 0, "stop", R, 0, "What a node does that starts with a lower config_version than the ring has: stop, as with Corosync, or stay, so that a reload can mend it."},
     {kTotem, "nodeid", u32, "", 1, kU32, "", R, kInert, "Id of the local node in old files without a nodelist."},

@@ -99,7 +99,7 @@ struct WitnessSettings {
 
 struct TotemSettings {
     Transport transport = Transport::knet;
-    bool next_udps = false;               // with knet: udps is spoken too, on the links' ports + 10, while a ring moves to it
+    bool next_udps = false;               // with knet: udps is spoken too, on the links' ports + 10
     IpVersion ip_version = IpVersion::ipv6_4;
     std::map<std::size_t, std::string> families;   // by link, as in family_key()
     std::string cluster_name;

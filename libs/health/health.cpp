@@ -107,12 +107,26 @@ void add_of_ring(const Json& membership, Troubles& out) {
                                " get lost, and the next change of the ring may put a node out; see motetctl links"});
 }
 
+// Why knet does not reach a member that udps reaches. Empty if it does, or if the member has no udps.
+std::string why_only_udps(const Json& membership, const Json& member) {
+    std::string why;
+    for (const Json& link : list_of(membership, "links")) {
+        if (number_of(link, "node") != number_of(member, "id") || !flag_of(link, "connected", false)) continue;
+        if (!link.contains("knet_down")) return "";
+        why = text_of(link, "knet_down");
+    }
+    return text_of(member, "state") == "joined" ? why : "";
+}
+
 // What has cost no node yet.
 void add_early_warnings(const Json& supervisor, const Json& membership, bool quorate, Troubles& out) {
     for (const Json& member : list_of(membership, "members"))
         if (quorate && lists(membership, "members_without_quorum", member))
             out.push_back(
                 {"member-not-quorate", called(member) + " is in the ring, but has no quorum; see motetctl quorum there"});
+    for (const Json& member : list_of(membership, "members"))
+        if (const std::string why = why_only_udps(membership, member); !why.empty())
+            out.push_back({"no-fallback", called(member) + " is reached over udps only, as knet is down: " + why});
     for (const Json& loss : list_of(membership, "losses"))
         out.push_back({"packet-loss", "link " + text_of(loss, "link") + " to node " + text_of(loss, "node") + " has lost " +
                                           tenths(number_of(loss, "loss_permille")) +

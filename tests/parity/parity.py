@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from draw import draw
 from harness import BUILD, Checks, need_corosync, need_knet, need_namespaces, skip, stalls
 from history import History
-from play import play
+from play import CLOSED, play
 from seen import Run
 from verdicts import ALL, LISTED, ONCE, STALLED, UNLISTED, Verdict, confirm, judge
 
@@ -68,8 +68,8 @@ def play_all(players, history, kind, transports):
     return Result(history, runs, {transport: judge(history, runs["corosync"], runs[transport]) for transport in transports})
 
 
-def examine(players, history, kind):
-    result = play_all(players, history, kind, TRANSPORTS)
+def examine(players, history, kind, transports):
+    result = play_all(players, history, kind, transports)
     if doubts := result.steps_with(UNLISTED, STALLED):
         beginning = history.only(range(max(index for _, index in doubts) + 1))
         replay = play_all(players, beginning, kind, sorted({transport for transport, _ in doubts}))
@@ -86,7 +86,7 @@ def report(checks, result, whole_story):
         return [f"{name}, step {index + 1} ({result.history.steps[index]}): {result.verdicts[name][index]}" for name, index in steps]
 
     history = result.history
-    faults = described(result.steps_with(UNLISTED)) + [line for transport in TRANSPORTS for line in result.runs[transport].crashes]
+    faults = described(result.steps_with(UNLISTED)) + [line for transport in result.verdicts for line in result.runs[transport].crashes]
     if whole_story or faults or result.steps_with(ONCE, STALLED):
         result.keep(str(history.seed))
     if whole_story:
@@ -99,10 +99,10 @@ def report(checks, result, whole_story):
         checks.in_time(f"seed {history.seed} is played without a stall", False, described(late))
 
 
-def summary(results, seconds):
+def summary(results, transports, seconds):
     steps = sum(len(result.history.steps) for result in results)
     print(f"{len(results)} histories of {steps} steps in {seconds:.0f} s. Beside Corosync, Motet's steps were")
-    for transport in TRANSPORTS:
+    for transport in transports:
         verdicts = [verdict for result in results for verdict in result.verdicts[transport]]
         words = collections.Counter(verdict.word for verdict in verdicts)
         rules = collections.Counter(name for verdict in verdicts if verdict.word == LISTED for name in verdict.details)
@@ -119,6 +119,7 @@ def main():
     parser.add_argument("--first", type=int, default=1, help="the seed of the first")
     parser.add_argument("--jobs", type=int, default=6, help="histories at once")
     parser.add_argument("--release", metavar="TREE", help="judge the Motet that is built there")
+    parser.add_argument("--transports", nargs="+", choices=[*TRANSPORTS, "both", *CLOSED], default=TRANSPORTS, help="both: knet and udps")
     options = parser.parse_args()
     need_namespaces()
     need_corosync()
@@ -135,10 +136,11 @@ def main():
 
     checks, results, begin = Checks(), [], time.monotonic()
     # A process for each play, as the harness keeps one stack of fixtures; spawned, as this one has threads.
-    players = concurrent.futures.ProcessPoolExecutor(options.jobs * (1 + len(TRANSPORTS)), multiprocessing.get_context("spawn"))
+    players = concurrent.futures.ProcessPoolExecutor(options.jobs * (1 + len(options.transports)), multiprocessing.get_context("spawn"))
     examiners = concurrent.futures.ThreadPoolExecutor(options.jobs)
     try:
-        futures = {examiners.submit(examine, players, history, "o" if options.release else "m"): history for history in histories}
+        kind = "o" if options.release else "m"
+        futures = {examiners.submit(examine, players, history, kind, options.transports): history for history in histories}
         for future in concurrent.futures.as_completed(futures):
             if error := future.exception():
                 checks.that(f"seed {futures[future].seed} can be played", False, repr(error))
@@ -148,7 +150,7 @@ def main():
     finally:
         examiners.shutdown(wait=False, cancel_futures=True)
         players.shutdown(cancel_futures=True)
-    summary(results, time.monotonic() - begin)
+    summary(results, options.transports, time.monotonic() - begin)
     checks.end()
 
 

@@ -10,7 +10,7 @@ import time
 from harness import Cluster, jitter, stalls, tree
 from harness.adapters import set_fault
 from harness.cluster import crashes
-from harness.losses import lose, single_packets
+from harness.losses import KNET_PORT, UDPS_PORT, close_ports, lose, single_packets
 from harness.namespaces import address
 from harness.processes import signal_all
 from harness.qdevice import start_arbiter, start_device
@@ -24,14 +24,17 @@ PROBE_BYTES = LONG_BYTES + 300
 LOOK_SECONDS = 0.15
 QUIET_SECONDS = 0.8  # without a notification, before a step counts as settled
 START_SECONDS = 20
+# knet with udps beside it, where one node gets nothing at this port.
+CLOSED = {"knet-closed": KNET_PORT, "udps-closed": UDPS_PORT}
 
 
 def config_text(history, file, transport):
     def section(name, *lines):
         return [f"{name} {{", *(f"  {line}" for line in lines), "}"]
 
-    totem = ["version: 2", "cluster_name: parity", f"transport: {transport}", f"token: {TOKEN * 1000:.0f}", "token_coefficient: 0"]
-    totem += ["crypto_cipher: aes256", "crypto_hash: sha256"] if transport == "knet" else []
+    totem = ["version: 2", "cluster_name: parity", f"token: {TOKEN * 1000:.0f}", "token_coefficient: 0"]
+    totem += ["transport: udps"] if transport == "udps" else ["transport: knet", "crypto_cipher: aes256", "crypto_hash: sha256"]
+    totem += ["transport_next: udps"] if transport == "both" else []
     totem += [f"config_version: {file.edition}"] if history.versioned else []
     nodes = []
     for node, votes in file.votes.items():
@@ -52,7 +55,10 @@ def config_text(history, file, transport):
 
 def play(history, kind, transport):
     """`kind` is a letter of Cluster."""
-    with Cluster(kind * history.machines, transport, links=history.links, start=False) as cluster:
+    closed = CLOSED.get(transport)
+    with Cluster(kind * history.machines, "both" if closed else transport, links=history.links, start=False) as cluster:
+        if closed:
+            close_ports(cluster, [(history.seed % history.machines + 1, closed)], history.links)
         return _Player(cluster, history).play()
 
 

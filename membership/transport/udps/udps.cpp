@@ -234,6 +234,7 @@ void Udps::watch_links() {
         else
             watches.emplace_back(link.peer, link.link, address, config_.links[link.link].ping_interval);
         watches.back().set_own_address(own_node(config_)->addresses[link.link]);
+        watches.back().set_transport(config_.beside_knet ? "udps" : nullptr);
     });
     watches_ = std::move(watches);
     links_.clear();

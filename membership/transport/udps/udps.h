@@ -33,6 +33,7 @@ struct UdpsConfig {
     std::uint32_t mtu_interval_s = 30;  // how often a larger one is looked for
     std::uint8_t dscp = 0;
     bool block_unlisted = true;
+    bool beside_knet = false;
     std::string state_dir;  // where the last incarnation is kept
 };
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from .cluster import Cluster
 
+KNET_PORT, UDPS_PORT = 5405, 5415  # of link 0, where a node speaks both
 ARBITER = 0  # in the place of a node: the bridge's own address, at which harness.qdevice runs corosync-qnetd
 
 
@@ -45,6 +46,15 @@ def lose(cluster: Cluster, losses: Iterable[Loss]) -> None:
     lines += [f"add chain bridge losses {hook} {{ type filter hook {hook} priority 0; }}" for hook in ("input", "forward", "output")]
     script = "\n".join([*lines, *map(_rule, losses), ""])
     subprocess.run([*cluster.network.bridge_entry(), "nft", "-f", "-"], input=script, text=True, check=True, timeout=30)
+
+
+def close_ports(cluster: Cluster, closed: Iterable[tuple[int, int]], links: int = 1) -> None:
+    """From now on nothing reaches these nodes at these ports of link 0, nor at the following ones on the other links. What they send
+    passes. It is independent of lose()."""
+    lines = ["add table bridge ports", "flush table bridge ports", "add chain bridge ports closed { type filter hook forward priority 1; }"]
+    for node, port in closed:
+        lines += [f"add rule bridge ports closed oifname {_port(node, link)} udp dport {port + link} drop" for link in range(links)]
+    subprocess.run([*cluster.network.bridge_entry(), "nft", "-f", "-"], input="\n".join([*lines, ""]), text=True, check=True, timeout=30)
 
 
 def single_packets(cluster: Cluster, links: int = 1) -> None:

@@ -28,6 +28,12 @@ TEST(Health, AClosedLinkIsNamedOnceWithItsCause) {
     EXPECT_TRUE(line.ends_with(": link 1 is closed: mlx5_0 port 2 has no carrier [link-closed]")) << line;
 }
 
+TEST(Health, TheFallbackIsGoneOnlyIfKnetIsDownOnEveryLinkThatIsUp) {
+    const std::string first = R"(,"links":[{"node":2,"connected":true,"transport":"udps","knet_down":"nothing heard"})";
+    EXPECT_TRUE(diagnose(pages(first + "]")).line().ends_with("as knet is down: nothing heard [no-fallback]"));
+    EXPECT_EQ(diagnose(pages(first + R"(,{"node":2,"link":1,"connected":true}])")).health, Health::good);
+}
+
 TEST(Health, AMemberWithoutQuorumIsNamedOnlyByANodeThatHasIt) {
     Answer answer = pages(R"(,"members_without_quorum":[2])");
     EXPECT_TRUE(diagnose(answer).line().starts_with("WARNING: node 2 beta is in the ring, but has no quorum"));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <set>
 #include <vector>
 
 #include "libs/health/health.h"
@@ -71,6 +72,16 @@ std::string children_lines(const Json& supervisor) {
     return out;
 }
 
+// Empty unless it runs beside knet.
+std::string reach_of_udps(const Json& membership) {
+    std::set<std::int64_t> all, reached;
+    for (const Json& link : list_of(membership, "links")) {
+        if (link.contains("transport")) all.insert(number_of(link, "node"));
+        if (text_of(link, "transport") == "udps") reached.insert(number_of(link, "node"));
+    }
+    return all.empty() ? "" : "; udps reaches " + std::to_string(reached.size()) + " of " + counted(std::ssize(all), "other node");
+}
+
 }  // namespace
 
 Printed print_status(const Answer& answer, bool json) {
@@ -97,7 +108,7 @@ Printed print_status(const Answer& answer, bool json) {
             out += line("Quorate", (membership["quorate"].get<bool>() ? "yes: " : "NO: ") + text_of(quorum, "why", "no reason given")) + witness_line(answer);
         out += line("State", text_of(membership, "state", "unknown"));
         out += line("Ring", ring_of(membership));
-        out += line("Transport", text_of(membership, "transport", "unknown") + (flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED"));
+        out += line("Transport", text_of(membership, "transport", "unknown") + (flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED") + reach_of_udps(membership));
         out += line("Sync", text_of(membership, "sync", "unknown"));
         if (const std::string file = text_of(supervisor, "config"); !file.empty())
             out += line("File", file + (number_of(supervisor, "config_version") == 0 ? "" : ", version " + text_of(supervisor, "config_version")));
@@ -169,6 +180,8 @@ Printed print_links(const Answer& answer, bool json) {
             out += text_of(link, "cause");
         }
         if (number_of(link, "send_errors") > 0) out += "; " + counted(number_of(link, "send_errors"), "failed send");
+        if (up && link.contains("transport")) out += ", over " + text_of(link, "transport");
+        if (link.contains("knet_down")) out += "\n" + padded("", 10) + "knet is DOWN: " + text_of(link, "knet_down");
         out += "\n";
     }
     std::string refused;
