@@ -8,6 +8,7 @@ from lab import ring_of, run, succeeds, tool
 NODES, ARBITER, OLD = ("x", "y", "z"), "k", "o"
 FIRST = NODES[0]
 PASSWORD = "only-for-this-test"
+KNET_DOWN_SECONDS = 15  # until a link that only knet has lost would be reported
 
 
 def does(checks: Checks, node: str, command: str) -> None:
@@ -111,6 +112,35 @@ def upgrade(checks: Checks, packages: Path, before: Path) -> None:
     checks.that("the unit is still enabled", run(OLD, "systemctl is-enabled corosync", check=False) == "enabled")
 
 
+def with_both_transports(checks: Checks) -> None:
+    """udps beside knet, as the manual has it, lasts through a new node, a new link and a new key."""
+    number = numbers(NODES)
+
+    def all_use_both(links: int) -> bool:
+        used = f"test $(motetctl links | grep -c 'over udps$') = {2 * links} && ! motetctl links | grep DOWN"
+        return all(succeeds(node, f"motetctl status | grep '^Transport *knet and udps, encrypted' && {used}") for node in NODES)
+
+    does(checks, FIRST, "pcs cluster setup large x y --start --enable --wait=120 && pcs property set stonith-enabled=false")
+    does(checks, FIRST, "sed -i 's/^ *transport: knet/&\\n    transport_next: udps/' /etc/corosync/corosync.conf && pcs cluster sync")
+    for node in NODES[:2]:
+        does(checks, node, "pcs cluster stop && pcs cluster start --wait=120")
+    does(checks, FIRST, "pcs cluster node add z --start --enable --wait=120")
+    checks.soon("the new node speaks both transports too", lambda: all_use_both(1), 60, evidence("z"))
+    ring, key = ring_id(FIRST), run("z", "sha256sum /etc/corosync/authkey")
+    for node in NODES:
+        run(node, f"ip address replace 10.78.0.{number[node]}/24 dev eth0")
+    does(checks, FIRST, "pcs cluster link add " + " ".join(f"{node}=10.78.0.{number[node]}" for node in NODES))
+    checks.soon("and so does a new link", lambda: all_use_both(2), 60, evidence(FIRST))
+    does(checks, FIRST, "pcs cluster authkey corosync")
+    time.sleep(KNET_DOWN_SECONDS)
+    checks.that("a new key costs no link", run("z", "sha256sum /etc/corosync/authkey") != key and all_use_both(2), evidence(FIRST)())
+    checks.that("the ring is the same after link and key", ring_id(FIRST) == ring, (ring, ring_id(FIRST)))
+    does(checks, "z", "pcs cluster stop && pcs cluster start --wait=120")
+    time.sleep(KNET_DOWN_SECONDS)
+    checks.that("a restarted node is reached over both with the new key", all_use_both(2), evidence("z")())
+    does(checks, FIRST, "pcs cluster destroy --all --force")
+
+
 def with_pcs(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """The life of a cluster."""
     tool("up", *NODES, ARBITER, *([OLD] if before else []), "--from", root)
@@ -127,6 +157,7 @@ def with_pcs(checks: Checks, root: Path, packages: Path, before: Path | None) ->
     for node in (*NODES, *([OLD] if before else [])):
         left = run(node, "pgrep -a '^(motet|corosync)'; systemctl is-enabled corosync; ls /etc/motet/* /etc/corosync/*.conf", check=False)
         checks.that(f"{node}: no engine runs or would start", left == "disabled", left)
+    with_both_transports(checks)
 
 
 def with_crmsh(checks: Checks, root: Path, packages: Path) -> None:

@@ -30,6 +30,8 @@ FAILS = re.compile(r"Nothing was changed|The change is not finished|Not ready fo
 CLOSED = """nft add table inet filter
 nft add chain inet filter input '{ type filter hook input priority 0; }'
 nft add rule inet filter input meta l4proto udp drop"""
+# A node that starts is alone for a moment. One that is in a ring of several when the others leave has lost its quorum.
+LOST_QUORUM = "journalctl -u corosync -u motet -o cat | grep -A3 'left: [0-9]' | grep 'no quorum: '"
 UPGRADE = "Upgrading"
 AT_ONCE = 3
 SWITCH_SECONDS = 40
@@ -75,6 +77,13 @@ def reboot_switch(cluster: ExampleCluster) -> None:
         run(node, "nft delete table inet filter")
 
 
+def move_to_knet(_: ExampleCluster) -> None:
+    for step in tasks()["Move from udps to knet"]:
+        good, said = edit(step.node, step.shown) if step.manner == "edit" else type_at(step.node, step)
+        if not good:
+            raise RuntimeError(f"{step.command}: {said}")
+
+
 START: dict[str, Callable[[ExampleCluster], None]] = {
     "Fence a pair": lambda cluster: cluster.start(NODES[:2], fencing=False),
     "Move from knet to udps": lambda cluster: cluster.start(options="--transport knet"),
@@ -94,6 +103,7 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
     "Open the firewall": {"": close_firewall},
     "Change addresses, or move to another network": {"": second_network},
     "Add a second link": {"": second_network},
+    "Go back to Corosync": {"echo ready": move_to_knet},
     "Work on a switch": {"motetctl links": reboot_switch},
     "Fence a pair": {
         "apt": lambda cluster: cluster.add_empty_machine("gamma"),
@@ -111,6 +121,7 @@ BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
 }
 NEW_KEY = {"Change the key", "Remove a node", "Replace a dead node", "Recover when most nodes are lost", "Rebuild from a backup"}
 UNDISTURBED = {"Change a setting", "Change the key", "Change addresses, or move to another network", "Add a second link"}
+KEEP_QUORUM = {"Move from knet to udps", "Move from udps to knet"}
 FENCED = {"Fence a pair": ["beta", "beta"], "A node was fenced": ["gamma"]}
 
 
@@ -173,6 +184,9 @@ def follow(checks: Checks, cluster: ExampleCluster, heading: str) -> None:
     wanted = {"key"} if heading in NEW_KEY else {"version"} if heading == UPGRADE else set()
     checks.that(f"{heading}: key, version and resource are as promised", changed == wanted, changed)
     checks.that(f"{heading}: all that the page says in words was done", not before, list(before))
+    if heading in KEEP_QUORUM:
+        lost = {node: lines for node in cluster.nodes if (lines := run(node, LOST_QUORUM, check=False))}
+        checks.that(f"{heading}: no running node has lost quorum", not lost, lost)
     checks.that(f"{heading}: no node was fenced by accident", cluster.fenced == FENCED.get(heading, []), cluster.fenced)
 
 
