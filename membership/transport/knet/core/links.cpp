@@ -71,6 +71,7 @@ void Links::configure(const KnetConfig& config) {
             if (const Link* const old = find(id); old != nullptr && old->watch.state().address == node.addresses[n]) {
                 link.watch = old->watch;
                 link.health = old->health;
+                link.was_wide = old->was_wide;
                 link.pings.pace = old->pings.pace;
                 if (config.ends(node.id, n) == config_.ends(node.id, n)) link.pings.timers.grace = old->pings.timers.grace;
             }
@@ -280,19 +281,23 @@ void Links::search_paths(Instant now) {
     look.size = ip_packet_size();
     bool held_up = false;
     std::uint32_t smallest = UINT32_MAX;
-    for (const auto& [id, peer] : peers_) {
-        for (const Link& link : peer.links) {
+    for (auto& [id, peer] : peers_) {
+        bool returned = false;
+        for (Link& link : peer.links) {
             const LinkState& state = link.watch.state();
             // libknet counts only the probes that the interface takes.
             const LinkState::Kind& probes = state.kinds[Sample::kProbe];
             look.narrow |= probes.tx_bytes < probes.tx_packets * kWideProbe;
             // A link that has fallen silent is no narrow path, but holds up the measurement until libknet gives it up.
             held_up |= state.carries && link.traffic.silent_since_probe;
-            if (state.connected) look.link_up_at = std::max(look.link_up_at, state.changed);
+            link.was_wide |= state.mtu > PathSearch::kInterim;
+            look.untried |= state.connected && !link.was_wide;
+            returned |= state.connected && now - state.changed < PathSearch::kMeasurement;
             if (!state.connected || !link.traffic.answers) continue;
             look.round_trips = look.round_trips + microseconds(state.latency_us);
             smallest = std::min(smallest, state.mtu);
         }
+        look.returned += returned ? 1 : 0;
     }
     // A new link has the smallest size, and one whose measurement has failed may have less. A path may really take no more,
     // but then that size is in use.

@@ -3,7 +3,8 @@
 // has to start anew, and when it is told a small size instead.
 //
 // Each link that comes up also makes it fall back to its smallest packets, and measure all paths from the beginning. Where
-// large packets have passed so far, it is told a medium size until links have stopped coming up.
+// many nodes return over links that have all taken large packets before, it is told a medium size until links have stopped
+// coming up. That is a bet that no path has become narrow meanwhile, and for a few nodes it would save too little.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +22,8 @@ public:
     // No real path has this size, so the result of a measurement can be told from it.
     static constexpr std::uint32_t kInterim = kSmall - 16;
     static constexpr unsigned kRestarts = 2;  // of a measurement, before its answers count as dropped for their size
+    static constexpr std::size_t kManyPeers = 4;
+    static constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path takes no time
 
     struct Step {
         bool restart = false;  // the measurement that is going on
@@ -33,7 +36,8 @@ public:
         std::size_t links = 0;
         Duration round_trips{};  // the sum of those of all links
         std::size_t size = 0;    // of libknet's IP packets now
-        Instant link_up_at{};    // when the last link has come up
+        std::size_t returned = 0;  // peers to which a link has come up within kMeasurement
+        bool untried = false;      // a link is up that has never taken more than kInterim
     };
     Step on_time(const Look& look, Instant now);
 
@@ -45,7 +49,7 @@ public:
     bool is_interim(std::size_t size) const { return size == interim_size_; }
 
 private:
-    bool follow_links(const Look& look, Instant now);
+    bool follow_links(const Look& look);
     Step lower(bool narrow, Instant now);
 
     std::uint32_t limit_ = 0;
