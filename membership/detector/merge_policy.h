@@ -48,18 +48,20 @@ public:
     // Each new ring makes the applications exchange their states, and after a split the links come back one by one. So a
     // newcomer, which has no quorum and has been heard for less than `patience`, waits for company. A quorate ring waits
     // until the other newcomers are ready too, and those that it has lost together with this one. Any other ring waits if
-    // it has just heard a quorate one, as both will go there.
+    // it has just heard a quorate one, as both will go there. A node that has restarted does not wait for silent ones: they
+    // may be off, and its vote may be needed for the next step of the maintenance.
     bool awaits_others(NodeId node, Duration patience, Instant now) const {
         const auto is_new = [&](const Peer& peer) { return peer.link.usable() && now - peer.usable_since < patience; };
         const auto found = peers_.find(node);
         if (!usable_ || found == peers_.end() || !is_new(found->second) || found->second.report.quorate) return false;
         const Instant lost_at = found->second.lost_at;
+        const bool restarted = found->second.session_since > lost_at;
         return std::ranges::any_of(peers_, [&](const auto& each) {
             const auto& [id, other] = each;
             if (other.member) return false;
             if (!quorate_) return is_new(other) && other.report.quorate;
             const bool lost_too =
-                other.lost_at != Instant{} && other.lost_at > lost_at - patience && other.lost_at < lost_at + patience;
+                !restarted && other.lost_at != Instant{} && other.lost_at > lost_at - patience && other.lost_at < lost_at + patience;
             return (is_new(other) || lost_too) && !may_merge(id);
         });
     }

@@ -125,8 +125,12 @@ TEST(MergePolicy, ASilentNodeIsAwaitedOnlyIfItWasLostWithTheNewcomer) {
     peers.at(3).usable_since = kNow;
     const auto waits = [&] { return MergePolicy(peers, true, false).awaits_others(3, seconds(3), kNow); };
     EXPECT_FALSE(waits());
+    peers.at(3).session_since = {};
     peers.at(3).lost_at = peers.at(4).lost_at = kBegin;
     EXPECT_TRUE(waits());
+    peers.at(3).session_since = kNow;
+    EXPECT_FALSE(waits()) << "it has restarted";
+    peers.at(3).session_since = {};
     peers.at(4).lost_at = kBegin - kTimeout;
     EXPECT_FALSE(waits());
 }
