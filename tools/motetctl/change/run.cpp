@@ -489,18 +489,20 @@ Status Run::take(const Step& step) {
 
 // The first line is for health, the last tells the command. The mark of another command stays while it may be true.
 Status Run::mark(bool finished, bool undone) {
+    std::string earlier;
+    for (const Index machine : marked_)
+        if (const Machine& one = survey_[machine]; one.ours && earlier.empty()) earlier = one.seen.unfinished;
+    const bool was_moving = earlier.find(kMovesToUdps) != std::string::npos;
     const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
     const std::string own =
         "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
         survey_[kHere].called() +
         " has not finished; unless it still runs, run it there again, or remove that node if it is lost" +
         (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") +
-        std::string(plan_.moves_to_udps ? kMovesToUdps : "") + identity;
+        std::string(plan_.moves_to_udps || was_moving ? kMovesToUdps : "") + identity;
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
-    std::string earlier;
-    for (const Index machine : marked_)
-        if (const Machine& one = survey_[machine]; one.ours && earlier.empty()) earlier = one.seen.unfinished;
-    const bool stays = undone || (loose && !earlier.ends_with(identity));
+    // Only restarts finish a move to udps, and only its mark tells it from a cluster that is to speak both transports.
+    const bool stays = undone || (loose && !earlier.ends_with(identity)) || (was_moving && !request_.restart);
     Step step{"Marking the change"};
     for (const Index machine : marked_) {
         const bool is_node = undone ? survey_[machine].ours : std::ranges::count(plan_.nodes, machine) != 0;
