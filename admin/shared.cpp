@@ -5,6 +5,8 @@
 #include <thread>
 #include <utility>
 
+#include "libs/config/keys.h"
+
 namespace motet::admin {
 
 spool::Progress& Shared::progress(spool::Destination destination) const {
@@ -36,7 +38,7 @@ config::Verbosity Shared::verbosity(const std::string& program) {
 
 std::string Shared::time_style() const {
     const std::lock_guard lock(mutex_);
-    return std::string(configuration_.get_or("logging.timestamp", "hires"));
+    return std::string(configuration_.value("logging.timestamp"_key));
 }
 
 // EBUSY: a job for this process's predecessor has not ended yet. EAGAIN: the system log is full, or no process can be made.

@@ -58,7 +58,7 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
     if (!reached) return reached;
     settings_ = std::move(*settings);
     witness_.configure(settings_, *poller_, kTagWitness, now_);
-    node_->reconfigure(node_config(settings_));
+    node_->reconfigure(node_config(settings_, snapshot));
     MOTET_LOG(notice, "%zu nodes, token %lld ms, consensus %lld ms from now on", settings_.nodes.size(),
               static_cast<long long>(settings_.token.ms()), static_cast<long long>(settings_.consensus.ms()));
     return Done{};

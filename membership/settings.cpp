@@ -22,7 +22,7 @@ void add_node(const config::NodeSettings& settings, std::vector<Node>& nodes) {
 
 }  // namespace
 
-node::Config node_config(const config::TotemSettings& s) {
+node::Config node_config(const config::TotemSettings& s, const config::Snapshot& in) {
     node::Config c;
     c.totem.self = s.self().id;
     for (const config::NodeSettings& n : s.nodes) c.totem.nodes.push_back(n.id);
@@ -31,20 +31,20 @@ node::Config node_config(const config::TotemSettings& s) {
     c.totem.hold = s.hold;
     c.totem.consensus = s.consensus;
     c.totem.join = s.join;
-    c.totem.send_join = s.send_join;
-    c.totem.merge = s.merge;
+    c.totem.send_join = in.value("totem.send_join"_key);
+    c.totem.merge = in.value("totem.merge"_key);
     c.totem.max_network_delay = s.max_network_delay;
     c.totem.heartbeat_failures_allowed = s.heartbeat_failures_allowed;
-    c.totem.fail_recv_const = s.fail_recv_const;
-    c.totem.seqno_unchanged_const = s.seqno_unchanged_const;
-    c.totem.miss_count_const = s.miss_count_const;
+    c.totem.fail_recv_const = in.value("totem.fail_recv_const"_key);
+    c.totem.seqno_unchanged_const = in.value("totem.seqno_unchanged_const"_key);
+    c.totem.miss_count_const = in.value("totem.miss_count_const"_key);
     c.totem.window_size = s.window_size;
     c.totem.max_messages = s.max_messages;
-    c.totem.adaptive_window = s.adaptive_window;
-    c.totem.quick_requests = s.quick_requests;
-    c.totem.quick_rest = s.quick_rest;
+    c.totem.adaptive_window = !in.written("totem.window_size"_key) && !in.written("totem.max_messages"_key);
+    c.totem.quick_requests = !in.written("totem.miss_count_const"_key);
+    c.totem.quick_rest = !in.written("totem.seqno_unchanged_const"_key);
     c.totem.netmtu = s.netmtu;
-    c.totem.cancel_token_hold_on_retransmit = s.cancel_token_hold_on_retransmit;
+    c.totem.cancel_token_hold_on_retransmit = in.value("totem.cancel_token_hold_on_retransmit"_key);
     c.totem.block_unlisted = s.block_unlisted_ips;
     c.totem.random_seed = s.self().id;
     c.votequorum = s.votequorum;

@@ -6,7 +6,8 @@
 
 namespace motet {
 
-node::Config node_config(const config::TotemSettings& settings);
+// `settings` are those derived from the snapshot.
+node::Config node_config(const config::TotemSettings& settings, const config::Snapshot& snapshot);
 transport::UdpConfig udp_config(const config::TotemSettings& settings);
 transport::UdpsConfig udps_config(const config::TotemSettings& settings, const std::string& state_dir);
 #ifdef HAVE_KNET

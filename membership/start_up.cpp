@@ -8,6 +8,7 @@
 #include <cstring>
 #include "libs/base/log.h"
 #include "libs/config/host.h"
+#include "libs/config/keys.h"
 #include "libs/config/services.h"
 #include "libs/sandbox/sandbox.h"
 #include "membership/process.h"
@@ -125,8 +126,8 @@ Process::Ended Process::start(control::Message& message) {
     if (devices)
         if (const Status opened = open_transport(); !opened) return {3, opened.error().text};
     for (const int fd : transport_->descriptors()) (void)!poller_->add(fd, kTagTransport);
-    spin_ = loop::Spin(loop::spin_limit(snapshot->number_or("workers.spin_us", loop::kSpinDefaultUs)));
-    node::Config config = node_config(settings_);
+    spin_ = loop::Spin(microseconds(snapshot->value("workers.spin_us"_key)));
+    node::Config config = node_config(settings_, *snapshot);
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;

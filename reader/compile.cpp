@@ -476,7 +476,7 @@ void Compiler::ignored_keys() {
 
 // In Corosync's syntax no encryption is the default and stays so, but not without a word.
 void Compiler::corosync_defaults() {
-    const std::string_view transport = snapshot_.get_or("totem.transport", "knet");
+    const std::string_view transport = snapshot_.value("totem.transport"_key);
     silent_about_encryption_ = transport == "knet" && !snapshot_.get("totem.crypto_cipher") && !snapshot_.get("totem.crypto_hash") && !snapshot_.get("totem.secauth");
     if (snapshot_.get("allow_unencrypted") || (transport != "udp" && transport != "udpu")) return;
     problems_.warn(place("totem.transport"), "totem.transport", std::string(transport) + " neither encrypts nor authenticates; keep its port away from untrusted hosts");
@@ -485,7 +485,7 @@ void Compiler::corosync_defaults() {
 // Where the key is, for the supervisor: only its path travels in the snapshot.
 void Compiler::keyfile() {
     if (!config::derive(snapshot_).needs_key() || snapshot_.get("totem.key")) return;
-    const std::string path(snapshot_.get_or("totem.keyfile", ""));
+    const std::string path(snapshot_.value("totem.keyfile"_key));
     snapshot_.set(std::string(config::kKeyfile), path.empty() ? default_keyfile(input_.main.name, yaml_) : path);
 }
 

@@ -62,9 +62,9 @@ Encryption encryption(const Document& document, const std::string& file) {
     const bool has_cipher = settings.transport == config::Transport::knet || settings.transport == config::Transport::rdma;
     Encryption out;
     const config::CryptoSettings& crypto = settings.knet.crypto;
-    if (has_cipher && !written && snapshot.get_or("totem.secauth", "off") != "on")
+    if (has_cipher && !written && !snapshot.value("totem.secauth"_key))
         out.lines = {{"crypto_cipher", crypto.cipher, {}}, {"crypto_hash", crypto.hash, {}}};
-    if (settings.needs_key() && !snapshot.get("totem.key") && snapshot.get_or("totem.keyfile", "").empty())
+    if (settings.needs_key() && !snapshot.get("totem.key") && snapshot.value("totem.keyfile"_key).empty())
         out.lines.push_back({"keyfile", default_keyfile(file, document.yaml), {}});
     out.allow_unencrypted = !settings.encrypted;
     return out;

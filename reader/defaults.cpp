@@ -1,13 +1,15 @@
 #include "reader/defaults.h"
 
+#include "libs/config/keys.h"
+
 namespace motet::reader {
 
 void set_encryption_defaults(config::Snapshot& snapshot, bool yaml) {
-    const std::string_view transport = snapshot.get_or("totem.transport", "knet");
+    const std::string_view transport = snapshot.value("totem.transport"_key);
     if (!yaml) {
         // Clear text by default is Corosync's way, and Corosync has no rdma: there the file has to ask for it.
         if ((transport == "rdma" || transport == "iba") && !snapshot.get("totem.crypto_cipher") &&
-            !snapshot.get("totem.secauth") && !snapshot.flag("allow_unencrypted", false)) {
+            !snapshot.get("totem.secauth") && !snapshot.value("allow_unencrypted"_key)) {
             snapshot.set("totem.crypto_cipher", "aes256");
             if (!snapshot.get("totem.crypto_hash")) snapshot.set("totem.crypto_hash", "sha256");
             return;
@@ -17,7 +19,7 @@ void set_encryption_defaults(config::Snapshot& snapshot, bool yaml) {
         return;
     }
     if ((transport != "knet" && transport != "rdma" && transport != "iba") ||
-        snapshot.get_or("totem.secauth", "off") == "on")
+        snapshot.value("totem.secauth"_key))
         return;
     if (snapshot.get("totem.crypto_cipher") || snapshot.get("totem.crypto_hash")) return;
     snapshot.set("totem.crypto_cipher", "aes256");

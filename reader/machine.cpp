@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "libs/config/key_file.h"
+#include "libs/config/keys.h"
 #include "reader/host_names.h"
 
 namespace motet::reader {
@@ -51,7 +52,7 @@ void log_file(const std::string& name, const std::string& path, std::vector<Find
 
 void log_files(const config::Snapshot& snapshot, std::vector<Finding>& out) {
     constexpr std::string_view kTo = "to_logfile", kSection = "logging.";
-    const std::string shared(snapshot.get_or("logging.logfile", ""));
+    const std::string shared(snapshot.value("logging.logfile"_key));
     for (auto i = snapshot.entries().lower_bound(kSection); i != snapshot.entries().end() && i->first.starts_with(kSection);
          ++i) {
         if (!i->first.ends_with(kTo) || i->second != "yes") continue;
@@ -105,7 +106,7 @@ std::vector<Finding> look_at_machine_for_corosync(const config::Snapshot& snapsh
         out.push_back({.warning = false,
                        .key = "totem.keyfile",
                        .text = "Corosync would look for it in its state directory; write the full path"});
-    const std::string state(snapshot.get_or("system.state_dir", ""));
+    const std::string state(snapshot.value("system.state_dir"_key));
     if (!state.empty() && access((state + "/.").c_str(), W_OK) != 0)
         out.push_back({.warning = false,
                        .key = "system.state_dir",

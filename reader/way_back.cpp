@@ -287,7 +287,7 @@ private:
             fail("quorum.expected_votes", "Corosync counts at most " + std::to_string(kVotesMax) +
                                               " votes, and there are " + std::to_string(settings_.expected_votes) +
                                               "; give the nodes fewer");
-        const auto is_on = [this](const char* key) { return in_force_.flag(key, false); };
+        const auto is_on = [this](const char* key) { return in_force_.flag(key); };
         if (is_on("quorum.auto_tie_breaker") && is_on("quorum.last_man_standing") && settings_.expected_votes % 2 == 1 &&
             !is_on("quorum.wait_for_all"))
             fail("quorum.last_man_standing",

@@ -27,6 +27,8 @@ inline constexpr Pool kConnections{"connections to a service", 4096, 3072, 256};
 inline constexpr Pool kFanOut{"events that one message or change causes", 0, 256 * kMiB, 128 * kMiB};
 inline constexpr std::size_t kEventCost = 1024;
 inline constexpr std::size_t kFanOutAssured = 20 * kMiB;  // for each user, whatever the others have had
+// The memory for the backlogs of one service. The supervisor only keeps it; ipc::Overflow divides it.
+inline constexpr std::size_t kOverflowSize = 768 * kMiB + kMiB / 4;
 // Limited users give way when an admin's client needs the room.
 inline constexpr Pool kBacklog{"events that wait for slow readers", 256 * kMiB, 256 * kMiB, 128 * kMiB};
 

@@ -146,8 +146,8 @@ void Checks::transport() {
     if (rdma()) return rdma_encryption();
     if (udps()) return sealed();
     if (settings_.knet.crypto.on()) {
-        const char* key = in_.get_or("totem.crypto_cipher", "none") != "none" ? "totem.crypto_cipher"
-                          : in_.get_or("totem.crypto_hash", "none") != "none" ? "totem.crypto_hash"
+        const char* key = in_.written("totem.crypto_cipher"_key).value_or("none") != "none" ? "totem.crypto_cipher"
+                          : in_.written("totem.crypto_hash"_key).value_or("none") != "none" ? "totem.crypto_hash"
                                                                               : "totem.secauth";
         fail(key, "%s cannot encrypt: crypto_cipher & crypto_hash are only valid for the Knet transport. Write transport: knet, which encrypts, on all nodes, or, where the network is "
              "trusted, remove it", transport_name());
@@ -391,7 +391,7 @@ void Checks::timers() {
     at_least("totem.token", s.token, 30, "raise it");
     // A derived value is as good as its source: naming it again would only repeat the line above.
     if (s.token.ms() >= 30) {
-        const bool derived = in_.number_or("totem.token_retransmit", 0) == 0;
+        const bool derived = !in_.written("totem.token_retransmit"_key);
         at_least("totem.token_retransmit", s.token_retransmit, 30,
                  derived ? "raise totem.token or lower totem.token_retransmits_before_loss_const" : "raise it");
     }
@@ -411,7 +411,7 @@ void Checks::timers() {
 }
 
 void Checks::windows() {
-    if (const std::uint64_t written = in_.number_or("totem.knet_mtu", 0); (knet() || udps()) && written < settings_.knet.mtu)
+    if (const std::uint64_t written = in_.value("totem.knet_mtu"_key); (knet() || udps()) && written < settings_.knet.mtu)
         warn("totem.knet_mtu", "%u bytes are less than every such network carries, so %u are used; raise it, or write 0 to have it measured",
              static_cast<unsigned>(written), settings_.knet.mtu);
     if (settings_.window_size + settings_.max_messages >= kSendWindowMax)
@@ -464,8 +464,8 @@ void Checks::multicast() {
 }
 
 void Checks::quorum() {
-    const bool two_node = in_.flag("quorum.two_node", false);
-    if (two_node && !in_.flag("quorum.auto_tie_breaker", false) && !settings_.nodes.empty() && settings_.nodes.size() != 2)
+    const bool two_node = in_.value("quorum.two_node"_key);
+    if (two_node && !in_.value("quorum.auto_tie_breaker"_key) && !settings_.nodes.empty() && settings_.nodes.size() != 2)
         fail("quorum.two_node", "is for exactly two nodes and the nodelist has %zu; remove it", settings_.nodes.size()).ignore();
     if (has("quorum.votes") && !settings_.nodes.empty()) warn("quorum.votes", "has no effect beside a nodelist; use quorum_votes of the nodes");
     if (!settings_.votequorum) {
@@ -482,14 +482,14 @@ void Checks::quorum() {
     witness();
     std::uint64_t sum = 0;
     for (const NodeSettings& node : settings_.nodes) sum += node.votes;
-    if (in_.number_or("quorum.expected_votes", 0) != 0 && settings_.expected_votes < sum)
+    if (in_.value("quorum.expected_votes"_key) != 0 && settings_.expected_votes < sum)
         warn("quorum.expected_votes", "is %u and the nodes have %llu votes together: two parts of the cluster could each have a majority until they meet; remove it",
              settings_.expected_votes, static_cast<unsigned long long>(sum));
     constexpr std::uint32_t kCorosyncMax = 509;
     if (settings_.expected_votes > kCorosyncMax)
         warn("quorum.expected_votes", "%u votes are more than Corosync 3.1 can count (%u); use fewer votes if a Corosync node is to join", settings_.expected_votes, kCorosyncMax);
-    if (!in_.flag("quorum.last_man_standing", false)) return;
-    if (!in_.flag("quorum.wait_for_all", true))
+    if (!in_.value("quorum.last_man_standing"_key)) return;
+    if (!in_.written("quorum.wait_for_all"_key).value_or(true))
         warn("quorum.wait_for_all", "is 0 with last_man_standing: after restarts two parts of the cluster can become quorate; remove it");
     for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
         if (settings_.nodes[i].votes == 1 || goes_at_restart("quorum.last_man_standing")) continue;
@@ -503,9 +503,9 @@ void Checks::witness() {
     const WitnessSettings& witness = settings_.witness;
     if (!witness.configured()) return;
     if (!settings_.needs_key()) fail("quorum.witness.host", "needs the cluster's key, and this cluster is not encrypted; set totem.crypto_cipher and crypto_hash");
-    if (!in_.get_or("quorum.device.model", "").empty()) fail("quorum.witness.host", "and quorum.device cannot be used together; remove one of them");
+    if (!in_.value("quorum.device.model"_key).empty()) fail("quorum.witness.host", "and quorum.device cannot be used together; remove one of them");
     for (const char* other : {"last_man_standing", "allow_downscale"})
-        if (in_.flag(std::string("quorum.") + other, false)) fail("quorum.witness.host", "and %s cannot be used together; remove one of them", other);
+        if (in_.flag(std::string("quorum.") + other)) fail("quorum.witness.host", "and %s cannot be used together; remove one of them", other);
     for (const NodeSettings& node : settings_.nodes)
         if (!witness.host.empty() && (node.name == witness.host || std::ranges::count(node.addresses, witness.host) != 0))
             warn("quorum.witness.host", "is node %u of this cluster, whose failure would take two votes; use another machine", node.id);
@@ -514,15 +514,15 @@ void Checks::witness() {
 }
 
 void Checks::quorum_device() {
-    if (in_.get_or("quorum.device.model", "").empty()) return;
+    if (in_.value("quorum.device.model"_key).empty()) return;
     for (const char* other : {"two_node", "last_man_standing", "auto_tie_breaker", "allow_downscale"}) {
-        if (!in_.flag(std::string("quorum.") + other, false)) continue;
+        if (!in_.flag(std::string("quorum.") + other)) continue;
         const AtStart at_start = fail("quorum.device.model", "and %s cannot be used together; remove one of them", other);
         if (other == std::string_view("auto_tie_breaker")) at_start.ignore({"quorum.auto_tie_breaker"});
         return;
     }
-    const bool expected_given = in_.number_or("quorum.expected_votes", 0) != 0;
-    const std::uint64_t votes = in_.number_or("quorum.device.votes", 0);
+    const bool expected_given = in_.value("quorum.expected_votes"_key) != 0;
+    const std::uint64_t votes = in_.value("quorum.device.votes"_key);
     if (!has("quorum.device.votes")) {
         for (const NodeSettings& node : settings_.nodes) {
             if (node.votes == 1 && !expected_given) continue;
@@ -537,7 +537,7 @@ void Checks::quorum_device() {
 }
 
 void Checks::tie_breaker() {
-    const std::string_view node = in_.get_or("quorum.auto_tie_breaker_node", "lowest");
+    const std::string_view node = in_.value("quorum.auto_tie_breaker_node"_key);
     if (node != "lowest" && node != "highest") {
         std::string_view rest = node;
         while (true) {
@@ -551,19 +551,19 @@ void Checks::tie_breaker() {
                 const AtStart at_start = fail("quorum.auto_tie_breaker_node", "\"%.40s\" is not the id of a node; write lowest, highest, or ids from the nodelist separated by blanks", id.c_str());
                 // A node that was removed wins no tie. Text that begins with no id switches the tie breaker off, as with Corosync;
                 // a two_node that it has overruled must not come to life by that.
-                if (std::strtol(std::string(node).c_str(), nullptr, 10) != 0 || !in_.flag("quorum.auto_tie_breaker", false)) at_start.accept();
+                if (std::strtol(std::string(node).c_str(), nullptr, 10) != 0 || !in_.value("quorum.auto_tie_breaker"_key)) at_start.accept();
                 else at_start.ignore({"quorum.auto_tie_breaker", "quorum.auto_tie_breaker_node", "quorum.two_node"});
                 break;
             }
         }
     }
-    if (!in_.flag("quorum.auto_tie_breaker", false)) return;
+    if (!in_.value("quorum.auto_tie_breaker"_key)) return;
     const bool odd = settings_.expected_votes % 2 == 1;
-    const bool implied = in_.flag("quorum.two_node", false) || in_.flag("quorum.last_man_standing", false);
-    const bool wait_for_all = in_.flag("quorum.wait_for_all", implied);
-    if (in_.flag("quorum.two_node", false)) warn("quorum.two_node", "is ignored together with auto_tie_breaker; remove one of them");
+    const bool implied = in_.value("quorum.two_node"_key) || in_.value("quorum.last_man_standing"_key);
+    const bool wait_for_all = in_.written("quorum.wait_for_all"_key).value_or(implied);
+    if (in_.value("quorum.two_node"_key)) warn("quorum.two_node", "is ignored together with auto_tie_breaker; remove one of them");
     if (odd && !wait_for_all) {
-        if (in_.flag("quorum.last_man_standing", false))
+        if (in_.value("quorum.last_man_standing"_key))
             fail("quorum.auto_tie_breaker", "with last_man_standing and an odd number of votes (%u) needs wait_for_all: 1; add it", settings_.expected_votes);
         else
             warn("quorum.auto_tie_breaker", "has no effect with an odd number of votes (%u) unless wait_for_all is 1; remove it", settings_.expected_votes);
@@ -571,12 +571,12 @@ void Checks::tie_breaker() {
 }
 
 void Checks::logging() {
-    const bool wanted = in_.flag("logging.to_logfile", false) || in_.flag("logging.to_file", false);
-    if (wanted && in_.get_or("logging.logfile", "").empty())
+    const bool wanted = in_.value("logging.to_logfile"_key) || in_.value("logging.to_file"_key);
+    if (wanted && in_.value("logging.logfile"_key).empty())
         fail("logging.to_logfile", "needs the path of the file; add logfile or remove to_logfile").ignore({"logging.to_logfile", "logging.to_file"});
     for (const auto& [key, value] : in_.entries()) {
         constexpr std::string_view kSubsystems = "logging.logger_subsys.", kTo = ".to_logfile";
-        if (key.starts_with(kSubsystems) && key.ends_with(kTo) && value == "yes" && in_.get_or("logging.logfile", "").empty() &&
+        if (key.starts_with(kSubsystems) && key.ends_with(kTo) && value == "yes" && in_.value("logging.logfile"_key).empty() &&
             in_.get_or(key.substr(0, key.size() - kTo.size()) + ".logfile", "").empty())
             warn(key, "has no effect without the path of the file; add logfile or remove to_logfile");
         if (key.starts_with("logging.") && key.ends_with("logfile") && !key.ends_with("to_logfile") && !value.starts_with('/'))
@@ -591,7 +591,7 @@ void Checks::processes() {
         Snapshot scratch;
         scratch.set("n", std::string(priority.substr(negative ? 1 : 0)));
         const auto n = scratch.number("n");
-        const bool real_time = in_.get_or("system.sched_rr", "auto") != "no";
+        const bool real_time = in_.value("system.sched_rr"_key) != "no";
         if (!n || (real_time ? negative || *n < 1 || *n > 99 : negative ? *n > 20 : *n > 19))
             fail("system.priority", "\"%.40s\" is not a priority; write max, min or a number from %s", std::string(priority).c_str(),
                  real_time ? "1 to 99" : "-20 to 19 (sched_rr is no)").ignore();

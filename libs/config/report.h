@@ -40,9 +40,9 @@ struct Report {
         return {.node_id = static_cast<std::uint32_t>(all.number_or("node_id", 0)),
                 .node_name = std::string(all.get_or("node_name", "")),
                 .patience = {static_cast<std::int64_t>(all.number_or("patience", 0))},
-                .needs_key = all.flag("needs_key", false),
-                .encryption_changed = all.flag("encryption_changed", false),
-                .moved = all.flag("moved", false),
+                .needs_key = all.flag("needs_key"),
+                .encryption_changed = all.flag("encryption_changed"),
+                .moved = all.flag("moved"),
                 .changes = list("change"),
                 .waiting = list("waiting"),
                 .warnings = list("warning")};

@@ -76,7 +76,7 @@ Roles::Roles(const Snapshot& snapshot) {
         const auto [end, problem] = std::from_chars(key.data() + kUsers.size(), last, id);
         if (problem != std::errc{}) continue;
         const Of which = key.starts_with(kUsers) ? Of::user : Of::group;
-        if (end == last && snapshot.flag(key, false)) add(which, id, {.role = Role::admin});
+        if (end == last && snapshot.flag(key)) add(which, id, {.role = Role::admin});
         if (std::string_view(end, last) != ".role") continue;
         const std::string item(key.data(), end);
         add(which, id,

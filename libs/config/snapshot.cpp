@@ -13,19 +13,6 @@ constexpr std::string_view kMagic = "MTCFG001";
 constexpr std::size_t kHeaderSize = 16;                  // magic, count, total
 constexpr std::size_t kEntryHeaderSize = 2 + 4;
 
-bool decimal(std::string_view text, std::uint64_t& out) {
-    if (text.empty()) return false;
-    std::uint64_t value = 0;
-    for (const char c : text) {
-        if (c < '0' || c > '9') return false;
-        const auto digit = static_cast<std::uint64_t>(c - '0');
-        if (value > (UINT64_MAX - digit) / 10) return false;
-        value = value * 10 + digit;
-    }
-    out = value;
-    return true;
-}
-
 }  // namespace
 
 void Snapshot::erase(std::string_view key) {
@@ -50,20 +37,11 @@ std::string_view Snapshot::get_or(std::string_view key, std::string_view fallbac
 }
 
 std::optional<std::uint64_t> Snapshot::number(std::string_view key) const {
-    const auto text = get(key);
-    std::uint64_t value = 0;
-    if (!text || !decimal(*text, value)) return std::nullopt;
-    return value;
+    return decimal(get_or(key, ""));
 }
 
 std::uint64_t Snapshot::number_or(std::string_view key, std::uint64_t fallback) const {
     return number(key).value_or(fallback);
-}
-
-bool Snapshot::flag(std::string_view key, bool fallback) const {
-    const auto text = get(key);
-    if (!text) return fallback;
-    return *text == "yes" || *text == "on" || *text == "true" || *text == "1";
 }
 
 Bytes Snapshot::encode() const {

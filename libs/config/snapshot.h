@@ -12,6 +12,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/result.h"
+#include "libs/config/root_keys.h"
 
 namespace motet::config {
 
@@ -22,13 +23,20 @@ class Snapshot {
 public:
     void set(std::string key, std::string value);
     void erase(std::string_view key);
+    // Nothing while the key is unset.
+    template <class T> std::optional<T> written(const Setting<T>& key) const {
+        const auto text = get(key.path());
+        return text ? key.read(*text) : std::nullopt;
+    }
+    template <class T> T value(const Setting<T>& key) const { return written(key).value_or(key.by_default()); }
+
+    // The following are for entries that have no default in the schema.
     std::optional<std::string_view> get(std::string_view key) const;
     std::string_view get_or(std::string_view key, std::string_view fallback) const;
     // Decimal number; nullopt if absent or not a number (the parser has checked ranges).
     std::optional<std::uint64_t> number(std::string_view key) const;
     std::uint64_t number_or(std::string_view key, std::uint64_t fallback) const;
-    // yes/on/true/1.
-    bool flag(std::string_view key, bool fallback) const;
+    bool flag(std::string_view key) const { return is_yes(get_or(key, "")); }
     const std::map<std::string, std::string, std::less<>>& entries() const { return entries_; }
 
     Bytes encode() const;

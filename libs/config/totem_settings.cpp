@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 
 #include "libs/config/address.h"
 #include "libs/config/checks.h"
@@ -14,9 +13,7 @@ namespace motet::config {
 namespace {
 
 constexpr std::uint16_t kPortDefault = 5405;
-constexpr std::uint64_t kTimerMax = 86'400'000;       // ms: no timer of a cluster is longer than a day
-constexpr std::uint32_t kWindowBound = 65535;         // messages; more than any window may have, so that sums stay true
-constexpr std::uint64_t kPingTimeoutMin = 200;        // ms: libknet refuses less from 1.27 on
+constexpr std::int64_t kPingTimeoutMin = 200;         // ms: libknet refuses less from 1.27 on
 
 Transport transport_of(std::string_view word) {
     if (word == "rdma" || word == "iba") return Transport::rdma;
@@ -32,88 +29,63 @@ IpVersion ip_version_of(std::string_view word, Transport transport) {
     return transport == Transport::udp ? IpVersion::ipv4 : IpVersion::ipv6_4;
 }
 
-// In all of them 0 counts as "not set".
-// What is set is at most `max`; the fallback is as given.
-std::uint64_t bounded(const Snapshot& snapshot, std::string_view key, std::uint64_t fallback, std::uint64_t max) {
-    const std::uint64_t value = snapshot.number_or(key, 0);
-    return value == 0 ? fallback : std::min(value, max);
-}
-
-std::uint32_t set_or32(const Snapshot& snapshot, std::string_view key, std::uint32_t fallback, std::uint32_t max = UINT32_MAX) {
-    return static_cast<std::uint32_t>(bounded(snapshot, key, fallback, max));
-}
-
-Duration ms(std::uint64_t n) { return milliseconds(static_cast<std::int64_t>(n)); }
-
 void derive_timers(const Snapshot& in, std::size_t nodes, TotemSettings& out) {
-    const auto timer = [&in](std::string_view key, std::uint64_t fallback) { return bounded(in, key, fallback, kTimerMax); };
-    std::uint64_t token = timer("totem.token", 3000);
-    const std::uint64_t for_size = nodes > 2 ? (nodes - 2) * std::min(in.number_or("totem.token_coefficient", 650), kTimerMax) : 0;
-    token += for_size;
-    const std::uint64_t sends = bounded(in, "totem.token_retransmits_before_loss_const", 4, 1000);
-    const std::uint64_t retransmit = timer("totem.token_retransmit", token * 5 / (sends * 5 + 1));   // token / (sends + 0.2)
-    const std::uint64_t idle = retransmit * 8 >= 100 ? (retransmit * 8 - 100) / 10 : 0;                   // 0.8 retransmit - 10
-    out.token = ms(token);
-    out.token_retransmits_before_loss_const = static_cast<std::uint32_t>(sends);
-    out.token_retransmit = ms(retransmit);
-    out.hold = ms(timer("totem.hold", idle));
-    out.consensus = ms(timer("totem.consensus", token * 12 / 10));
-    if (!in.get_or("quorum.device.model", "").empty()) out.device_sync_timeout = ms(bounded(in, "quorum.device.sync_timeout", 30000, UINT32_MAX));
-    out.join = ms(timer("totem.join", 50));
-    out.send_join = ms(timer("totem.send_join", 0));
-    out.merge = ms(timer("totem.merge", 200));
-    out.downcheck = ms(timer("totem.downcheck", 1000));
-    out.max_network_delay = ms(timer("totem.max_network_delay", 50));
+    const auto further_nodes = static_cast<std::int64_t>(nodes > 2 ? nodes - 2 : 0);
+    out.token = in.value("totem.token"_key) + in.value("totem.token_coefficient"_key) * further_nodes;
+    const std::int64_t token = out.token.ms(), sends = in.value("totem.token_retransmits_before_loss_const"_key);
+    out.token_retransmit = in.written("totem.token_retransmit"_key).value_or(milliseconds(token * 5 / (sends * 5 + 1)));   // token / (sends + 0.2)
+    const std::int64_t idle = std::max<std::int64_t>(out.token_retransmit.ms() * 8 - 100, 0) / 10;                         // 0.8 retransmit - 10
+    out.hold = in.written("totem.hold"_key).value_or(milliseconds(idle));
+    out.consensus = in.written("totem.consensus"_key).value_or(milliseconds(token * 12 / 10));
+    if (!in.value("quorum.device.model"_key).empty()) out.device_sync_timeout = in.value("quorum.device.sync_timeout"_key);
+    out.join = in.value("totem.join"_key);
+    out.max_network_delay = in.value("totem.max_network_delay"_key);
 }
 
 CryptoSettings derive_crypto(const Snapshot& in) {
     CryptoSettings out;
-    if (in.get_or("totem.secauth", "off") == "on") out.cipher = "aes256", out.hash = "sha256";
-    out.cipher = in.get_or("totem.crypto_cipher", out.cipher);
-    out.hash = in.get_or("totem.crypto_hash", out.hash);
-    out.model = in.get_or("totem.crypto_model", out.model);
+    if (in.value("totem.secauth"_key)) out.cipher = "aes256", out.hash = "sha256";
+    out.cipher = in.written("totem.crypto_cipher"_key).value_or(out.cipher);
+    out.hash = in.written("totem.crypto_hash"_key).value_or(out.hash);
+    out.model = in.value("totem.crypto_model"_key);
     return out;
 }
 
 void derive_knet(const Snapshot& in, TotemSettings& out) {
     KnetSettings& knet = out.knet;
-    const std::string_view mode = in.get_or("totem.link_mode", "passive");
+    const std::string_view mode = in.value("totem.link_mode"_key);
     knet.link_mode = mode == "active" ? LinkMode::active : mode == "rr" ? LinkMode::rr : LinkMode::passive;
     knet.crypto = derive_crypto(in);
-    knet.pmtud_interval_s = set_or32(in, "totem.knet_pmtud_interval", 30);
-    knet.mtu = set_or32(in, "totem.knet_mtu", 0);
-    knet.compression_model = in.get_or("totem.knet_compression_model", "none");
-    knet.compression_threshold = set_or32(in, "totem.knet_compression_threshold", 0, 65536);   // no packet is longer
-    const std::string level(in.get_or("totem.knet_compression_level", "0"));
-    knet.compression_level = static_cast<std::int32_t>(std::strtol(level.c_str(), nullptr, 10));
+    knet.pmtud_interval_s = in.value("totem.knet_pmtud_interval"_key);
+    knet.mtu = in.value("totem.knet_mtu"_key);
+    knet.compression_model = in.value("totem.knet_compression_model"_key);
+    knet.compression_threshold = std::min(in.value("totem.knet_compression_threshold"_key), 65536u);   // no packet is longer
+    knet.compression_level = in.value("totem.knet_compression_level"_key);
     for (std::size_t i = 0; i < kLinksMax; ++i) {
-        const std::string prefix = "totem.interface." + std::to_string(i) + ".";
         KnetLinkSettings& link = knet.links[i];
-        link.port = static_cast<std::uint16_t>(bounded(in, prefix + "mcastport", kPortDefault + i, UINT16_MAX));
-        link.priority = static_cast<std::uint8_t>(bounded(in, prefix + "knet_link_priority", 1, UINT8_MAX));   // 0 is the same as 1, as with Corosync
-        link.pong_count = static_cast<std::uint8_t>(bounded(in, prefix + "knet_pong_count", 2, UINT8_MAX));
-        const auto token = static_cast<std::uint64_t>(out.token.ms());
-        const std::uint64_t least = out.transport == Transport::knet ? kPingTimeoutMin : 1;
-        link.ping_timeout = ms(bounded(in, prefix + "knet_ping_timeout", std::max(token / link.pong_count, least), kTimerMax));
-        link.ping_interval = ms(bounded(in, prefix + "knet_ping_interval", std::max<std::uint64_t>(token / (2u * link.pong_count), 1), kTimerMax));
-        link.ping_precision = set_or32(in, prefix + "knet_ping_precision", 2048);
+        link.port = in.written("totem.interface.mcastport"_key.of(i)).value_or(static_cast<std::uint16_t>(kPortDefault + i));
+        link.priority = std::max<std::uint8_t>(in.value("totem.interface.knet_link_priority"_key.of(i)), 1);   // 0 is the same as 1, as with Corosync
+        link.pong_count = static_cast<std::uint8_t>(std::min<std::uint32_t>(in.value("totem.interface.knet_pong_count"_key.of(i)), UINT8_MAX));
+        const std::int64_t per_answer = out.token.ms() / link.pong_count, least = out.transport == Transport::knet ? kPingTimeoutMin : 1;
+        link.ping_timeout = in.written("totem.interface.knet_ping_timeout"_key.of(i)).value_or(milliseconds(std::max(per_answer, least)));
+        link.ping_interval = in.written("totem.interface.knet_ping_interval"_key.of(i)).value_or(milliseconds(std::max<std::int64_t>(per_answer / 2, 1)));
+        link.ping_precision = in.value("totem.interface.knet_ping_precision"_key.of(i));
     }
 }
 
 void derive_rdma(const Snapshot& in, bool ipv6, TotemSettings& out) {
     RdmaSettings& rdma = out.rdma;
-    const std::string_view multicast = in.get_or("totem.rdma_multicast", "auto");
+    const std::string_view multicast = in.value("totem.rdma_multicast"_key);
     rdma.multicast = multicast == "yes" ? RdmaSettings::Multicast::yes
                      : multicast == "no" ? RdmaSettings::Multicast::no
                                          : RdmaSettings::Multicast::automatic;
-    rdma.mtu = set_or32(in, "totem.rdma_mtu", 0);
-    rdma.receive_depth = set_or32(in, "totem.rdma_recv_depth", 1024);
-    rdma.send_depth = set_or32(in, "totem.rdma_send_depth", 0);
-    rdma.poll_us = set_or32(in, "totem.rdma_poll_us", 0);
+    rdma.mtu = in.value("totem.rdma_mtu"_key);
+    rdma.receive_depth = in.value("totem.rdma_recv_depth"_key);
+    rdma.send_depth = in.value("totem.rdma_send_depth"_key);
+    rdma.poll_us = in.value("totem.rdma_poll_us"_key);
     for (unsigned i = 0; i < kRdmaLinksMax; ++i) {
-        const std::string prefix = "totem.interface." + std::to_string(i) + ".";
-        rdma.links[i].port = static_cast<std::uint16_t>(bounded(in, prefix + "mcastport", kPortDefault, UINT16_MAX));
-        rdma.links[i].group = in.get_or(prefix + "mcastaddr", "");
+        rdma.links[i].port = in.written("totem.interface.mcastport"_key.of(i)).value_or(kPortDefault);
+        rdma.links[i].group = in.value("totem.interface.mcastaddr"_key.of(i));
         if (rdma.links[i].group.empty()) rdma.links[i].group = group_address(out.cluster_name, i, ipv6);
     }
 }
@@ -125,13 +97,13 @@ NodeId id_from(std::string_view address, bool clear_high_bit) {
 }
 
 void derive_nodes(const Snapshot& in, TotemSettings& out) {
-    const bool clear_high_bit = in.flag("totem.clear_node_high_bit", false);
+    const bool clear_high_bit = in.value("totem.clear_node_high_bit"_key);
     for (std::size_t i = 0; i < kNodesMax; ++i) {
         const std::string prefix = "nodelist.node." + std::to_string(i) + ".";
         const auto first = in.entries().lower_bound(prefix);
         if (first == in.entries().end() || !first->first.starts_with(prefix)) break;
         NodeSettings node;
-        node.name = in.get_or(prefix + "name", "");
+        node.name = in.value("nodelist.node.name"_key.of(i));
         for (std::size_t link = 0; link < kLinksMax; ++link) {
             const std::string_view written = in.get_or(prefix + "ring" + std::to_string(link) + "_addr", "");
             if (written.empty()) continue;
@@ -147,9 +119,9 @@ void derive_nodes(const Snapshot& in, TotemSettings& out) {
                 node.found[link] = *found;
             }
         }
-        node.id = set_or32(in, prefix + "nodeid", 0);
+        node.id = in.value("nodelist.node.nodeid"_key.of(i));
         if (node.id == 0 && out.transport != Transport::knet && !node.addresses.empty()) node.id = id_from(node.addresses[0], clear_high_bit);
-        node.votes = static_cast<std::uint32_t>(std::min<std::uint64_t>(in.number_or(prefix + "quorum_votes", 1), UINT32_MAX));
+        node.votes = in.value("nodelist.node.quorum_votes"_key.of(i));
         out.nodes.push_back(std::move(node));
     }
 }
@@ -288,15 +260,15 @@ std::string group_address(std::string_view cluster_name, unsigned link, bool ipv
 
 TotemSettings derive(const Snapshot& in) {
     TotemSettings out;
-    out.transport = transport_of(in.get_or("totem.transport", "knet"));
-    out.next_udps = out.transport == Transport::knet && in.get_or("totem.transport_next", "") == "udps";
-    out.ip_version = ip_version_of(in.get_or("totem.ip_version", ""), out.transport);
+    out.transport = transport_of(in.value("totem.transport"_key));
+    out.next_udps = out.transport == Transport::knet && in.value("totem.transport_next"_key) == "udps";
+    out.ip_version = ip_version_of(in.value("totem.ip_version"_key), out.transport);
     for (std::size_t link = 0; link < kLinksMax; ++link)
         if (const auto family = in.get(family_key(link))) out.families[link] = *family;
-    out.cluster_name = in.get_or("totem.cluster_name", "");
-    out.config_version = in.number_or("totem.config_version", 0);
-    out.outdated_stays = in.get("totem.outdated_node") == "stay";
-    out.allow_unencrypted = in.flag("allow_unencrypted", false);
+    out.cluster_name = in.value("totem.cluster_name"_key);
+    out.config_version = in.value("totem.config_version"_key);
+    out.outdated_stays = in.value("totem.outdated_node"_key) == "stay";
+    out.allow_unencrypted = in.value("allow_unencrypted"_key);
     derive_nodes(in, out);
     const auto on_link0 = std::count_if(out.nodes.begin(), out.nodes.end(),
                                         [](const NodeSettings& n) { return !n.addresses.empty() && !n.addresses[0].empty(); });
@@ -305,41 +277,34 @@ TotemSettings derive(const Snapshot& in) {
     if (out.knet.mtu != 0) out.knet.mtu = std::clamp(out.knet.mtu, any_ipv6(out) ? 1280u : 576u, 65535u);   // what every network carries
     derive_rdma(in, link0_is_ipv6(out), out);
     out.encrypted = out.transport == Transport::udps || (out.knet.crypto.cipher != "none" && (out.knet.crypto.hash != "none" || out.transport == Transport::rdma));
-    out.ip_dscp = static_cast<std::uint8_t>(std::min<std::uint64_t>(in.number_or("totem.ip_dscp", 0), 63));
+    out.ip_dscp = in.value("totem.ip_dscp"_key);
 
-    out.token_warning = static_cast<std::uint32_t>(std::min<std::uint64_t>(in.number_or("totem.token_warning", 75), 100));
-    out.heartbeat_failures_allowed = set_or32(in, "totem.heartbeat_failures_allowed", 0, 1000);
-    out.fail_recv_const = set_or32(in, "totem.fail_recv_const", 2500);
-    out.seqno_unchanged_const = set_or32(in, "totem.seqno_unchanged_const", 30);
-    out.quick_rest = set_or32(in, "totem.seqno_unchanged_const", 0) == 0;
-    out.miss_count_const = set_or32(in, "totem.miss_count_const", 5);
-    out.window_size = set_or32(in, "totem.window_size", 50, kWindowBound);
-    out.quick_requests = set_or32(in, "totem.miss_count_const", 0) == 0;
-    out.adaptive_window = set_or32(in, "totem.window_size", 0) == 0 && set_or32(in, "totem.max_messages", 0) == 0;
-    out.max_messages = set_or32(in, "totem.max_messages", 17, kWindowBound);
-    out.netmtu = set_or32(in, "totem.netmtu", out.transport == Transport::udpu || out.transport == Transport::udp ? 1500 : 65536);
-    out.block_unlisted_ips = in.flag("totem.block_unlisted_ips", true);
-    out.cancel_token_hold_on_retransmit = in.flag("totem.cancel_token_hold_on_retransmit", false);
+    out.token_warning = in.value("totem.token_warning"_key);
+    out.heartbeat_failures_allowed = in.value("totem.heartbeat_failures_allowed"_key);
+    out.window_size = in.value("totem.window_size"_key);
+    out.max_messages = in.value("totem.max_messages"_key);
+    out.netmtu = in.written("totem.netmtu"_key).value_or(out.transport == Transport::udpu || out.transport == Transport::udp ? 1500u : 65536u);
+    out.block_unlisted_ips = in.value("totem.block_unlisted_ips"_key);
 
-    out.link0.port = static_cast<std::uint16_t>(bounded(in, "totem.interface.0.mcastport", kPortDefault, UINT16_MAX));
-    out.link0.ttl = static_cast<std::uint8_t>(std::min<std::uint64_t>(in.number_or("totem.interface.0.ttl", 1), UINT8_MAX));
-    out.link0.broadcast = in.flag("totem.interface.0.broadcast", false);
-    out.link0.group = in.get_or("totem.interface.0.mcastaddr", "");
+    out.link0.port = out.knet.links[0].port;
+    out.link0.ttl = in.value("totem.interface.ttl"_key.of(0));
+    out.link0.broadcast = in.value("totem.interface.broadcast"_key.of(0));
+    out.link0.group = in.value("totem.interface.mcastaddr"_key.of(0));
     if (out.link0.group.empty() && !out.cluster_name.empty()) out.link0.group = group_address(out.cluster_name, 0, link0_is_ipv6(out));
 
-    out.votequorum = in.get_or("quorum.provider", "") == "corosync_votequorum";
+    out.votequorum = in.value("quorum.provider"_key) == "corosync_votequorum";
     std::uint64_t sum = 0;
     for (const NodeSettings& node : out.nodes) sum += node.votes;
-    out.expected_votes = set_or32(in, "quorum.expected_votes", static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, UINT32_MAX)));
+    out.expected_votes = in.written("quorum.expected_votes"_key).value_or(static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, UINT32_MAX)));
     if (WitnessSettings& witness = out.witness; out.votequorum) {
-        witness.host = in.get_or("quorum.witness.host", "");
-        witness.id = in.get_or("quorum.witness.id", witness.host.empty() ? "" : "0");
+        witness.host = in.value("quorum.witness.host"_key);
+        witness.id = witness.host.empty() ? in.written("quorum.witness.id"_key).value_or("") : in.value("quorum.witness.id"_key);
         std::string_view found = parse_address(witness.host) ? witness.host : in.get_or(kWitnessAddresses, in.get_or(kWitnessAddress, ""));
         while (!found.empty() && witness.addresses.size() < kWitnessAddressesMax) {
             found.remove_prefix(std::min(found.size(), witness.addresses.emplace_back(found.substr(0, found.find(' '))).size() + 1));
         }
-        witness.port = static_cast<std::uint16_t>(in.number_or("quorum.witness.port", kWitnessPort));
-        witness.preferred = set_or32(in, "quorum.witness.prefer", 0);
+        witness.port = in.value("quorum.witness.port"_key);
+        witness.preferred = in.value("quorum.witness.prefer"_key);
     }
     std::vector<std::string> remarks;
     out.rule = quorum_rule(in, out, remarks);

@@ -12,6 +12,7 @@
 #include "libs/base/time.h"
 #include "libs/quorum/rule.h"
 #include "libs/config/key_file.h"
+#include "libs/config/keys.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::config {
@@ -27,7 +28,7 @@ struct NodeSettings {
     NodeId id = 0;                        // given, or derived from the IPv4 address of link 0
     std::string name;                     // may be empty
     std::vector<std::string> addresses;   // by link number; numeric, or a peer's host name that does not resolve; empty text: no such link
-    std::uint32_t votes = 1;
+    std::uint32_t votes = 0;
     std::uint8_t named = 0;               // bit n: the file has a host name for link n
     std::vector<std::string> others = {}; // by link number: what that name has in the other family, as far as it was looked up
     std::vector<std::string> found = {};  // by link number: what the last lookup has found, where it has not moved the link
@@ -40,8 +41,8 @@ struct NodeSettings {
 // Link 0 as udp and udpu use it.
 struct LinkSettings {
     std::string group;                    // numeric multicast address (udp); given, or hashed from the cluster name
-    std::uint16_t port = 5405;
-    std::uint8_t ttl = 1;                 // of multicasts
+    std::uint16_t port = 0;
+    std::uint8_t ttl = 0;                 // of multicasts
     bool broadcast = false;               // udp: 255.255.255.255 instead of a group
 };
 
@@ -49,11 +50,11 @@ enum class LinkMode : std::uint8_t { passive, active, rr };   // best link, all 
 
 // One link of knet or udps, by its number the same on all nodes.
 struct KnetLinkSettings {
-    std::uint16_t port = 5405;            // of both ends
-    std::uint8_t priority = 1;            // highest wins in mode passive
-    std::uint8_t pong_count = 2;          // answers before the link is up
+    std::uint16_t port = 0;               // of both ends
+    std::uint8_t priority = 0;            // highest wins in mode passive
+    std::uint8_t pong_count = 0;          // answers before the link is up
     Duration ping_interval, ping_timeout;
-    std::uint32_t ping_precision = 2048;  // samples in the average latency
+    std::uint32_t ping_precision = 0;     // samples in the average latency
 };
 
 // "none" as in the file. Which key, the snapshot says (kKeyfile or totem.key): it is read by nobody but membership.
@@ -66,9 +67,9 @@ struct KnetSettings {
     LinkMode link_mode = LinkMode::passive;
     KnetLinkSettings links[kLinksMax];
     CryptoSettings crypto;
-    std::uint32_t pmtud_interval_s = 30;
+    std::uint32_t pmtud_interval_s = 0;
     std::uint32_t mtu = 0;                // bytes; 0: measured
-    std::string compression_model = "none";
+    std::string compression_model;
     std::uint32_t compression_threshold = 0;   // bytes; 0: libknet's own, 100
     std::int32_t compression_level = 0;
 };
@@ -78,7 +79,7 @@ inline constexpr std::size_t kRdmaLinksMax = 2;
 struct RdmaSettings {
     enum class Multicast : std::uint8_t { automatic, yes, no } multicast = Multicast::automatic;
     std::uint32_t mtu = 0;                // bytes; 0: the device's, at most 2048 on InfiniBand
-    std::uint32_t receive_depth = 1024;
+    std::uint32_t receive_depth = 0;
     std::uint32_t send_depth = 0;         // 0: what a fanned-out token visit needs
     std::uint32_t poll_us = 0;            // busy polling after each completion
     LinkSettings links[kRdmaLinksMax];
@@ -87,7 +88,7 @@ struct RdmaSettings {
 // What its name has resolved to, with blanks between. A membership process of release 0.5 reads the other key, which has one address.
 inline constexpr std::string_view kWitnessAddresses = "motet.witness.addresses", kWitnessAddress = "motet.witness.address";
 inline constexpr std::size_t kWitnessAddressesMax = 8;
-inline constexpr std::uint16_t kWitnessPort = 5402;
+inline constexpr std::uint16_t kWitnessPort = "quorum.witness.port"_key.by_default();
 
 struct WitnessSettings {
     std::string id, host;                 // without a host its vote is expected and never cast
@@ -123,20 +124,14 @@ struct TotemSettings {
 
     Duration token;                       // effective: coefficient included
     Duration device_sync_timeout;         // how long a ring may wait for the quorum device; 0: there is none
-    Duration token_retransmit, hold, consensus, join, send_join, merge, downcheck, max_network_delay;
-    std::uint32_t token_warning = 75;     // percent of token, 0: off
-    std::uint32_t token_retransmits_before_loss_const = 4;
-    std::uint32_t heartbeat_failures_allowed = 0;
-    std::uint32_t fail_recv_const = 2500, seqno_unchanged_const = 30, miss_count_const = 5;
-    std::uint32_t window_size = 50, max_messages = 17;
-    bool quick_rest = true;               // seqno_unchanged_const is not set in the file
-    bool quick_requests = true;           // miss_count_const is not set in the file
-    bool adaptive_window = true;          // neither of the two is set in the file
-    std::uint32_t netmtu = 1500;          // bytes
-    bool block_unlisted_ips = true;
+    // Only what is derived, or needed beside Totem. Totem's other keys go from the snapshot to it in membership's settings.cpp.
+    Duration token_retransmit, hold, consensus, join, max_network_delay;
+    std::uint32_t token_warning = 0;      // percent of token, 0: off
+    std::uint32_t heartbeat_failures_allowed = 0, window_size = 0, max_messages = 0;
+    std::uint32_t netmtu = 0;             // bytes
+    bool block_unlisted_ips = false;
     quorum::Rule rule;
     WitnessSettings witness;
-    bool cancel_token_hold_on_retransmit = false;
 
     bool votequorum = false;              // quorum.provider is corosync_votequorum
     std::uint32_t votes = 1;              // of this node

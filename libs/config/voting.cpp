@@ -10,17 +10,8 @@ using quorum::Preference;
 using quorum::Provider;
 using quorum::Rule;
 
-std::uint32_t number(const Snapshot& in, const char* key) {
-    return static_cast<std::uint32_t>(std::min<std::uint64_t>(in.number_or(key, 0), UINT32_MAX));
-}
-
-// Corosync takes 0 for "not set" in these.
-void read_time(const Snapshot& in, const char* key, Duration& time) {
-    if (number(in, key) != 0) time = milliseconds(number(in, key));
-}
-
 void read_tie_breaker(const Snapshot& in, Rule& rule) {
-    const std::string_view text = in.get_or("quorum.auto_tie_breaker_node", "lowest");
+    const std::string_view text = in.value("quorum.auto_tie_breaker_node"_key);
     rule.preference = text == "lowest" ? Preference::lowest : text == "highest" ? Preference::highest : Preference::list;
     for (const char* at = text.data(); at < text.data() + text.size();) {
         NodeId id = 0;
@@ -40,35 +31,36 @@ const char* read_device(const Snapshot& in, Rule& rule) {
     if (rule.last_man_standing) return "last_man_standing is set";
     if (rule.breaks_ties()) return "auto_tie_breaker is set";
     if (rule.allow_downscale) return "allow_downscale is set";
-    const bool votes_given = in.number("quorum.device.votes").has_value();
-    const bool expected_given = number(in, "quorum.expected_votes") != 0;
+    const bool votes_given = in.written("quorum.device.votes"_key).has_value();
+    const bool expected_given = in.value("quorum.expected_votes"_key) != 0;
     if (!votes_given &&
         (expected_given || std::ranges::any_of(rule.nodes, [](Rule::Node node) { return node.votes != 1; })))
         return "quorum.device.votes is missing, and nodes have other votes than 1 or quorum.expected_votes is set";
-    const auto votes = votes_given ? number(in, "quorum.device.votes") : static_cast<std::uint32_t>(rule.nodes.size() - 1);
+    const auto votes =
+        votes_given ? in.value("quorum.device.votes"_key) : static_cast<std::uint32_t>(rule.nodes.size() - 1);
     if (expected_given && rule.expected_votes < std::uint64_t{votes} + 2)
         return "quorum.device.votes is too high or quorum.expected_votes is too low";
     rule.arbiter = Arbiter::device;
     rule.device_votes = votes;
     if (!expected_given) rule.expected_votes += votes;
-    read_time(in, "quorum.device.timeout", rule.device_timeout);
-    read_time(in, "quorum.device.sync_timeout", rule.device_sync_timeout);
-    rule.master_wins = in.flag("quorum.device.master_wins", false);
+    rule.device_timeout = in.value("quorum.device.timeout"_key);
+    rule.device_sync_timeout = in.value("quorum.device.sync_timeout"_key);
+    rule.master_wins = in.value("quorum.device.master_wins"_key);
     return nullptr;
 }
 
 void read_votequorum(const Snapshot& in, bool witness, Rule& rule, std::vector<std::string>& remarks) {
-    if (rule.nodes.empty()) rule.unlisted_votes = std::max(number(in, "quorum.votes"), 1U);
-    rule.last_man_standing = in.flag("quorum.last_man_standing", false);
-    read_time(in, "quorum.last_man_standing_window", rule.last_man_standing_window);
-    rule.two_node = in.flag("quorum.two_node", false) && !witness;
-    rule.allow_downscale = in.flag("quorum.allow_downscale", false);
-    rule.expected_votes_tracking = rule.allow_downscale || in.flag("quorum.expected_votes_tracking", false);
-    rule.wait_for_all = in.flag("quorum.wait_for_all", rule.two_node || rule.last_man_standing);
+    if (rule.nodes.empty()) rule.unlisted_votes = std::max(in.value("quorum.votes"_key), 1U);
+    rule.last_man_standing = in.value("quorum.last_man_standing"_key);
+    rule.last_man_standing_window = in.value("quorum.last_man_standing_window"_key);
+    rule.two_node = in.value("quorum.two_node"_key) && !witness;
+    rule.allow_downscale = in.value("quorum.allow_downscale"_key);
+    rule.expected_votes_tracking = rule.allow_downscale || in.value("quorum.expected_votes_tracking"_key);
+    rule.wait_for_all = in.written("quorum.wait_for_all"_key).value_or(rule.two_node || rule.last_man_standing);
     if (rule.last_man_standing && !rule.wait_for_all)
         remarks.emplace_back(
             "quorum.last_man_standing without wait_for_all: two parts of the cluster can become quorate after restarts");
-    rule.auto_tie_breaker = in.flag("quorum.auto_tie_breaker", false) && !witness;
+    rule.auto_tie_breaker = in.value("quorum.auto_tie_breaker"_key) && !witness;
     if (rule.auto_tie_breaker && !rule.breaks_ties())
         remarks.emplace_back(
             "quorum.auto_tie_breaker has nothing to do as long as the expected votes are odd and wait_for_all is off");
@@ -77,7 +69,7 @@ void read_votequorum(const Snapshot& in, bool witness, Rule& rule, std::vector<s
         rule.two_node = false;
         remarks.emplace_back("quorum.two_node is not used: auto_tie_breaker is on");
     }
-    if (!in.get_or("quorum.device.model", "").empty())
+    if (!in.value("quorum.device.model"_key).empty())
         if (const char* why = read_device(in, rule)) remarks.push_back(std::string("quorum.device is not used: ") + why);
     // Beside an odd number of votes, one more would only raise the votes that are needed.
     if (!witness || rule.node_votes() % 2 != 0) return;
@@ -90,7 +82,7 @@ void read_votequorum(const Snapshot& in, bool witness, Rule& rule, std::vector<s
 
 Rule quorum_rule(const Snapshot& in, const TotemSettings& totem, std::vector<std::string>& remarks) {
     Rule rule;
-    const std::string_view provider = in.get_or("quorum.provider", "");
+    const std::string_view provider = in.value("quorum.provider"_key);
     if (totem.votequorum) rule.provider = Provider::votequorum;
     if (provider == "majority") rule.provider = Provider::majority;
     if (provider == "all") rule.provider = Provider::all;

@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/ring/segment.h"
 
@@ -16,6 +17,7 @@ public:
     static constexpr std::uint32_t kChunks = 12288;   // the bytes of all backlogs and a begun chunk at both ends of each
     static constexpr std::uint64_t kTable = 256 * 1024;
     static constexpr std::uint64_t kSize = kTable + kChunk * kChunks;
+    static_assert(kSize == pools::kOverflowSize);
 
     static Result<Overflow> map(int fd);
     static Overflow anonymous();   // dies with the process

@@ -19,6 +19,7 @@
 #include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/config/keys.h"
 #include "libs/ipc/backlog.h"
 #include "libs/ipc/cause.h"
 #include "libs/ipc/overflow.h"
@@ -75,7 +76,7 @@ struct Limits {
     Duration limited_round = milliseconds(2);    // the same for limited clients
     // Bytes of events beyond the ring; at the bound the client is cut off. A member that hands its state to a newcomer from inside
     // a callback reads nothing meanwhile and gets all of it too: 128 MiB with Proxmox VE's file system.
-    std::size_t backlog_per_client = 192u << 20;
+    std::size_t backlog_per_client = "ipc.client_backlog_bytes"_key.by_default();
     std::size_t backlog_total = pools::kBacklog.all;  // of all clients; at the bound the one with most is cut off
     std::size_t backlog_paced = 32u << 20;       // a client that reads, but slowly, is kept below this by slowing senders
     unsigned idle_tokens_per_second = 1000;      // wake-ups without any work; beyond: not listened to for the penalty

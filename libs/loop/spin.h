@@ -17,10 +17,6 @@ inline void relax() {
 #endif
 }
 
-// workers.spin_us
-inline constexpr std::uint64_t kSpinDefaultUs = 60, kSpinMaxUs = 1000;
-inline Duration spin_limit(std::uint64_t us) { return microseconds(static_cast<std::int64_t>(std::min(us, kSpinMaxUs))); }
-
 class Spin {
 public:
     enum class For { requests, deliveries };    // what is looked for first: each comes at its own pace

@@ -9,6 +9,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/config/keys.h"
 
 namespace motet::quorum {
 
@@ -56,9 +57,9 @@ struct Rule {
          expected_votes_tracking = false, master_wins = false;
     Preference preference = Preference::lowest;
     std::vector<NodeId> preferred_nodes = {};
-    Duration last_man_standing_window = seconds(10);
-    Duration device_timeout = seconds(10);       // without a poll for so long, its vote is gone
-    Duration device_sync_timeout = seconds(30);  // the same while a ring is being synchronised
+    Duration last_man_standing_window = "quorum.last_man_standing_window"_key.by_default();
+    Duration device_timeout = "quorum.device.timeout"_key.by_default();  // without a poll for so long, its vote is gone
+    Duration device_sync_timeout = "quorum.device.sync_timeout"_key.by_default();  // the same while a ring is being synchronised
     friend auto operator<=>(const Rule&, const Rule&) = default;
 
     // As other nodes know it. A file without a provider or a node list binds nobody.

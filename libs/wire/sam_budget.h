@@ -5,17 +5,18 @@
 #include <cstdint>
 
 #include "libs/base/time.h"
+#include "libs/config/keys.h"
 
 namespace motet::wire::sam_client {
 
 // A bucket that leaks `burst` in a `window`. Each restart adds one to its level; what is beyond `burst` costs time, twice
 // as much each.
 struct Budget {
-    std::uint32_t burst = 10;                  // restarts without delay within the window
-    std::uint32_t most = 0;                    // beyond this many an application is given up; 0: never
-    Duration window = seconds(60);             // in which `burst` are forgotten
-    Duration delay_first = milliseconds(100);  // of the first one beyond
-    Duration delay_max = seconds(30);
+    std::uint32_t burst = "sam.restart_burst"_key.by_default();  // restarts without delay within the window
+    std::uint32_t most = "sam.restarts_max"_key.by_default();    // beyond this many an application is given up; 0: never
+    Duration window = seconds("sam.restart_window"_key.by_default());  // in which `burst` are forgotten
+    Duration delay_first = milliseconds(100);                          // of the first one beyond
+    Duration delay_max = "sam.restart_delay_max"_key.by_default();
 
     double leaked(double level, Duration since) const {
         const double windows = static_cast<double>(since.ns) / static_cast<double>(std::max<std::int64_t>(1, window.ns));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/config/keys.h"
 
 namespace motet::worker {
 namespace {
@@ -36,11 +37,11 @@ Worker::Worker(const Program& program, loop::Poller& poller, Started started)
                 static_cast<std::uint32_t>(started_.delivery.capacity() / 2), started_.delivery.capacity()),
       uplink_(ring::Producer(started_.submit.page(), started_.delivery.page()),
               ring::Producer(started_.submit.second(), started_.delivery.second()), started_.delivery.page()),
-      clients_(poller, *this, {.backlog_per_client = started_.settings.config.number_or("ipc.client_backlog_bytes", ipc::Limits().backlog_per_client)},
+      clients_(poller, *this, {.backlog_per_client = started_.settings.config.value("ipc.client_backlog_bytes"_key)},
                started_.overflow ? std::move(*started_.overflow) : ipc::Overflow::anonymous()),
       guard_(name_, started_.settings.config, [this](std::uint16_t type, ByteView payload) { return engine_->target_of(type, payload); }, record,
              [this](const Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) { return engine_->exhausted(asker, conn, type, payload); }),
-      spin_(loop::spin_limit(started_.settings.config.number_or("workers.spin_us", loop::kSpinDefaultUs))),
+      spin_(microseconds(started_.settings.config.value("workers.spin_us"_key))),
       values_(metrics::values_area(started_.status)),
       traffic_(started_.settings.services) {
     engine_ = program.make_engine(started_.settings, *this);

@@ -6,6 +6,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "libs/config/keys.h"
 
 namespace motet::totem {
 
@@ -13,22 +14,22 @@ struct Config {
     NodeId self = 0;
     std::vector<NodeId> nodes;              // all configured nodes, this one included
 
-    Duration token = milliseconds(3000);    // effective, coefficient included
+    Duration token = "totem.token"_key.by_default();  // effective, coefficient included
     Duration token_retransmit = milliseconds(714);
     Duration hold = milliseconds(561);
     Duration consensus = milliseconds(3600);
-    Duration join = milliseconds(50);
+    Duration join = "totem.join"_key.by_default();
     Duration send_join{};                   // upper bound of a random delay before a join; 0: none
-    Duration merge = milliseconds(200);
-    Duration max_network_delay = milliseconds(50);
+    Duration merge = "totem.merge"_key.by_default();
+    Duration max_network_delay = "totem.max_network_delay"_key.by_default();
     std::uint32_t heartbeat_failures_allowed = 0;  // 0: no heartbeat
-    std::uint32_t fail_recv_const = 2500;   // rotations
-    std::uint32_t seqno_unchanged_const = 30;
+    std::uint32_t fail_recv_const = "totem.fail_recv_const"_key.by_default();  // rotations
+    std::uint32_t seqno_unchanged_const = "totem.seqno_unchanged_const"_key.by_default();
     bool quick_rest = false;                // in a ring of Motet nodes only: kQuickRest rotations, and at whoever sent last
-    std::uint32_t miss_count_const = 5;     // token visits
+    std::uint32_t miss_count_const = "totem.miss_count_const"_key.by_default();  // token visits
     bool quick_requests = false;            // in a ring of Motet nodes only, 2 in its place
-    std::uint32_t window_size = 50;         // mcasts per rotation, whole ring
-    std::uint32_t max_messages = 17;        // mcasts per token visit
+    std::uint32_t window_size = "totem.window_size"_key.by_default();  // mcasts per rotation, whole ring
+    std::uint32_t max_messages = "totem.max_messages"_key.by_default();  // mcasts per token visit
     bool adaptive_window = false;           // in a ring of Motet nodes only, congestion control in place of the two above
     std::uint32_t netmtu = 1500;            // bytes; frame body is netmtu - 90
     bool cancel_token_hold_on_retransmit = false;

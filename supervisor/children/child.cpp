@@ -11,7 +11,7 @@
 #include <cstring>
 #include <utility>
 
-#include "libs/ipc/overflow.h"
+#include "libs/base/pools.h"
 #include "libs/metrics/values.h"
 #include "libs/ring/segment.h"
 #include "libs/ring/state_page.h"
@@ -85,7 +85,7 @@ Result<WorkerState> WorkerState::create() {
     if (!state) return state.error();
     made.state_writable = UniqueFd(state->writable);
     made.state_read_only = UniqueFd(state->read_only);
-    const auto overflow = ring::create_memory(ipc::Overflow::kSize);
+    const auto overflow = ring::create_memory(pools::kOverflowSize);
     if (!overflow) return overflow.error();
     made.overflow = UniqueFd(overflow->writable);
     const UniqueFd unused(overflow->read_only);

@@ -11,6 +11,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
+#include "libs/config/root_keys.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::supervisor {
@@ -99,8 +100,7 @@ inline constexpr std::uint64_t kMailbox = 64u << 10;        // replies, behind t
 inline constexpr std::uint64_t kRequestRing = 2u << 20;     // client to worker
 
 // Limits; a client beyond them is told "no resources". The configuration may lower the first, and set the second up to it.
-inline constexpr std::size_t kConnectionsMax = 4096;             // per service: ipc.connections_max
-inline constexpr std::size_t kConnectionsPerUserDefault = 256;   // of one ordinary user and service: ipc.connections_per_user_max
+inline constexpr std::size_t kConnectionsMax = config::root::kConnections.max;   // per service
 inline constexpr unsigned kSocketMode = 0666;               // who connects is judged by his credentials
 inline constexpr int kAcceptsPerRound = 16;                 // the rest waits in the listen queue
 

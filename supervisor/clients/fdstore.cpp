@@ -16,8 +16,7 @@ static_assert(kEntriesPerMessage * kFdsPerEntry <= control::kFdsMax);
 }  // namespace
 
 ConnectionLimits ConnectionLimits::of(const config::Snapshot& configuration) {
-    return {.all = std::min<std::size_t>(configuration.number_or("ipc.connections_max", kConnectionsMax), kConnectionsMax),
-            .of_user = std::min<std::size_t>(configuration.number_or("ipc.connections_per_user_max", kConnectionsPerUserDefault), kConnectionsMax)};
+    return {.all = configuration.value(config::root::kConnections), .of_user = configuration.value(config::root::kConnectionsOfUser)};
 }
 
 std::size_t connections_within(std::uint64_t files, std::size_t children) {

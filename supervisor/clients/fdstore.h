@@ -36,7 +36,7 @@ struct Connection {
 
 // How many connections one service has, and how many of them are one ordinary user's.
 struct ConnectionLimits {
-    std::size_t all = kConnectionsMax, of_user = kConnectionsPerUserDefault;
+    std::size_t all = kConnectionsMax, of_user = config::root::kConnectionsOfUser.by_default();
     static ConnectionLimits of(const config::Snapshot& configuration);
 };
 

@@ -179,7 +179,7 @@ void Disk::save_flight_data() {
         if (!done) MOTET_LOG(error, "%s", text.c_str());
         children_.tell(admin, control::header_of(control::FlightDataSaved{done}), as_bytes(text));
     };
-    if (!node_.snapshot().flag("logging.blackbox", true))
+    if (!node_.snapshot().value(config::root::kBlackbox))
         return tell(false, "logging.blackbox is off: nothing was recorded");
     if (jobs_[kFlightData].process.pidfd) return;  // that one answers for all
     const std::string name = flight_data_name();

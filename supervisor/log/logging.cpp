@@ -132,8 +132,8 @@ void print_directly(bool on) { the_log().direct = on; }
 void configure(const config::Snapshot& snapshot, log::Level otherwise) {
     the_log().configuration = snapshot;
     the_log().otherwise = otherwise;
-    const unsigned places = (snapshot.flag("logging.fileline", false) ? unsigned{log::kFileAndLine} : 0U) |
-                            (snapshot.flag("logging.function_name", false) ? unsigned{log::kFunction} : 0U);
+    const unsigned places = (snapshot.value(config::root::kFileline) ? unsigned{log::kFileAndLine} : 0U) |
+                            (snapshot.value(config::root::kFunctionName) ? unsigned{log::kFunction} : 0U);
     log::set_level(level_of("motet"));
     log::show_places(places);
     setenv(log::kShownEnvironment, std::to_string(places).c_str(), 1);  // for children that start from now on
@@ -202,7 +202,7 @@ void write_log_file() {
     const UniqueFd file(::open(behind_trusted_links(verbosity.file).c_str(), kLogFileFlags, 0640));
     for (auto at = the_log().spool->read(0); at && file; at = the_log().spool->read(at->next)) {
         if (at->record.is.kind != spool::Kind::line || !spool::places_of(at->record.is, verbosity).file) continue;
-        const std::string text = spool::for_file(at->record, the_log().configuration.get_or("logging.timestamp", "hires"));
+        const std::string text = spool::for_file(at->record, the_log().configuration.value(config::root::kTimestamp));
         (void)!write(file.get(), text.data(), text.size());
     }
 }

@@ -29,9 +29,9 @@ bool configured(const config::Snapshot& configuration, std::string_view recovery
 
 void Feeding::configure() {
     const config::Snapshot& configuration = node_.snapshot();
-    const std::string device(configuration.get_or("resources.watchdog_device", "off"));
+    const std::string device(configuration.value(config::root::kWatchdogDevice));
     const bool before = device_.armed();
-    const Duration wished = seconds(static_cast<std::int64_t>(configuration.number_or("resources.watchdog_timeout", 6)));
+    const Duration wished = seconds(configuration.value(config::root::kWatchdogTimeout));
     if (before && device == "off") say_endless();
     if (const Status done = device_.configure(device, wished, node_.now); !done) MOTET_LOG(error, "%s", done.error().text.c_str());
     if (!device_.armed() || before) return;

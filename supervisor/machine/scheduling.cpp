@@ -20,7 +20,7 @@
 namespace motet::supervisor {
 namespace {
 
-constexpr int kRealtimeDefault = 50;
+constexpr int kRealtimeDefault = config::root::kPriority.by_default();
 constexpr int kNiceBest = -20, kNiceWorst = 19;
 // Measured (docs/internals/decisions/006): with the best value there is, membership takes the processor away from workers and clients in the
 // middle of their batches; with the workers' value it waits for them.
@@ -52,7 +52,7 @@ std::string proc_file(pid_t process, const char* name) {
 Scheduling scheduling_of(const config::Snapshot& snapshot) {
     Scheduling out;
     const std::string_view wanted = snapshot.get_or("system.priority", "");
-    const std::string_view class_wanted = snapshot.get_or("system.sched_rr", "auto");
+    const std::string_view class_wanted = snapshot.value(config::root::kSchedRr);
     if (class_wanted == "no") {
         out.real_time = Scheduling::RealTime::never;
         out.nice = wanted == "max" ? kNiceBest : wanted == "min" ? kNiceWorst : std::clamp(number_or(wanted, 0), kNiceBest, kNiceWorst);

@@ -113,7 +113,7 @@ class Seeds:
         self.put("snapshot", "lines", b"+\n" + "".join(f"{k}={v}\n" for k, v in LINES.items()).encode())
 
     def dictionaries(self) -> None:
-        schema = (self.src / "libs/config/schema.cpp").read_text()
+        schema = (self.src / "libs/config/keys.h").read_text()
         keys = re.findall(r'^\s*\{(?:k\w+|"[^"]*"), "([^"]*)", \w+, "([^"]*)"', schema, re.M)
         words = {key[0] for key in keys} | {word for key in keys for word in key[1].split()} | set(WORDS)
         (self.out / "reader_fuzz.dict").write_text(quoted(words))

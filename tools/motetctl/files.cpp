@@ -168,7 +168,7 @@ std::string state_dir_at_rest() {
     const Result<std::string> text = read_file(config_at_rest());
     if (!text || text->find("state_dir") == std::string::npos) return MOTET_STATEDIR;
     const Result<config::Snapshot> config = compile(*text, config_at_rest(), 0, Scrutiny::as_start);
-    const std::string named(config ? config->get_or("system.state_dir", "") : "");
+    const std::string named(config ? config->value("system.state_dir"_key) : "");
     return !named.empty() && access((named + "/events.log").c_str(), F_OK) == 0 ? named : MOTET_STATEDIR;
 }
 

@@ -32,6 +32,15 @@ bool is_published(std::string_view key) {
 
 std::uint32_t ms(Duration duration) { return static_cast<std::uint32_t>(duration.ms()); }
 
+// Corosync shows a switch as a number there.
+Value in_force(const config::Snapshot& snapshot, const config::Key& key) {
+    using config::setting_of;
+    if (is_switch(key)) return Value::u32(snapshot.value(setting_of<bool>(key)) ? 1 : 0);
+    if (key.type == config::Type::word) return Value::text(snapshot.value(setting_of<std::string_view>(key)));
+    if (key.type == config::Type::i32) return Value::i32(snapshot.value(setting_of<std::int32_t>(key)));
+    return Value::u32(snapshot.value(setting_of<std::uint32_t>(key)));
+}
+
 }  // namespace
 
 Value typed(std::string_view key, std::string_view text) {
@@ -63,29 +72,10 @@ ValueMap derived_keys(const config::Snapshot& snapshot) {
     const auto effective = [&](const std::string& name, std::uint32_t value) { keys["runtime.config.totem." + name] = Value::u32(value); };
     effective("token", ms(totem.token));
     effective("token_retransmit", ms(totem.token_retransmit));
-    effective("token_warning", totem.token_warning);
-    effective("token_retransmits_before_loss_const", totem.token_retransmits_before_loss_const);
     effective("hold", ms(totem.hold));
-    effective("join", ms(totem.join));
-    effective("send_join", ms(totem.send_join));
     effective("consensus", ms(totem.consensus));
-    effective("merge", ms(totem.merge));
-    effective("downcheck", ms(totem.downcheck));
-    effective("fail_recv_const", totem.fail_recv_const);
-    effective("seqno_unchanged_const", totem.seqno_unchanged_const);
-    effective("heartbeat_failures_allowed", totem.heartbeat_failures_allowed);
-    effective("max_network_delay", ms(totem.max_network_delay));
-    effective("window_size", totem.window_size);
-    effective("max_messages", totem.max_messages);
-    effective("miss_count_const", totem.miss_count_const);
-    effective("block_unlisted_ips", totem.block_unlisted_ips ? 1 : 0);
-    effective("cancel_token_hold_on_retransmit", totem.cancel_token_hold_on_retransmit ? 1 : 0);
-    effective("knet_compression_threshold", static_cast<std::uint32_t>(snapshot.number_or("totem.knet_compression_threshold", 0)));
-    effective("knet_mtu", static_cast<std::uint32_t>(snapshot.number_or("totem.knet_mtu", 0)));
-    const auto interval = static_cast<std::uint32_t>(snapshot.number_or("totem.knet_pmtud_interval", 0));
-    effective("knet_pmtud_interval", interval != 0 ? interval : 30);
-    keys["runtime.config.totem.knet_compression_level"] = Value::i32(static_cast<std::int32_t>(snapshot.number_or("totem.knet_compression_level", 0)));
-    keys["runtime.config.totem.knet_compression_model"] = Value::text(snapshot.get_or("totem.knet_compression_model", "none"));
+    for (const config::Key& key : config::keys())
+        if (key.has(config::kShownInForce)) keys["runtime.config." + config::setting_of<bool>(key).path()] = in_force(snapshot, key);
 
     // What the file leaves out and programs look for: Pacemaker reads the nodelist up to the first node without an id.
     const auto complete = [&](const std::string& key, Value value) {
@@ -93,7 +83,7 @@ ValueMap derived_keys(const config::Snapshot& snapshot) {
     };
     for (std::size_t i = 0; i < totem.nodes.size(); ++i)
         if (totem.nodes[i].id != 0) complete("nodelist.node." + std::to_string(i) + ".nodeid", Value::u32(totem.nodes[i].id));
-    complete("resources.watchdog_timeout", Value::u32(6));
+    complete("resources.watchdog_timeout", Value::u32("resources.watchdog_timeout"_key.by_default()));
     if (totem.transport == config::Transport::udp) {
         complete("totem.interface.0.mcastaddr", Value::text(totem.link0.group));
         complete("totem.interface.0.mcastport", Value::u16(totem.link0.port));
@@ -135,16 +125,15 @@ void fill(Store& store, const config::Snapshot& snapshot, NodeId self) {
     for (const char* counter : {"0.rx", "0.tx", "1.rx", "1.tx"}) store.set(std::string("runtime.services.pload.") + counter, Value::u64(0));
     for (const char* trigger : {"runtime.blackbox.dump_flight_data", "runtime.blackbox.dump_state", "runtime.force_gather"})
         store.set(trigger, Value::text("no"));
-    for (const char* monitor : {"load_15min", "memory_used"}) {
-        const std::string base = std::string("resources.system.") + monitor + ".";
-        const auto period = snapshot.number_or(base + "poll_period", 3000);
-        store.set(base + "current", std::string_view(monitor) == "load_15min" ? Value::f64(0) : Value::i32(0));
+    for (const auto& period : {"resources.system.load_15min.poll_period"_key, "resources.system.memory_used.poll_period"_key}) {
+        const std::string base = std::string(period.section) + ".";
+        store.set(base + "current", period.section.ends_with("load_15min") ? Value::f64(0) : Value::i32(0));
         store.set(base + "last_updated", Value::u64(0));
-        store.set(base + "poll_period", Value::u64(period));
+        store.set(base + "poll_period", Value::u64(ms(snapshot.value(period))));
         store.set(base + "state", Value::text("stopped"));
     }
     // motet-quorum publishes it too, but a moment after the first clients have come, and corosync-quorumtool gives up without it.
-    if (snapshot.get_or("quorum.provider", "") == "corosync_votequorum") store.set("runtime.votequorum.this_node_id", Value::u32(self));
+    if (snapshot.value("quorum.provider"_key) == "corosync_votequorum") store.set("runtime.votequorum.this_node_id", Value::u32(self));
 }
 
 }  // namespace motet::confdb

@@ -30,7 +30,7 @@ void append(std::string& list, const std::string& word) { list += (list.empty() 
 
 // quorum.expected_votes is not among them: members agree on one number anyway, and administrators set it on single nodes.
 Lines of_quorum(const config::Snapshot& file, const Rule& rule) {
-    Lines out{{"quorum.provider", std::string(file.get_or("quorum.provider", "not set"))}};
+    Lines out{{"quorum.provider", std::string(file.written("quorum.provider"_key).value_or("not set"))}};
     if (rule.provider == Provider::none) return out;
     for (const Rule::Node& node : rule.nodes) append(out["nodelist"], std::to_string(node.id));
     if (rule.provider != Provider::votequorum) return out;
@@ -43,7 +43,7 @@ Lines of_quorum(const config::Snapshot& file, const Rule& rule) {
                                   {"quorum.allow_downscale", rule.allow_downscale},
                                   {"quorum.device.master_wins", rule.master_wins}})
         out[key] = on ? "1" : "0";
-    if (rule.auto_tie_breaker) out["quorum.auto_tie_breaker_node"] = file.get_or("quorum.auto_tie_breaker_node", "lowest");
+    if (rule.auto_tie_breaker) out["quorum.auto_tie_breaker_node"] = file.value("quorum.auto_tie_breaker_node"_key);
     if (rule.has_device()) out["quorum.device.votes"] = std::to_string(rule.device_votes);
     return out;
 }

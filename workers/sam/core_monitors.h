@@ -8,6 +8,7 @@
 
 #include "libs/base/time.h"
 #include "libs/base/verdict.h"
+#include "libs/config/keys.h"
 
 namespace motet::sam {
 
@@ -26,7 +27,7 @@ const char* name_of(MonitorState state);
 struct MonitorSettings {
     std::optional<double> max;                // absent: nothing is watched
     Recovery recovery = Recovery::none;
-    Duration poll_period = milliseconds(3000);
+    Duration poll_period = "resources.system.memory_used.poll_period"_key.by_default();
 };
 
 class Monitors {

@@ -8,6 +8,7 @@
 #include <cstdlib>
 
 #include "libs/base/log.h"
+#include "libs/config/keys.h"
 #include "libs/loop/loop.h"
 
 namespace motet::sam {
@@ -17,10 +18,10 @@ constexpr std::size_t kFileMax = 4096;   // of meminfo the first lines are enoug
 
 Budget budget_of(const config::Snapshot& config) {
     Budget budget;
-    budget.burst = static_cast<std::uint32_t>(config.number_or("sam.restart_burst", budget.burst));
-    budget.window = seconds(static_cast<std::int64_t>(config.number_or("sam.restart_window", 60)));
-    budget.delay_max = milliseconds(static_cast<std::int64_t>(config.number_or("sam.restart_delay_max", 30'000)));
-    budget.most = static_cast<std::uint32_t>(config.number_or("sam.restarts_max", budget.most));
+    budget.burst = config.value("sam.restart_burst"_key);
+    budget.window = seconds(config.value("sam.restart_window"_key));
+    budget.delay_max = config.value("sam.restart_delay_max"_key);
+    budget.most = config.value("sam.restarts_max"_key);
     return budget;
 }
 
@@ -34,8 +35,10 @@ MonitorSettings monitor_of(const config::Snapshot& config, Resource resource) {
         if (*end == '\0' && value >= 0) settings.max = value;
         else MOTET_LOG(warning, "%smax: '%s' is not a number; the resource is not watched", base.c_str(), max.c_str());
     }
-    settings.recovery = parse_recovery(config.get_or(base + "recovery", "none")).value_or(Recovery::none);
-    settings.poll_period = milliseconds(static_cast<std::int64_t>(config.number_or(base + "poll_period", 3000)));
+    const bool memory = resource == Resource::memory_used;
+    const auto recovery = memory ? "resources.system.memory_used.recovery"_key : "resources.system.load_15min.recovery"_key;
+    settings.recovery = parse_recovery(config.value(recovery)).value_or(Recovery::none);
+    settings.poll_period = config.value(memory ? "resources.system.memory_used.poll_period"_key : "resources.system.load_15min.poll_period"_key);
     return settings;
 }
 

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <cstring>
 
+#include "libs/config/keys.h"
 #include "tools/motetctl/change/witness.h"
 
 namespace motet::change {
 namespace {
-
-constexpr std::uint64_t kUsualSyncMs = 30'000;
 
 // The engine reads the votes, and the daemon reads the heuristics again at a reload.
 bool is_read_at_start(const std::string& key) {
@@ -101,7 +100,7 @@ void guard_file_under_sbd(const Survey& survey, const Settings& before, const Se
     const std::uint64_t watchdog = watchdog_s(survey);
     const auto distrust = [&](const Settings& file) -> std::string {
         if (!file.get("quorum.device.model").empty() &&
-            file.snapshot().number_or("quorum.device.sync_timeout", kUsualSyncMs) / 1000 > watchdog)
+            std::cmp_greater(file.snapshot().value("quorum.device.sync_timeout"_key).ms() / 1000, watchdog))
             return "the quorum device may take longer than SBD_WATCHDOG_TIMEOUT; write a " + times_for(watchdog);
         return file.get("quorum.two_node") == "1" && members == 1 && before.nodes().size() > 1
                    ? "two_node is set while one node is away; start that node first"

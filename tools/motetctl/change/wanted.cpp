@@ -21,7 +21,7 @@ void fit_two_node(Settings& settings, const Settings& before) {
     if (nodes.size() != 2) return settings.set("quorum.two_node", "");
     if ((before.nodes().size() != 2 || has_witness(before)) && !has_witness(settings) &&
         settings.get("quorum.provider") == "corosync_votequorum" && nodes[0].votes == nodes[1].votes &&
-        settings.get("quorum.device.model").empty() && !settings.snapshot().flag("quorum.auto_tie_breaker", false))
+        settings.get("quorum.device.model").empty() && !settings.snapshot().value("quorum.auto_tie_breaker"_key))
         settings.set("quorum.two_node", "1");
 }
 
@@ -94,7 +94,7 @@ void Editor::exchange(const std::optional<Node>& out, const std::optional<Node>&
     if (out && settings.get("quorum.witness.prefer") == std::to_string(out->id))
         settings.set("quorum.witness.prefer", in ? std::to_string(in->id) : "");
     if (in) settings.add(*in);
-    if (const std::uint64_t expected = settings.snapshot().number_or("quorum.expected_votes", 0); expected != 0) {
+    if (const std::uint64_t expected = settings.snapshot().value("quorum.expected_votes"_key); expected != 0) {
         const std::uint64_t gone = out ? out->votes : 0;
         settings.set("quorum.expected_votes", std::to_string(std::max(expected + (in ? in->votes : 0), gone + 1) - gone));
     }

@@ -103,7 +103,7 @@ File read_configuration(const std::string& text, const std::string& path, NodeId
     if (!totem.needs_key()) return file;
     file.inline_key = snapshot->get("totem.key").has_value();
     file.key_path = snapshot->get_or(config::kKeyfile, "");
-    if (const auto key = file.inline_key ? std::string(snapshot->get_or("totem.key", "")) : read_file(file.key_path))
+    if (const auto key = file.inline_key ? std::string(snapshot->value("totem.key"_key)) : read_file(file.key_path))
         file.key = *key;
     if (!file.key.empty())
         file.key_fingerprint = config::key_fingerprint(as_bytes(file.key.substr(0, config::kKeyBytesMax)));

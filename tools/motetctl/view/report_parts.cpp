@@ -5,6 +5,7 @@
 
 #include "libs/base/links.h"
 #include "libs/base/text.h"
+#include "libs/config/keys.h"
 #include "libs/config/secrets.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -57,7 +58,7 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
     const Result<std::string> text = read_file(config_file);
     const Result<config::Snapshot> config = text ? compile(*text, config_file, 0, Scrutiny::as_start) : text.error();
     Pieces pieces;
-    if (config) add_pieces(pieces, std::string(config->get_or("totem.key", "")));
+    if (config) add_pieces(pieces, std::string(config->value("totem.key"_key)));
     parts["configuration"] =
         text ? "# " + printable(config_file) + "\n" + censored(*text, config_file, pieces) : text.error().text + "\n";
 
@@ -83,7 +84,7 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
         const Outcome outcome = run_one(program, 10s);
         parts[name] = outcome.output + (outcome.status == 0 ? "" : outcome.errors);
     }
-    const std::string log_file(config ? config->get_or("logging.logfile", "") : "");
+    const std::string log_file(config ? config->value("logging.logfile"_key) : "");
     if (const Result<std::string> log = read_state_file(behind_trusted_links(log_file), kPartMax)) parts["logfile"] = *log;
 
     std::map<std::string, std::string> out;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "libs/config/keys.h"
 #include "libs/config/snapshot.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/incidents/history.h"
@@ -188,9 +189,9 @@ void add_settings(Measured& measured, const Answer& configuration) {
     if (!configuration.contains("snapshot")) return;
     const Result<config::Snapshot> file = config::Snapshot::decode(as_bytes(configuration.at("snapshot").body));
     if (!file) return;
-    const auto token = static_cast<std::int64_t>(file->number_or("totem.token", 0));
+    const auto token = file->written("totem.token"_key).value_or(Duration()).ms();
     measured.coefficient_ms = std::max<std::int64_t>(measured.token_ms - (token > 0 ? token : kUsualToken_ms), 0);
-    measured.consensus_set = file->number_or("totem.consensus", 0) != 0;
+    measured.consensus_set = file->written("totem.consensus"_key).has_value();
 }
 
 Printed print_timing(const Measured& measured, bool json) {

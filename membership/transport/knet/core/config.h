@@ -12,6 +12,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/config/keys.h"
 #include "membership/transport/key_holder.h"
 
 namespace motet::transport {
@@ -22,7 +23,7 @@ struct KnetLink {
     std::uint16_t port = 5405;  // of both ends
     std::uint8_t priority = 1;
     Duration ping_interval = milliseconds(750), ping_timeout = milliseconds(1500);
-    std::uint32_t ping_precision = 2048;
+    std::uint32_t ping_precision = "totem.interface.knet_ping_precision"_key.by_default();
     bool operator==(const KnetLink&) const = default;
 };
 
@@ -42,7 +43,7 @@ struct KnetConfig {
     bool block_unlisted = true;
     bool beside_udps = false;
     std::uint8_t dscp = 0;  // mark of all packets; 0: none
-    std::uint32_t pmtud_interval_s = 30, mtu = 0;
+    std::uint32_t pmtud_interval_s = "totem.knet_pmtud_interval"_key.by_default(), mtu = 0;
     std::string compression_model = "none";
     std::uint32_t compression_threshold = 0;
     std::int32_t compression_level = 0;

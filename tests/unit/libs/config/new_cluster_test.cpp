@@ -49,7 +49,7 @@ TEST(NewCluster, ItsFileIsValidWithoutAWord) {
             EXPECT_EQ(settings.nodes[0].addresses, made.nodes[0].addresses);
             EXPECT_TRUE(settings.encrypted);
             EXPECT_TRUE(settings.votequorum);
-            EXPECT_EQ(snapshot.flag("quorum.two_node", false), nodes.size() == 2);
+            EXPECT_EQ(snapshot.flag("quorum.two_node"), nodes.size() == 2);
         }
 }
 

@@ -44,9 +44,9 @@ TEST(Snapshot, ValuesAreReadAsWhatTheyAre) {
     EXPECT_EQ(s.number("nodelist.node.0.name"), std::nullopt);
     EXPECT_EQ(s.get("nodelist.node.0.name"), "");
     EXPECT_EQ(s.get_or("absent", "x"), "x");
-    EXPECT_TRUE(s.flag("logging.debug", false));
-    EXPECT_FALSE(s.flag("totem.token", true));
-    EXPECT_TRUE(s.flag("absent", true));
+    EXPECT_TRUE(s.flag("logging.debug"));
+    EXPECT_FALSE(s.flag("totem.token"));
+    EXPECT_FALSE(s.flag("absent"));
 }
 
 TEST(Snapshot, EveryTruncationIsRefused) {

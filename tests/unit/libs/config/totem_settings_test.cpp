@@ -44,21 +44,21 @@ TEST(TotemSettings, DefaultsOfTwoNodes) {
     EXPECT_EQ(t.hold.ms(), 561);
     EXPECT_EQ(t.consensus.ms(), 3600);
     EXPECT_EQ(t.join.ms(), 50);
-    EXPECT_EQ(t.send_join.ms(), 0);
-    EXPECT_EQ(t.merge.ms(), 200);
-    EXPECT_EQ(t.downcheck.ms(), 1000);
+    EXPECT_EQ(cluster(2).value("totem.send_join"_key).ms(), 0);
+    EXPECT_EQ(cluster(2).value("totem.merge"_key).ms(), 200);
+    EXPECT_EQ(cluster(2).value("totem.downcheck"_key).ms(), 1000);
     EXPECT_EQ(t.max_network_delay.ms(), 50);
     EXPECT_EQ(t.token_warning, 75u);
-    EXPECT_EQ(t.fail_recv_const, 2500u);
-    EXPECT_EQ(t.seqno_unchanged_const, 30u);
-    EXPECT_EQ(t.miss_count_const, 5u);
+    EXPECT_EQ(cluster(2).value("totem.fail_recv_const"_key), 2500u);
+    EXPECT_EQ(cluster(2).value("totem.seqno_unchanged_const"_key), 30u);
+    EXPECT_EQ(cluster(2).value("totem.miss_count_const"_key), 5u);
     EXPECT_EQ(t.window_size, 50u);
     EXPECT_EQ(t.max_messages, 17u);
     EXPECT_EQ(t.netmtu, 1500u);
     EXPECT_EQ(t.link0.port, 5405);
     EXPECT_EQ(t.link0.ttl, 1);
     EXPECT_TRUE(t.block_unlisted_ips);
-    EXPECT_FALSE(t.cancel_token_hold_on_retransmit);
+    EXPECT_FALSE(cluster(2).value("totem.cancel_token_hold_on_retransmit"_key));
     EXPECT_FALSE(t.votequorum);
     EXPECT_FALSE(t.encrypted);
 }
@@ -157,7 +157,7 @@ TEST(TotemSettings, WhateverStandsInASnapshotTheResultIsBounded) {
             }
             (void)check(s);
             const TotemSettings t = derive(s);
-            for (const Duration timer : {t.token, t.token_retransmit, t.hold, t.consensus, t.join, t.send_join, t.merge, t.downcheck, t.max_network_delay}) {
+            for (const Duration timer : {t.token, t.token_retransmit, t.hold, t.consensus, t.join, s.value("totem.send_join"_key), s.value("totem.merge"_key), t.max_network_delay}) {
                 EXPECT_GE(timer.ns, 0) << value;
                 EXPECT_LE(timer.ms(), std::int64_t{86'400'000} * 1000) << value;
             }
