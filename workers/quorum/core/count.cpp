@@ -7,41 +7,61 @@ namespace {
 
 namespace wire_vq = wire::votequorum;
 
-// Members may come with different expectations: one was restarted, one was away when they were lowered. All have heard the
-// same words, so all choose the same number. Those who are quorate know best; of several the highest is safe. With
-// expected_votes_tracking each node goes by what it remembers. 0: nothing is chosen.
-std::uint32_t agreed_votes(const Rule& rule, const Tally& tally) {
-    if (tally.by_hand != 0 || rule.expected_votes_tracking) return tally.by_hand;
-    return std::min(tally.by_quorate != 0 ? tally.by_quorate : tally.by_any, kVotesMax);
+// The expected votes that all members take from this count on; 0: each keeps its own. They may come with different ones, as
+// when one was away while the others lowered them. All have heard the same messages, so all choose the same number. Those
+// who are quorate know best, and of several the highest is safe. With expected_votes_tracking each node goes by what it
+// remembers.
+std::uint32_t agreed_votes(const Rule& rule, const Expectations& said) {
+    if (said.by_hand != 0 || rule.expected_votes_tracking) return said.by_hand;
+    return std::min(said.by_quorate != 0 ? said.by_quorate : said.by_any, kVotesMax);
 }
 
-void expect(const Rule& rule, const Tally& tally, const Local& local, std::uint32_t expected_before, Count& next) {
+// Sets the expected and the needed votes of `next`.
+void expect(const Rule& rule, const Expectations& said, const Local& local, std::uint32_t expected_before, Count& next) {
     Voters& voters = next.voters;
-    const std::uint32_t agreed = agreed_votes(rule, tally);
+    const std::uint32_t agreed = agreed_votes(rule, said);
     if (agreed != 0) voters.all_expect(agreed);
-    if (tally.by_hand != 0) next.floor = tally.by_hand;
-    voters.own().expected_votes = std::max({next.expected(), voters.present(), tally.by_hand != 0 ? next.tracked : 0});
+    if (said.by_hand != 0) next.floor = said.by_hand;
+    // Never fewer are expected than are present, and by hand no fewer than are tracked.
+    voters.own().expected_votes = std::max({next.expected(), voters.present(), said.by_hand != 0 ? next.tracked : 0});
     if (rule.expected_votes_tracking) next.tracked = std::max({next.tracked, expected_before, next.expected()});
-    if (tally.shrinks)
+    if (said.shrink)
         voters.all_expect(static_cast<std::uint32_t>(voters.members().size()) + (voters.device_votes != 0 ? 1 : 0));
-    const std::uint32_t highest =
-        std::max(voters.highest_expected(), tally.shrinks && rule.allow_downscale ? next.floor : 0);
-    next.needed = needed_by(rule, voters, local, highest, agreed != 0 || tally.lowers || tally.shrinks ? 0 : next.needed);
+    const std::uint32_t highest = std::max(voters.highest_expected(), said.shrink && rule.allow_downscale ? next.floor : 0);
+    const bool may_fall = agreed != 0 || said.may_need_fewer || said.shrink;
+    next.needed = needed_by(rule, voters, local, highest, may_fall ? 0 : next.needed);
 }
 
-// All votes that were configured: what is left of a cluster that shrank may still be alive, even if that is one node.
+// "waits-for-all": gamma, delta and epsilon boot with three of five votes, while alpha and beta may be quorate with lowered
+// expected votes. So the wait is for all votes that were configured, however few are expected now.
 bool still_waits(const Rule& rule, const Tally& tally, const Local& local, const Count& next) {
-    if (!tally.waits || (tally.met_quorate && tally.current) || !(rule.wait_for_all || local.beside_last_man)) return false;
-    // Such a member becomes quorate in this ring if the votes suffice.
-    if (tally.met_unbound && !rule.last_man_standing && !local.beside_last_man) return false;
+    if (tally.standing != Standing::waiting || !(rule.wait_for_all || local.beside_last_man)) return false;
+    if (tally.not_waiting.quorate && tally.occasion != Occasion::maybe_outdated) return false;
+    // Under last_man_standing the wait is what keeps two parts from being quorate, so only a quorate member ends it.
+    if (tally.not_waiting.inquorate && !rule.last_man_standing && !local.beside_last_man) return false;
+    // Nobody waits for a witness, but a quorum device must cast its vote.
     const std::uint32_t here = next.voters.member_votes() + (rule.has_witness() ? 1 : local.device_votes(next.voters));
     return here < std::max({next.expected(), next.floor, 1U});
 }
 
+// "no-arbiter-vote" where the vote of a witness or a quorum device would make up for what is missing.
 Reason lack_of_votes(const Rule& rule, const Local& local, const Count& next, std::uint32_t votes) {
     if (local.arbiter_votes(next.voters) == 0 && votes + std::uint64_t{rule.device_votes} >= next.needed)
         return Reason::no_arbiter_vote;
     return rule.breaks_ties() && std::uint64_t{votes} * 2 == next.expected() ? Reason::tie_lost : Reason::too_few_votes;
+}
+
+// What holds after every count, whatever the members have said.
+const char* broken_invariant(const Rule& rule, const Tally& tally, const Local& local, const Count& next) {
+    const std::uint64_t votes = std::uint64_t{next.voters.member_votes()} + local.arbiter_votes(next.voters);
+    if (rule.has_votes() && !rule.two_node && std::uint64_t{next.needed} * 2 <= votes)
+        return "the members could split into two quorums";
+    if (!next.quorate()) return next.may_tie ? "a node without quorum would win a tie in its ring" : nullptr;
+    if (local.overruled) return "quorum against a binding file";
+    if (next.excused) return "a quorate node would not wait for all after its next loss of quorum";
+    if (votes >= next.needed || master_wins(rule, next.voters, local)) return nullptr;
+    if (votes + 1 < next.needed || !rule.breaks_ties()) return "quorum with too few votes";
+    return tally.may_tie ? nullptr : "a tie is won by members of different rings";
 }
 
 }  // namespace
@@ -50,36 +70,42 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
     Count next = last;
     next.voters = tally.voters;
     next.members = tally.members;
-    next.met_unbound = tally.met_unbound;
+    next.inquorate_not_waiting = tally.not_waiting.inquorate;
     const std::vector<NodeId> voting = next.voters.members();
     const std::uint32_t votes = next.voters.member_votes() + local.arbiter_votes(next.voters);
     if (rule.has_votes())
-        expect(rule, tally, local, last.expected(), next);
+        expect(rule, tally.expectations, local, last.expected(), next);
     else
         next.needed = rule.threshold(std::max(rule.expected_votes, rule.provider == Provider::all ? votes : 0)).votes;
 
-    // Only members that come from one quorate ring win a tie. Otherwise two halves that remember different rings could both
-    // find their preferred node.
+    // "tie-lost": alpha and delta remember different quorate rings, and would win by alpha's while beta and gamma win by
+    // theirs. So a tie goes by the preferred node of the last count, and only among members of one quorate ring. Nor is
+    // there a tie if the nodes that have left it are so many that they could have the needed votes themselves.
     const bool may_tie = tally.may_tie && last.members.size() < next.members.size() + next.needed;
     const bool enough =
         threshold_of(rule, next.needed, next.expected(), may_tie ? last.preferred : 0).met_by(votes, voting) ||
         master_wins(rule, next.voters, local);
     const bool waits = still_waits(rule, tally, local, next);
+    // "other-file": gamma's own file gives it enough votes, but the file of alpha and beta binds it.
     next.reason = local.overruled ? Reason::other_file
                   : waits         ? Reason::waits_for_all
                   : enough        ? Reason::none
                                   : lack_of_votes(rule, local, next, votes);
+
+    // The rest is for later counts. The winner of a tie keeps the lowest and highest node of the ring before.
     if (!waits && votes >= next.needed) {
         next.lowest = next.highest = next.voters.self;
         for (const NodeId node : voting)
             next.lowest = std::min(next.lowest, node), next.highest = std::max(next.highest, node);
     }
     if (!waits && enough) next.preferred = preferred_of(rule, next.lowest, next.highest, next.members);
-    next.may_tie = tally.may_tie && next.quorate();  // who has lost quorum does not get it back by a reload
-    // A word may be from before the last count, and under last_man_standing Order rests on the wait.
-    next.excused =
-        tally.met_quorate && !tally.current && !next.quorate() && !rule.last_man_standing && !local.beside_last_man;
-    MOTET_ASSERT(!next.quorate() || votes + 1 >= next.needed || rule.has_device());
+    next.may_tie = tally.may_tie && next.quorate();  // a node that has lost quorum does not get it back by a reload
+    // A quorate member's message that may be outdated has not ended the wait in this count. It does so for the next one,
+    // except under last_man_standing.
+    next.excused = tally.not_waiting.quorate && tally.occasion == Occasion::maybe_outdated && !next.quorate() &&
+                   !rule.last_man_standing && !local.beside_last_man;
+    const char* const broken = broken_invariant(rule, tally, local, next);
+    MOTET_ASSERT(broken == nullptr, "%s", broken);
     return next;
 }
 
@@ -90,6 +116,7 @@ std::uint32_t needed_by(const Rule& rule, const Voters& voters, const Local& loc
     return std::max(at_least, static_cast<std::uint32_t>(majority_of(std::max(expected, present))));
 }
 
+// "too-few-votes": with an odd sum there is no tie, or alpha with two of five votes would win beside the other three.
 Threshold threshold_of(const Rule& rule, std::uint32_t needed, std::uint32_t expected, NodeId preferred) {
     return {needed, rule.breaks_ties() && std::uint64_t{needed} * 2 == std::uint64_t{expected} + 2 ? preferred : 0};
 }

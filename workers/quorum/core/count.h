@@ -1,6 +1,9 @@
-// The count: from the rule, the last count and what the members have said, once for each ring or event. Pure.
+// The count: whether the members have quorum, and if not why. It is made from the rule of this node's file, the last count
+// and the tally, once for each ring and for each change in it. Pure. Clients read "quorate" only while the leases bear the
+// count out (holding.h), so a count never gives the reasons "bad-link" and "leases-ended".
 //
-// Where Corosync 3.1 lets two disjoint parts be quorate at once, this is stricter; votequorum(5) lists the differences.
+// Where Corosync 3.1 lets two disjoint parts be quorate at once, this is stricter. docs/reference/quorum.md has a history
+// for each such rule, under "Where Corosync may have quorum"; the comments name them by their reasons.
 #pragma once
 #include "libs/quorum/reasons.h"
 #include "workers/quorum/core/tally.h"
@@ -26,15 +29,17 @@ struct Local {
 struct Count {
     Voters voters;
     std::vector<NodeId> members = {};
-    Reason reason = Reason::no_ring;
-    std::uint32_t needed = 0;
-    std::uint32_t floor = 0;    // the expected votes as configured or set by hand: what wait_for_all waits for
-    std::uint32_t tracked = 0;  // the highest expected votes seen
-    NodeId lowest = voters.self, highest = voters.self;  // of the last ring with enough votes
-    NodeId preferred = 0;                                // its half wins the next tie
-    bool may_tie = false;
-    bool excused = false;      // it has no quorum, but need not wait for all
-    bool met_unbound = false;  // as in Tally: a device may bring the missing vote later in this ring
+    Reason reason = Reason::no_ring;  // why there is no quorum; `none` if there is
+    std::uint32_t needed = 0;         // votes; the winner of a tie has one less
+    std::uint32_t floor = 0;          // the expected votes as configured or set by hand: what wait_for_all waits for
+    std::uint32_t tracked = 0;        // the highest expected votes seen, under expected_votes_tracking
+    NodeId lowest = voters.self, highest = voters.self;  // of the last ring that had the needed votes
+    NodeId preferred = 0;                                // the half with this node wins the next tie
+    // The next three are carried into the next tally.
+    bool may_tie = false;  // as there; never without quorum
+    bool excused = false;  // this node has no quorum, but need not wait for all
+    // NotWaiting::inquorate lasts for the whole ring, because an arbiter may bring the missing vote later.
+    bool inquorate_not_waiting = false;
 
     bool quorate() const { return reason == Reason::none; }
     std::uint32_t expected() const { return voters.own().expected_votes; }
@@ -46,7 +51,7 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
 // The votes that these voters need where so many are expected.
 std::uint32_t needed_by(const Rule& rule, const Voters& voters, const Local& local, std::uint32_t expected,
                         std::uint32_t at_least = 0);
-// The same with the tie, if the rule breaks ties and half of the expected votes are one too few.
+// With the exception for a tie, if the rule breaks ties and half of the expected votes are one too few.
 Threshold threshold_of(const Rule& rule, std::uint32_t needed, std::uint32_t expected, NodeId preferred);
 NodeId preferred_of(const Rule& rule, NodeId lowest, NodeId highest, NodeSpan members);
 // A member's device has voted, and that alone decides.

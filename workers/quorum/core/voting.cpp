@@ -14,6 +14,10 @@ void send_reconfigure(wire_vq::Parameter what, NodeId node, std::uint32_t value,
     out.send(bytes);
 }
 
+Standing standing_of(bool quorate, bool excused) {
+    return quorate ? Standing::quorate : excused ? Standing::excused : Standing::waiting;
+}
+
 }  // namespace
 
 Voting::Voting(NodeId self, const Rule& rule) : rule_(rule), last_{{self}} {
@@ -46,7 +50,8 @@ void Voting::init(RingId ring, NodeSpan members, NodeSpan continuing) {
         quorate() && uncounted_.empty() && std::ranges::all_of(members, [&](NodeId id) { return among(continuing_, id); });
     const bool keeps = quorate() && keeps_quorum(together);
     if (quorate() && !keeps) quorate_ring_ = 0;
-    Tally tally{last_.voters, {members.begin(), members.end()}, true, true, keeps, !keeps && !last_.excused, together};
+    Tally tally{
+        last_.voters, {members.begin(), members.end()}, Occasion::ring, standing_of(keeps, last_.excused), together};
     for (Voter& voter : tally.voters.all)
         if (voter.id != tally.voters.self && !among(continuing_, voter.id)) voter.state = NodeState::dead;
     if (!rule_.has_votes())
@@ -90,15 +95,16 @@ void Voting::lose_ring() {
     if (!tally_ && quorate() && members().size() == 1) return;  // no other node has seen it go, or can have gained by that
     last_.reason = Reason::no_ring;
     quorate_ring_ = 0;  // half of the votes would not wait for the leases that the last membership process has granted
-    last_.may_tie = last_.excused = last_.met_unbound = false;
-    if (tally_) tally_->quorate = tally_->may_tie = false, tally_->waits = true;
+    last_.may_tie = last_.excused = last_.inquorate_not_waiting = false;
+    if (tally_) tally_->standing = Standing::waiting, tally_->may_tie = false;
 }
 
 // --- counting
 
 Tally Voting::next_event() const {
-    Tally event{last_.voters, last_.members, false, repeated_, quorate(), !quorate() && !last_.excused, last_.may_tie};
-    event.met_unbound = last_.met_unbound;
+    const Occasion occasion = repeated_ ? Occasion::change : Occasion::maybe_outdated;
+    Tally event{last_.voters, last_.members, occasion, standing_of(quorate(), last_.excused), last_.may_tie};
+    event.not_waiting.inquorate = last_.inquorate_not_waiting;
     event.named_ring = quorate_ring_;
     return event;
 }
@@ -120,30 +126,32 @@ void Voting::recount(Effects& out) {
 void Voting::conclude(const Tally& tally, Effects& out) {
     const Count before = std::exchange(last_, count(rule_, last_, tally, local_));
     const bool no_member_quorate = last_.reason == Reason::too_few_votes || last_.reason == Reason::tie_lost;
-    const bool same_votes = last_.expected() == before.expected() && (tally.of_ring || !tally.lowers);
+    const bool of_ring = tally.occasion == Occasion::ring;
+    const bool same_votes = last_.expected() == before.expected() && (of_ring || !tally.expectations.may_need_fewer);
     quorate_ring_ = quorate() ? ring_.seq : no_member_quorate && same_votes ? tally.named_ring : 0;
     if (last_.tracked != before.tracked) out.store_expected_votes(last_.tracked);
-    if (tally.of_ring || quorate() != before.quorate()) out.decided();
+    if (of_ring || quorate() != before.quorate()) out.decided();
 }
 
 void Voting::bind(bool overruled, bool beside_last_man, Effects& out) {
     // The ring in which such a file is met for the first time does not wait for it.
-    if (tally_ && !rule_.wait_for_all && !local_.beside_last_man) tally_->waits = false;
+    if (tally_ && tally_->standing == Standing::waiting && !rule_.wait_for_all && !local_.beside_last_man)
+        tally_->standing = Standing::excused;
     local_.beside_last_man = beside_last_man;
     if (std::exchange(local_.overruled, overruled) != overruled) recount(out);
 }
 
 bool Voting::waiting_for_all() const {
     return (rule_.wait_for_all || local_.beside_last_man) &&
-           (tally_ ? tally_->waits && !tally_->met_quorate : !quorate() && !last_.excused);
+           (tally_ ? tally_->standing == Standing::waiting && !tally_->not_waiting.quorate : !quorate() && !last_.excused);
 }
 
 // --- messages
 
 // Corosync's flags speak of the members that have been heard so far.
 std::uint32_t Voting::flags() const {
-    bool is_quorate = tally_ ? tally_->quorate : quorate(), waits = waiting_for_all();
-    if (tally_ && tally_->by_any != 0) {
+    bool is_quorate = tally_ ? tally_->standing == Standing::quorate : quorate(), waits = waiting_for_all();
+    if (tally_ && tally_->expectations.by_any != 0) {
         const Reason so_far = count(rule_, last_, *tally_, local_).reason;
         is_quorate = so_far == Reason::none;
         waits = waits && (so_far == Reason::waits_for_all || so_far == Reason::other_file);
@@ -196,7 +204,7 @@ void Voting::on_reconfigure(NodeId from, const wire_vq::Reconfigure& change, Eff
     // Each node has a clock of its own. The first whose window is over says so, and all shrink at that point of the order.
     const bool of_this_ring = change.nodeid == ring_.rep && change.value == static_cast<std::uint32_t>(ring_.seq);
     if (of_this_ring && quorate() && last_man_stands(rule_, last_.voters) && !counting())
-        hear(out, [](Tally& tally) { return tally.shrinks = true; });
+        hear(out, [](Tally& tally) { return tally.expectations.shrink = true; });
     else if (from == voters().self)
         window_.start(rule_.last_man_standing_window);  // the ring has changed on the way
 }
@@ -208,7 +216,7 @@ void Voting::on_time(Instant now, bool all_motet, Effects& out) {
         else if (all_motet)
             send_reconfigure(wire_vq::Parameter::last_man_window, ring_.rep, static_cast<std::uint32_t>(ring_.seq), out);
         else
-            hear(out, [](Tally& tally) { return tally.shrinks = true; });
+            hear(out, [](Tally& tally) { return tally.expectations.shrink = true; });
     }
     if (!device_.timer.fires(now)) return;
     const std::uint32_t silent = local_.device_flags & ~(wire_vq::kQdeviceAlive | wire_vq::kQdeviceCastVote);
@@ -276,7 +284,7 @@ void Voting::reconfigure(const Rule& rule, bool anew, NodeSpan with_other_files,
     if (!rule_.has_votes()) {
         if (counting() || ring_ == RingId{}) return;
         Tally again = next_event();
-        again.of_ring = true;
+        again.occasion = Occasion::ring;
         return conclude(again, out);
     }
     send_own(out);

@@ -112,11 +112,15 @@ bool restore_rule(Reader& in, NodeId self, Rule& rule) {
     return io.sound && in.ok() && holder == self;
 }
 
+static Standing stored_standing(bool quorate, bool waits) {
+    return waits ? Standing::waiting : quorate ? Standing::quorate : Standing::excused;
+}
+
 template <class Io, class Self>
 void Voting::fields(Io& io, Self& self) {
     auto& c = self.last_;
     io(c.voters.all, c.voters.device_votes, c.members, c.reason, c.needed, c.floor, c.tracked, c.lowest, c.highest,
-       c.preferred, c.may_tie, c.excused, c.met_unbound);
+       c.preferred, c.may_tie, c.excused, c.inquorate_not_waiting);
     io(self.ring_.rep, self.ring_.seq, self.continuing_, self.uncounted_, self.quorate_ring_, self.life_, self.repeated_,
        self.window_);
     io(self.local_.device_flags, self.local_.overruled, self.local_.beside_last_man);
@@ -124,11 +128,14 @@ void Voting::fields(Io& io, Self& self) {
     bool counting = self.counting();
     io(counting);
     if constexpr (Io::kReads)
-        if (counting) self.tally_ = {{c.voters.self}, {}, true, true};
+        if (counting) self.tally_ = Tally{{c.voters.self}};
     if (!self.tally_) return;
     auto& t = *self.tally_;
-    io(t.voters.all, t.voters.device_votes, t.members, t.quorate, t.waits, t.may_tie, t.met_quorate, t.met_unbound,
-       t.named_ring, t.lowers, t.shrinks, t.by_hand, t.by_quorate, t.by_any);
+    auto& e = t.expectations;
+    bool quorate = t.standing == Standing::quorate, waits = t.standing == Standing::waiting;
+    io(t.voters.all, t.voters.device_votes, t.members, quorate, waits, t.may_tie, t.not_waiting.quorate,
+       t.not_waiting.inquorate, t.named_ring, e.may_need_fewer, e.shrink, e.by_hand, e.by_quorate, e.by_any);
+    if constexpr (Io::kReads) t.standing = stored_standing(quorate, waits);
 }
 
 void Voting::save(Bytes& out) const {
@@ -142,17 +149,19 @@ void Voting::save(Bytes& out) const {
 // These kept the partial count of a synchronisation in the place of the last one, and of that only a few numbers.
 bool Voting::restore_older(std::uint32_t format, Reader& in) {
     Archive<Reader> io{&in};
-    Tally tally{{last_.voters.self}, {}, true, true};
+    Tally tally{{last_.voters.self}};
+    Expectations& said = tally.expectations;
+    bool entered_quorate = false, waits = false;
     Count before = last_;
     std::uint32_t expected_before = 0;
     bool quorate = false, counting = false, unused = false, was_quorate = false, waited = false;
     std::uint8_t more = 0;
     io(last_.voters.all, ring_.rep, ring_.seq, tally.members, last_.members, continuing_, last_.needed,
-       last_.voters.device_votes, last_.floor, last_.tracked, last_.lowest, last_.highest, tally.quorate, quorate,
-       tally.waits, unused, counting, tally.met_quorate, unused, tally.may_tie, unused, device_.awaited, unused,
-       before.needed, expected_before, before.lowest, before.highest, was_quorate, waited, device_.name,
-       device_.registering, device_.timer, window_);
-    if (format >= kWithoutUncounted) io(tally.by_quorate, tally.by_any, more);
+       last_.voters.device_votes, last_.floor, last_.tracked, last_.lowest, last_.highest, entered_quorate, quorate, waits,
+       unused, counting, tally.not_waiting.quorate, unused, tally.may_tie, unused, device_.awaited, unused, before.needed,
+       expected_before, before.lowest, before.highest, was_quorate, waited, device_.name, device_.registering,
+       device_.timer, window_);
+    if (format >= kWithoutUncounted) io(said.by_quorate, said.by_any, more);
     if (format == kWithoutTally) io(uncounted_);
     if (!io.sound || last_.voters.find(last_.voters.self) == nullptr) return false;
 
@@ -163,16 +172,15 @@ bool Voting::restore_older(std::uint32_t format, Reader& in) {
     repeated_ = (more & 8) != 0;
     last_.reason = quorate            ? Reason::none
                    : local_.overruled ? Reason::other_file
-                   : tally.waits      ? Reason::waits_for_all
+                   : waits            ? Reason::waits_for_all
                                       : Reason::too_few_votes;
     last_.may_tie = tally.may_tie;
     quorate_ring_ = quorate && !counting ? ring_.seq : 0;
-    last_.excused = !quorate && rule_.wait_for_all && !(counting ? waited : tally.waits);
+    last_.excused = !quorate && rule_.wait_for_all && !(counting ? waited : waits);
     if (counting) {
         tally.voters = last_.voters;
-        tally.quorate = tally.quorate && was_quorate;
-        tally.waits = tally.waits || waited;
-        tally.by_hand = (more & 2) != 0 ? tally.by_any : 0;
+        tally.standing = stored_standing(entered_quorate && was_quorate, waits || waited);
+        said.by_hand = (more & 2) != 0 ? said.by_any : 0;
         tally_ = tally;
         std::tie(last_.needed, last_.lowest, last_.highest) = std::tie(before.needed, before.lowest, before.highest);
         last_.voters.own().expected_votes = expected_before;
