@@ -31,8 +31,8 @@ health::Answer Answers::read() {
         all[shown_name(page.name)] =
             last == last_.end() ? health::Section() : health::Section{last->second.text, age_of(last->second.written_ns)};
     }
-    for (const health::Json& child : health::list_of(health::section(all, "supervisor"), "children"))
-        if (health::number_of(child, "pid") == 0) all[health::text_of(child, "name")] = {};
+    for (const status::Child& child : health::read<status::Supervisor>(health::section(all, "supervisor")).children)
+        if (child.pid == 0) all[child.name] = {};
     return all;
 }
 
@@ -60,7 +60,8 @@ std::string Answers::status(std::string_view request) {
 }
 
 std::string Answers::ignored_config() {
-    const std::string warning = health::text_of(health::section(read(), "supervisor"), "ignored_config");
+    const std::string warning =
+        health::read<status::Supervisor>(health::section(read(), "supervisor")).ignored_config.value_or("");
     return warning.empty() ? "" : section("warning", warning);
 }
 

@@ -13,6 +13,7 @@
 #include "admin/render.h"
 #include "libs/control/control.h"
 #include "libs/metrics/mapped_pages.h"
+#include "libs/metrics/recorder.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/sandbox.h"
 #include "libs/spool/lines.h"

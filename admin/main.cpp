@@ -183,7 +183,7 @@ private:
     void publish() {
         publish_due_ = now_ + kPublishEvery;
         metrics::StatusWriter(page_.data(), metrics::kStatusArea)
-            .publish(write_troubles(JsonWriter().open('{'), troubles()).close().str(), now_.ns);
+            .publish(status::to_json(status::Findings{{troubles()}, {}}), now_.ns);
         diagnose();
         // Also if nothing has changed: the age of the values shows that this process runs.
         const std::string base = "stats.worker." + name_ + ".health";
@@ -191,7 +191,7 @@ private:
         values_.u32(base, static_cast<std::uint32_t>(diagnosis_.health));
         std::map<std::string, health::Health> messages;
         for (const Trouble& one : diagnosis_.troubles)
-            messages[base + "_message." + one.name.str()] = health::gravity_of(one.name);
+            messages[base + "_message." + one.name.str()] = one.name.row().gravity;
         for (const auto& [key, gravity] : messages) values_.u32(key, static_cast<std::uint32_t>(gravity));
         for (const auto& part : diagnosis_.unseen) values_.u32(base + "_unseen." + part.first, 1);
         values_.commit(now_.ns);

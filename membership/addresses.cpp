@@ -18,7 +18,7 @@ bool machine_has(const std::string& text) {
 }  // namespace
 
 // This node's own address on a link carries if that of any peer does.
-std::set<Addresses::Link> Addresses::carrying(const MemberLog& members) const {
+std::set<Addresses::Link> Addresses::carrying(const node::MemberLog& members) const {
     const NodeId self = settings_.self().id;
     std::set<Link> up;
     for (const transport::LinkState& link : transport_.links())
@@ -86,7 +86,7 @@ Bytes Addresses::choose(std::size_t link, const std::set<Link>& up, Lookups::Lin
 }
 
 // A peer that does not answer may have moved, and its name with it. Where none answers, it may be this node that has.
-void Addresses::follow_names(const MemberLog& members, WitnessContact::Lookup witness, Instant now) {
+void Addresses::follow_names(const node::MemberLog& members, WitnessContact::Lookup witness, Instant now) {
     std::erase_if(named_, [this](const auto& each) {
         const auto node = std::ranges::find(settings_.nodes, each.first.first, &config::NodeSettings::id);
         return node == settings_.nodes.end() || !node->by_name(each.first.second);

@@ -4,7 +4,9 @@
 #include "membership/address_choice.h"
 #include "membership/lookups.h"
 #include "membership/other_family.h"
-#include "membership/status.h"
+#include "membership/node/member_log.h"
+#include "membership/transport/transport.h"
+#include "membership/witness_contact.h"
 
 namespace motet {
 
@@ -14,7 +16,7 @@ public:
         : settings_(settings), node_(node), transport_(transport) {}
 
     // Both are to be called several times a second.
-    void follow_names(const MemberLog& members, WitnessContact::Lookup witness, Instant now);
+    void follow_names(const node::MemberLog& members, WitnessContact::Lookup witness, Instant now);
     void follow_family(Instant now);
     // The transport or a trial of links may need the addresses at which this listens.
     void close() { other_family_.close(); }
@@ -22,7 +24,7 @@ public:
 private:
     using Link = Lookups::Links::value_type;
 
-    std::set<Link> carrying(const MemberLog& members) const;
+    std::set<Link> carrying(const node::MemberLog& members) const;
     bool leaves_behind(std::size_t link, const std::set<Link>& up) const;
     bool is_needed(NodeId node, const std::set<Link>& up, bool moved, Instant now) const;
     Bytes choose(std::size_t link, const std::set<Link>& up, Lookups::Links& down, Instant now);

@@ -122,25 +122,21 @@ void EarlyWarnings::log_losses(Instant now) {
     line_due_ = now + kLossLineEvery;
 }
 
-void EarlyWarnings::write(JsonWriter& out, Instant now) const {
-    out.field("timeout_ms", timeout_.ms()).field("syncing_ms", syncing_since_ == kNever ? 0 : (now - syncing_since_).ms());
-    if (slew_.lasting_ppm() != 0 && !peers_.empty()) out.field("slew_ppm", slew_.lasting_ppm());
-    out.open("losses", '[');
-    for (const Loss& loss : lasting_losses())
-        out.open('{').field("node", loss.node).field("link", loss.link).field("loss_permille", loss.permille).close();
-    out.close();
-    for (const auto& [name, miss] : {std::pair("pause", near_misses.pause(now)), {"late_token", near_misses.wait(now)}})
-        if (miss) out.open(name, '{').field("ms", miss->lasted.ms()).field("ms_ago", (now - miss->ended).ms()).close();
-    std::vector<NodeId> without_quorum, not_joining, parted;
+void EarlyWarnings::fill(status::Membership& page, Instant now) const {
+    page.timeout_ms = timeout_.ms();
+    page.syncing_ms = syncing_since_ == kNever ? 0 : (now - syncing_since_).ms();
+    if (slew_.lasting_ppm() != 0 && !peers_.empty()) page.slew_ppm = slew_.lasting_ppm();
+    for (const Loss& loss : lasting_losses()) page.losses.push_back({loss.node, loss.link, loss.permille});
+    if (const auto miss = near_misses.pause(now)) page.pause = {{miss->lasted.ms(), (now - miss->ended).ms()}};
+    if (const auto miss = near_misses.wait(now)) page.late_token = {{miss->lasted.ms(), (now - miss->ended).ms()}};
+    std::vector<NodeId>& not_joining = page.peers_not_joining.emplace();
     for (const auto& [id, watched] : peers_) {
-        if (watched.lacks_quorum) without_quorum.push_back(id);
+        if (watched.lacks_quorum) page.members_without_quorum.push_back(id);
         if (watched.answered_at - watched.outside_since > kSettle) not_joining.push_back(id);
         const auto loses = [](const auto& each) { return each.second.lasts(); };
         if (!watched.member && (watched.parted_for_links || std::ranges::any_of(watched.links, loses)))
-            parted.push_back(id);
+            page.peers_with_bad_links.push_back(id);
     }
-    out.list("members_without_quorum", without_quorum).list("peers_not_joining", not_joining);
-    out.list("peers_with_bad_links", parted);
 }
 
 }  // namespace motet

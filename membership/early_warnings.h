@@ -3,7 +3,7 @@
 #include <map>
 #include <span>
 
-#include "libs/base/json.h"
+#include "libs/status/membership.h"
 #include "membership/loss_meter.h"
 #include "membership/near_misses.h"
 #include "membership/node/node.h"
@@ -19,8 +19,7 @@ public:
     // Several times a second. `timeout`: token + consensus.
     void look(const node::Node& node, std::span<const transport::LinkState> links, Duration timeout, Instant now);
     std::uint32_t loss_permille(NodeId peer, unsigned link) const;
-    // Adds fields to the open object of membership's status.
-    void write(JsonWriter& out, Instant now) const;
+    void fill(status::Membership& page, Instant now) const;
 
 private:
     struct Watched {

@@ -174,7 +174,10 @@ bool Process::round() {
     if (nobody_waited && delivered && node_->totem().members().size() > 1) yield();
     transport_->flush();
     links_->wake();
-    if (reporting_->log_events(now_)) tick_due_ = now_;
+    const std::vector<node::Event> events = node_->take_events();
+    for (const node::Event& event : events) members_.note(event);
+    reporting_->log_events(node_->take_departure(), events, now_);
+    if (!events.empty()) tick_due_ = now_;
     outbox_.on_time(now_);
     worked |= links_->forward_operations();
     if (now_ >= tick_due_ || transport_->news()) tick();
@@ -194,7 +197,7 @@ void Process::tick() {
     hints_.look(*node_, *transport_, now_);
     if (transport_->take_reopened()) ask_for_buffers();
     if (!trial_) addresses_->follow_family(now_);
-    addresses_->follow_names(reporting_->members(), witness_.lookup(*node_, now_), now_);
+    addresses_->follow_names(members_, witness_.lookup(*node_, now_), now_);
     if (!stop_) witness_.follow(*node_, now_);
     limit_frames();
     reporting_->publish(links_->late(), now_);

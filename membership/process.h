@@ -107,6 +107,7 @@ private:
     std::unique_ptr<WorkerLinks> links_;
     std::unique_ptr<node::Lifecycle> lifecycle_;
     evidence::Interfaces interfaces_;
+    node::MemberLog members_;
     std::unique_ptr<Reporting> reporting_;
     std::unique_ptr<Addresses> addresses_;
     std::deque<Bytes> looped_;              // own copies of own frames, in sending order

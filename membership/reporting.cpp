@@ -6,6 +6,7 @@
 #include <ctime>
 #include <utility>
 #include "libs/base/log.h"
+#include "libs/metrics/recorder.h"
 
 namespace motet {
 namespace {
@@ -116,18 +117,16 @@ void Reporting::tell_of_wait(Instant now) {
     if (lasted || long_waits_.lasts()) pages_due_ = now;
 }
 
-bool Reporting::log_events(Instant now) {
+void Reporting::log_events(const node::Node::Departed& departed, const std::vector<node::Event>& events, Instant now) {
     if (now - expected_ > kTurnMax) note_late_wakeup(now);
     watched_lines_.look_at_token(node_.totem(), settings_, now);
     tell_departures(now);
     if (const totem::State state = node_.totem().state(); state != std::exchange(told_state_, state)) {
         MOTET_LOG(debug, "totem: %s", node_.totem().describe().c_str());
     }
-    if (const node::Node::Departed departed = node_.take_departure(); departed.reason != wire::Departure::none)
+    if (departed.reason != wire::Departure::none)
         tell_departure(settings_.self().id, departed.reason, departed.detail, now);
-    const std::vector<node::Event> events = node_.take_events();
     for (const node::Event& e : events) {
-        members_.note(e);
         watched_lines_.on_event(e, heard_.leave_recent(now));
         const auto seq = static_cast<unsigned long long>(e.ring.seq);
         switch (e.kind) {
@@ -171,7 +170,6 @@ bool Reporting::log_events(Instant now) {
     const totem::Totem& totem = node_.totem();
     warnings_.near_misses.look_at_token(totem.state() == totem::State::operational && totem.members().size() > 1,
                                         totem.counters().token_received_at, settings_.token, now);
-    return !events.empty();
 }
 
 void Reporting::on_configuration(std::string failure) {

@@ -18,11 +18,12 @@ namespace motet {
 class Reporting {
 public:
     // `page`: the mapped status page. `unenforced`: what this machine has not allowed at the start.
-    Reporting(const config::TotemSettings& settings, node::Node& node, const transport::Transport& transport,
+    Reporting(const config::TotemSettings& settings, const node::Node& node, const node::MemberLog& members, const transport::Transport& transport,
               const WitnessContact& witness, Outbox& outbox, evidence::Interfaces& interfaces, void* page,
               std::vector<std::string> unenforced)
         : settings_(settings),
           node_(node),
+          members_(members),
           transport_(transport),
           witness_(witness),
           outbox_(outbox),
@@ -37,14 +38,11 @@ public:
     void note_late_wakeup(Instant now);
     // `failure`: why the new configuration is not in force, or empty.
     void on_configuration(std::string failure);
-    // Returns whether the ring has changed.
-    bool log_events(Instant now);
+    void log_events(const node::Node::Departed& departed, const std::vector<node::Event>& events, Instant now);
     // To be called several times a second.
     void publish(std::vector<std::string> late_workers, Instant now);
     void log_end() const;
     void dump() const;
-
-    const MemberLog& members() const { return members_; }
 
 private:
     void tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now);
@@ -53,7 +51,8 @@ private:
     void write_pages(Instant now);
 
     const config::TotemSettings& settings_;
-    node::Node& node_;
+    const node::Node& node_;
+    const node::MemberLog& members_;
     const transport::Transport& transport_;
     const WitnessContact& witness_;
     Outbox& outbox_;
@@ -68,7 +67,6 @@ private:
     EarlyWarnings warnings_;
     LateWakeups late_;
     Instant expected_;
-    MemberLog members_;
     WatchedLines watched_lines_;
     Heard heard_;
     evidence::Recorder evidence_;

@@ -10,6 +10,7 @@
 #include "libs/config/host.h"
 #include "libs/config/keys.h"
 #include "libs/config/services.h"
+#include "libs/metrics/recorder.h"
 #include "libs/sandbox/sandbox.h"
 #include "membership/process.h"
 #include "membership/slow_start.h"
@@ -144,7 +145,7 @@ Process::Ended Process::start(control::Message& message) {
     links_ = std::make_unique<WorkerLinks>(*node_, *poller_, kTagLink, outbox_, std::bind_front(&Process::carry_out, this));
     lifecycle_ = std::make_unique<node::Lifecycle>(*node_, links_->workers(), *this);
     reporting_ =
-        std::make_unique<Reporting>(settings_, *node_, *transport_, witness_, outbox_, interfaces_, page, unenforced_);
+        std::make_unique<Reporting>(settings_, *node_, members_, *transport_, witness_, outbox_, interfaces_, page, unenforced_);
     addresses_ = std::make_unique<Addresses>(settings_, *node_, *transport_);
     limit_frames();
     witness_.configure(settings_, *poller_, kTagWitness, loop::monotonic_now());

@@ -11,7 +11,6 @@ namespace {
 constexpr Duration kLookUpEvery = seconds(600);
 // The first lookup may take so long.
 constexpr Duration kLookupMax = seconds(6);
-constexpr std::size_t kTextMax = 512;
 
 std::uint64_t label_of(const config::TotemSettings& settings) {
     const std::string label = witness::key_label(settings.cluster_name, settings.witness.id);
@@ -149,20 +148,19 @@ Troubles WitnessContact::find_troubles(const node::Node& node, Instant now) cons
     return out;
 }
 
-void WitnessContact::write_status(JsonWriter& out, const node::Node& node, Instant now) const {
-    if (!caller_) return;
+std::optional<status::Membership::Witness> WitnessContact::state(const node::Node& node, Instant now) const {
+    if (!caller_) return std::nullopt;
     const leases::WitnessChoice::Choice choice = node.leases().choice().choice();
     const witness::Routes& routes = caller_->routes();
-    out.open("witness_state", '{');
-    out.key("identity").value(choice.identity > witness::kAnonymous ? witness::in_digits(choice.identity) : "", kTextMax);
-    out.key("key").value(witness::fingerprint(routes.kept()), kTextMax).field("lacks_key", routes.kept() != routes.key());
-    out.field("cluster_copy", node.hears_witness(now) && node.witness().last_answer().cluster_copy);
-    out.open("addresses", '[');
-    for (const witness::Routes::Route& route : routes.all()) {
-        if (route.key != routes.kept()) continue;
-        out.open('{').key("address").value(route.address, kTextMax).field("answers", route.answers()).close();
-    }
-    write_troubles(out.close(), troubles_, kTextMax).close();
+    status::Membership::Witness out;
+    if (choice.identity > witness::kAnonymous) out.identity = witness::in_digits(choice.identity);
+    out.key = witness::fingerprint(routes.kept());
+    out.lacks_key = routes.kept() != routes.key();
+    out.cluster_copy = node.hears_witness(now) && node.witness().last_answer().cluster_copy;
+    for (const witness::Routes::Route& route : routes.all())
+        if (route.key == routes.kept()) out.addresses.push_back({route.address, route.answers()});
+    out.troubles = {troubles_};
+    return out;
 }
 
 }  // namespace motet

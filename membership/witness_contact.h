@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "libs/base/json.h"
 #include "libs/base/trouble.h"
 #include "libs/config/totem_settings.h"
 #include "libs/loop/loop.h"
+#include "libs/status/membership.h"
 #include "libs/witness/caller.h"
 #include "membership/node/node.h"
 #include "membership/witness_file.h"
@@ -39,7 +39,7 @@ public:
     Lookup lookup(const node::Node& node, Instant now);
 
     const Troubles& troubles() const { return troubles_; }
-    void write_status(JsonWriter& out, const node::Node& node, Instant now) const;
+    std::optional<status::Membership::Witness> state(const node::Node& node, Instant now) const;
 
 private:
     Troubles find_troubles(const node::Node& node, Instant now) const;

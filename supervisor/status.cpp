@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "libs/base/json.h"
 #include "libs/base/status_words.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
@@ -74,38 +73,51 @@ const char* OwnStatus::state_of(std::size_t index) const {
     return state.failed(index) && state.phase(index) != Phase::ready ? "failed" : name(state.phase(index));
 }
 
-// In a copy of this process, which has none of its descriptors.
+// In a copy of this process, which has none of its descriptors. It sets only optional fields, and a snapshot carries them.
 config::Snapshot OwnStatus::on_disk(const std::string& key) const {
-    config::Snapshot found;
-    if (const std::string held = mounts_released_ ? "" : held_mounts(node_); !held.empty()) found.set("held_mounts", held);
+    status::Supervisor found;
+    if (const std::string held = mounts_released_ ? "" : held_mounts(node_); !held.empty()) found.held_mounts = held;
     const std::string mark = node_.options.state_dir + Disk::kAuditIncomplete;
     const std::string change = beginning_of(node_.options.state_dir + "/change.unfinished", kUnfinishedMax, O_NOFOLLOW);
     if (const std::string line(change.c_str(), std::strcspn(change.c_str(), "\n")); !line.empty())
-        found.set("unfinished_change", line);
-    if (const auto ignored = reloads_.ignored_file()) found.set("ignored_config", ignored->text);
-    if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.set("key_exposed", exposed);
-    if (access(mark.c_str(), F_OK) == 0) found.set("audit_incomplete", mark);
+        found.unfinished_change = line;
+    if (const auto ignored = reloads_.ignored_file()) found.ignored_config = ignored->text;
+    if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.key_exposed = exposed;
+    if (access(mark.c_str(), F_OK) == 0) found.audit_incomplete = mark;
     const std::string file = other_digest(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""));
-    if (!file.empty()) found.set("file_changed", file);
+    if (!file.empty()) found.changed_file = file;
     if (!other_digest(node_.snapshot().get_or(config::kKeyfile, ""), key, config::kKeyBytesMax).empty())
-        found.set("key_changed", "");
+        found.key_changed = true;
     if (!file.empty() && access(node_.config_file.c_str(), F_OK) != 0 && errno == ENOENT)
-        found.set("missing_file", node_.config_file);
-    if (access(kPmxcfs, F_OK) == 0) found.set("pmxcfs", kPmxcfs);
+        found.missing_file = node_.config_file;
+    if (access(kPmxcfs, F_OK) == 0) found.pmxcfs = kPmxcfs;
     std::set<std::string> replaced;
     add_replaced(getppid(), replaced);
     for (std::size_t i = 0; i < children_.plan().size(); ++i)
         if (children_.state().running(i)) add_replaced(children_[i].process.pid, replaced);
-    if (!replaced.empty()) found.set("replaced", list_of(std::vector(replaced.begin(), replaced.end())));
-    return found;
+    if (!replaced.empty()) found.replaced = list_of(std::vector(replaced.begin(), replaced.end()));
+    config::Snapshot packed;
+    found.each_field([&packed]<class T>(std::string_view name, const T& field) {
+        if constexpr (std::same_as<T, std::optional<std::string>>) {
+            if (field) packed.set(std::string(name), *field);
+        } else if constexpr (std::same_as<T, std::optional<bool>>) {
+            if (field) packed.set(std::string(name), "");
+        }
+    });
+    return packed;
 }
 
 void OwnStatus::look_at_disk() {
     if (std::exchange(looked_at_, node_.now) == node_.now) return;
     const std::string key = fingerprint(node_.key);
-    const auto take = [this, reloads = reloads_.count()](config::Snapshot found) {
-        found_ = std::move(found);
-        mounts_released_ = !found_.get("held_mounts");
+    const auto take = [this, reloads = reloads_.count()](const config::Snapshot& packed) {
+        found_ = {};
+        found_.each_field([&packed]<class T>(std::string_view name, T& field) {
+            if constexpr (std::same_as<T, std::optional<std::string>>) field = packed.get(name);
+            if constexpr (std::same_as<T, std::optional<bool>>) field = packed.get(name) ? T(true) : T();
+        });
+        faults_found_ = packed.entries().size() - (found_.pmxcfs ? 1 : 0) - (found_.missing_file ? 1 : 0);
+        mounts_released_ = !found_.held_mounts;
         reloads_seen_ = reloads;
     };
     disk_.look([&] { return on_disk(key); }, take, kLookWait);
@@ -120,39 +132,47 @@ void OwnStatus::on_tick() {
 std::string OwnStatus::as_json() const {
     const Plan& plan = children_.plan();
     const State& state = children_.state();
-    JsonWriter json;
-    json.open('{').field("version", version()).field("pid", getpid());
-    json.field("uptime_ms", (node_.now - started_at).ms()).field("node", node_.id).field("node_name", node_.name);
-    json.field("config", node_.config_file)
-        .field("runtime_dir", node_.options.runtime_dir)
-        .field("state_dir", node_.options.state_dir);
-    for (const auto& [name, text] : found_.entries()) {
-        if (!name.ends_with("_changed")) json.field(name, text);
-        if (name.ends_with("_changed") && reloads_seen_ == reloads_.count()) json.field(name, true);  // still so
+    status::Supervisor page = found_;
+    if (page.changed_file) page.file_changed = true;
+    if (reloads_seen_ != reloads_.count()) page.file_changed = page.key_changed = std::nullopt;  // may be so no longer
+    page.changed_file = page.changed_file.value_or("");
+    page.version = version();
+    page.pid = getpid();
+    page.uptime_ms = (node_.now - started_at).ms();
+    page.node = node_.id;
+    page.node_name = node_.name;
+    page.config = node_.config_file;
+    page.runtime_dir = node_.options.runtime_dir;
+    page.state_dir = node_.options.state_dir;
+    page.key_file = node_.snapshot().get_or(config::kKeyfile, "");
+    page.key_fingerprint = fingerprint(node_.key);
+    page.config_version = node_.snapshot().number_or("totem.config_version", 0);
+    page.last_changes = reloads_.last_changes();
+    page.objections = lines_of(std::string(node_.snapshot().get_or(config::kObjections, "")));
+    page.stopping = state.stopping();
+    page.refused_clients = clients_.refused();
+    std::ranges::copy(clients_.access().granted(Access::Of::user), std::back_inserter(page.granted_users));
+    std::ranges::copy(clients_.access().granted(Access::Of::group), std::back_inserter(page.granted_groups));
+    page.unenforced = node_.unenforced;
+    page.restart_needed_for = node_.configuration.report.waiting;
+    if (is_outdated(children_[kMembership].process.pid)) {
+        page.restart_needed_for.emplace_back(kOutdatedMembership);
+        if (!mounts_released_) page.may_hold_mounts = true;
     }
-    json.field("changed_file", found_.get_or("file_changed", ""));
-    json.field("key_file", node_.snapshot().get_or(config::kKeyfile, "")).field("key_fingerprint", fingerprint(node_.key));
-    json.field("config_version", node_.snapshot().number_or("totem.config_version", 0))
-        .list("last_changes", reloads_.last_changes());
-    json.list("objections", lines_of(std::string(node_.snapshot().get_or(config::kObjections, ""))));
-    json.field("stopping", state.stopping()).field("refused_clients", clients_.refused());
-    json.list("granted_users", clients_.access().granted(Access::Of::user));
-    json.list("granted_groups", clients_.access().granted(Access::Of::group));
-    std::vector<std::string> unenforced = node_.unenforced, waiting = node_.configuration.report.waiting;
-    for (std::size_t i = 0; i < plan.size(); ++i)
-        for (const std::string& one : children_[i].unenforced) unenforced.push_back(plan[i].name + (": " + one));
-    if (is_outdated(children_[kMembership].process.pid)) waiting.emplace_back(kOutdatedMembership);
-    if (!mounts_released_ && is_outdated(children_[kMembership].process.pid)) json.field("may_hold_mounts", true);
-    json.list("unenforced", unenforced).list("restart_needed_for", waiting);
-    json.field("reloads", reloads_.count()).field("last_reload", reloads_.last_outcome()).open("children", '[');
+    page.reloads = reloads_.count();
+    page.last_reload = reloads_.last_outcome();
     for (std::size_t i = 0; i < plan.size(); ++i) {
-        json.open('{').field("name", plan[i].name).field("pid", state.running(i) ? children_[i].process.pid : 0);
-        json.field("state", state_of(i)).field("uptime_ms", state.running(i) ? (node_.now - state.launched_at(i)).ms() : 0);
-        json.field("restarts", state.restarts(i)).field("last_exit", children_[i].last_exit);
-        if (plan[i].socket != nullptr && i != plan.admin()) json.field("clients", clients_.connected(i));
-        json.close();
+        for (const std::string& one : children_[i].unenforced) page.unenforced.push_back(plan[i].name + (": " + one));
+        status::Child& child = page.children.emplace_back();
+        child.name = plan[i].name;
+        child.state = state_of(i);
+        child.pid = state.running(i) ? children_[i].process.pid : 0;
+        child.uptime_ms = state.running(i) ? (node_.now - state.launched_at(i)).ms() : 0;
+        child.restarts = state.restarts(i);
+        child.last_exit = children_[i].last_exit;
+        if (plan[i].socket != nullptr && i != plan.admin()) child.clients = clients_.connected(i);
     }
-    return json.close().close().str();
+    return status::to_json(page);
 }
 
 // motet-confdb shows the values under these names.
@@ -168,8 +188,7 @@ void OwnStatus::publish() {
     values_->u64("stats.supervisor.uptime", static_cast<std::uint64_t>((node_.now - started_at).ms() / 1000));
     values_->u64("stats.supervisor.refused_clients", clients_.refused());
     const unsigned more = (children_.state().stopping() ? 1U : 0U) + (node_.snapshot().get(config::kObjections) ? 1U : 0U);
-    const std::size_t details = found_.entries().count("pmxcfs") + found_.entries().count("missing_file");
-    values_->u32("stats.supervisor.troubles", static_cast<std::uint32_t>(found_.entries().size() - details) + more);
+    values_->u32("stats.supervisor.troubles", static_cast<std::uint32_t>(faults_found_) + more);
     for (std::size_t i = 0; i < children_.plan().size(); ++i) {
         const std::string base = "stats.worker." + std::string(children_.plan()[i].name) + ".";
         values_->u64(base + "restarts", children_.state().restarts(i));

@@ -1,6 +1,7 @@
 // What the supervisor publishes on its own page, like every child, and says at SIGUSR1 and to the service manager.
 #pragma once
 #include "libs/metrics/values.h"
+#include "libs/status/supervisor.h"
 #include "supervisor/clients/clients.h"
 #include "supervisor/configuration/reloads.h"
 #include "supervisor/log/disk.h"
@@ -34,7 +35,8 @@ private:
     Disk& disk_;
     void* page_ = nullptr;  // for life
     std::optional<metrics::ValueWriter> values_;
-    config::Snapshot found_;  // on the disk, by the names of the status
+    status::Supervisor found_;  // on the disk
+    std::size_t faults_found_ = 0;
     Instant looked_at_{};
     bool mounts_released_ = false;
     std::uint64_t reloads_seen_ = 0;

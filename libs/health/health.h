@@ -4,16 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "libs/base/trouble.h"
-#include "libs/health/fields.h"
+#include "libs/health/pages.h"
 
 namespace motet::health {
 
 // Proxmox VE's watchdog resets a node after 60 s, and its manager needs the rest to renew its locks.
 inline constexpr std::int64_t kPmxcfsTimeoutMs = 45'000;
 
-// The exit statuses of a monitoring plug-in.
-enum class Health : std::uint8_t { good = 0, warning = 1, critical = 2, unknown = 3 };
+using Health = Gravity;
 
 struct Diagnosis {
     Health health = Health::good;
@@ -28,16 +26,12 @@ struct Diagnosis {
     std::string unseen_text() const;
 };
 
-// The fields that write_troubles() makes.
-Troubles troubles_in(const Json& object);
+// The fields that status::Warnings writes.
 Json trouble_fields(const Troubles& troubles);
 
-// The group in which Pacemaker's controllers meet, from the status of cpg; null if none runs in the ring.
-Json controllers_in(const Json& cpg);
+// The group in which Pacemaker's controllers meet; nothing if none runs in the ring.
+std::optional<status::Cpg::Group> controllers_in(const Answer& answer);
 
-// Critical: the node does not serve, has no quorum, or its services wait for a fencing. Warning: it serves, with less
-// reserve than it should have.
-Health gravity_of(TroubleName name);
 Diagnosis diagnose(const Answer& answer);
 
 }  // namespace motet::health

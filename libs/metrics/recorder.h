@@ -10,9 +10,11 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/metrics/values.h"
+
 namespace motet::metrics {
 
-inline constexpr std::size_t kRecordSize = 256, kRecords = 63, kRecorderArea = 64 * kRecordSize;
+inline constexpr std::size_t kRecordSize = 256, kRecords = kRecorderArea / kRecordSize - 1;
 inline constexpr std::size_t kRecordTextMax = kRecordSize - 18;
 
 // From here on record() writes there; the area stays mapped for the life of the process. Before it record() does nothing.

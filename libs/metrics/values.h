@@ -20,7 +20,6 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
-#include "libs/metrics/recorder.h"
 #include "libs/metrics/status_page.h"
 
 namespace motet::metrics {
@@ -82,7 +81,7 @@ inline constexpr std::size_t kConnectionValuesMax = 4096;
 void write_connections(std::span<std::uint8_t> area, std::span<const ConnectionValues> connections, std::uint64_t closed);
 
 // The areas of a page of kPageSize bytes; the last is the flight recorder (recorder.h).
-inline constexpr std::size_t kStatusArea = kStatusPageSize, kValuesArea = 512 * 1024, kConnectionsArea = 384 * 1024;
+inline constexpr std::size_t kStatusArea = kStatusPageSize, kValuesArea = 512 * 1024, kConnectionsArea = 384 * 1024, kRecorderArea = 16 * 1024;
 inline constexpr std::size_t kPageSize = kStatusArea + kValuesArea + kConnectionsArea + kRecorderArea;
 inline void* recorder_area(void* page) { return static_cast<std::uint8_t*>(page) + kPageSize - kRecorderArea; }
 inline const void* recorder_area(const void* page) { return static_cast<const std::uint8_t*>(page) + kPageSize - kRecorderArea; }

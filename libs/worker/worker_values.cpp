@@ -5,7 +5,7 @@
 #include <bit>
 #include <string>
 
-#include "libs/base/json.h"
+#include "libs/status/services.h"
 #include "libs/worker/worker.h"
 
 namespace motet::worker {
@@ -36,12 +36,11 @@ void Worker::add_slow_readers(Instant now) {
     constexpr std::size_t kShown = 8;
     const std::vector<ipc::SlowReader> slow = clients_.slow_readers(now);
     if (slow.empty() || status_text_.size() <= 2 || !status_text_.ends_with('}')) return;
-    JsonWriter json;
-    json.open('{').open("slow_readers", '[');
+    status::Clients page;
     for (const ipc::SlowReader& one : std::span(slow).first(std::min(slow.size(), kShown)))
-        json.open('{').field("pid", one.pid).field("uid", one.uid).field("process", one.process).field("waiting_bytes", one.waiting).close();
+        page.slow_readers.push_back({one.pid, one.uid, one.process, one.waiting});
     status_text_.back() = ',';
-    status_text_ += json.close().close().str().substr(1);
+    status_text_ += status::to_json(page).substr(1);
 }
 
 void Worker::publish_values(Instant now) {

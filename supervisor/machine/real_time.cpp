@@ -10,8 +10,7 @@ void RealTime::claim(Node& node) {
     const Scheduling scheduling = scheduling_of(node.snapshot());
     priority_ = node.options.ordinary ? 0 : scheduling.priority;
     if (priority_ == 0) return;
-    if (const std::string why = claim_realtime(priority_, node.snapshot().value(config::root::kRootCgroup));
-        !why.empty()) {
+    if (const std::string why = claim_realtime(priority_, node.snapshot().value(config::root::kRootCgroup)); !why.empty()) {
         node.unenforced.push_back("real-time scheduling of membership (" + why + ")");
         priority_ = 0;
     } else if (scheduling.real_time == Scheduling::RealTime::as_needed) {

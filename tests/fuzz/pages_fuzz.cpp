@@ -6,6 +6,7 @@
 
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
+#include "libs/metrics/recorder.h"
 #include "tests/fuzz/driver.h"
 #include "workers/confdb/pages.h"
 #include "workers/metrics/exposition.h"

@@ -27,7 +27,6 @@ namespace motet::ctl {
 namespace {
 
 using health::Diagnosis;
-using health::Health;
 
 constexpr int kOk = 0, kNoAnswer = 1;
 
@@ -65,9 +64,9 @@ int run_health(const Invocation& invocation) {
     Result<Answer> answer = ask(invocation.runtime_dir, "status", invocation.limit_ms, &barred);
     if (answer) answer->emplace("motetctl", own_flaws(invocation, *answer));
     barred = barred || (access((invocation.runtime_dir + "/control.sock").c_str(), W_OK) != 0 && errno != ENOENT);
-    const Diagnosis found = answer   ? health::diagnose(*answer)
-                            : barred ? Diagnosis{Health::unknown, {{"not-allowed", answer.error().text}}, {}}
-                                     : Diagnosis{Health::critical, {{"not-running", answer.error().text}}, {}};
+    const TroubleName unanswered = barred ? TroubleName("not-allowed") : TroubleName("not-running");
+    const Diagnosis found =
+        answer ? health::diagnose(*answer) : Diagnosis{unanswered.row().gravity, {{unanswered, answer.error().text}}, {}};
     std::puts(invocation.json ? dumped({{"schema", kSchema}, {"health", found.as_json()}}).c_str() : found.line().c_str());
     return static_cast<int>(found.health);
 }
@@ -97,7 +96,7 @@ std::vector<Command> viewing_commands() {
          .run = run_health,
          .about = "show the status in one line; exit status 0 good, 1 warning, 2 critical, 3 unknown",
          .example = "--timeout 10",
-         .usage_status = static_cast<int>(Health::unknown)},
+         .usage_status = static_cast<int>(Gravity::unknown)},
         {"explain",
          run_explain,
          "[NAME]",

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "libs/base/json.h"
 #include "libs/base/log.h"
+#include "libs/status/services.h"
 #include "libs/wire/service.h"
 #include "libs/worker/start.h"
 #include "workers/confdb/cmap_part.h"
@@ -201,12 +201,17 @@ void Engine::on_told(control::Message& message) {
 }
 
 std::string Engine::status_json() {
-    JsonWriter json;
-    json.open('{').field("synchronised", synchronised_).field("clients", clients_.size()).field("objects", store_.objects());
+    status::Confdb page;
+    page.synchronised = synchronised_;
+    page.clients = clients_.size();
+    page.objects = store_.objects();
+    page.keys = store_.keys();
+    page.bytes = store_.bytes();
+    page.changes = store_.version();
     const cfg::Reload& reload = control().reload();
-    if (!reload.cut_off().why.empty()) json.field("cut_off", reload.cut_off().why).field("cut_off_by", reload.cut_off().file);
-    if (!reload.untried().empty()) json.field("untried", reload.untried());
-    return json.field("keys", store_.keys()).field("bytes", store_.bytes()).field("changes", store_.version()).close().str();
+    if (!reload.cut_off().why.empty()) page.cut_off = reload.cut_off().why, page.cut_off_by = reload.cut_off().file;
+    if (!reload.untried().empty()) page.untried = reload.untried();
+    return status::to_json(page);
 }
 
 Instant Engine::outside_due() const { return compare_ != Compare::no ? Instant{} : pages_.due(); }

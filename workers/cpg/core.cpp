@@ -4,31 +4,31 @@
 #include <algorithm>
 #include <utility>
 
-#include "libs/base/json.h"
+#include "libs/status/services.h"
 #include "workers/cpg/core_state.h"
 
 namespace motet::cpg {
 
 std::string State::status_json(Instant now) const {
-    JsonWriter json;
-    json.open('{').field("synchronised", synchronised_);
-    json.field("ring", std::to_string(announced_ring_.rep) + "." + std::to_string(announced_ring_.seq));
-    json.field("connections", connections_.size()).field("processes", processes_);
-    json.field("dropped", dropped_).field("dropped_unjoined", dropped_unjoined_);
-    json.field("group_count", groups_.size()).open("groups", '[');
+    status::Cpg page{.synchronised = synchronised_,
+                     .ring = std::to_string(announced_ring_.rep) + "." + std::to_string(announced_ring_.seq),
+                     .connections = connections_.size(),
+                     .processes = processes_,
+                     .dropped = dropped_,
+                     .dropped_unjoined = dropped_unjoined_,
+                     .group_count = groups_.size(),
+                     .groups = {}};
     const std::vector<std::string> names = group_names();
     for (std::size_t i = 0; i < std::min(names.size(), kStatusGroupsMax); ++i) {
         const Group& group = groups_.find(names[i])->second;
         std::uint64_t digest = announced_ring_.seq;
         for (const Member& member : group.members) digest = digest * 1'000'003 + (std::uint64_t{member.node} << 32 | member.pid);
         if (std::exchange(group.shown, digest) != digest) group.shown_since = now;
-        json.open('{').field("name", names[i]).field("changed_ms_ago", (now - group.shown_since).ms());
-        json.field("member_count", group.members.size()).open("members", '[');
+        page.groups.push_back({names[i], (now - group.shown_since).ms(), group.members.size(), {}});
         for (std::size_t m = 0; m < std::min(group.members.size(), kStatusMembersMax); ++m)
-            json.open('{').field("node", group.members[m].node).field("pid", group.members[m].pid).close();
-        json.close().close();
+            page.groups.back().members.push_back({group.members[m].node, group.members[m].pid});
     }
-    return json.close().close().str();
+    return status::to_json(page);
 }
 
 Core::Core(NodeId self) : state_(std::make_unique<State>(self)) {}

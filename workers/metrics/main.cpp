@@ -10,13 +10,13 @@
 #include <string>
 #include <string_view>
 
-#include "libs/base/json.h"
 #include "libs/base/log.h"
 #include "libs/control/messages.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/recorder.h"
 #include "libs/metrics/values.h"
 #include "libs/sandbox/sandbox.h"
+#include "libs/status/services.h"
 #include "workers/metrics/exposition.h"
 #include "workers/metrics/http.h"
 
@@ -117,7 +117,7 @@ private:
 
     void publish(Instant now) {
         publish_due_ = now + kPublishEvery;
-        status_->publish(JsonWriter().open('{').field("scrapes", http_->scrapes()).field("refused", http_->refused()).close().str(), now.ns);
+        status_->publish(status::to_json(status::Metrics{http_->scrapes(), http_->refused()}), now.ns);
         values_->begin();
         values_->u64("stats.worker.metrics.scrapes", http_->scrapes());
         values_->u64("stats.worker.metrics.refused", http_->refused());

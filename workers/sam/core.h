@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
-#include "libs/base/json.h"
 #include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
+#include "libs/status/services.h"
 #include "libs/wire/client_sam.h"
 
 namespace motet::sam {
@@ -82,7 +82,7 @@ public:
     // An application with the cmap flag failed for good: the watchdog is to know.
     bool any_failed_for_good() const;
 
-    void write_status(JsonWriter& out) const;   // fields: counts, and the first kShownMax applications
+    status::Sam status() const;   // counts, and the first kShownMax applications
     const Counters& counters() const { return counters_; }
     std::size_t size() const { return apps_.size(); }
 
@@ -142,7 +142,7 @@ private:
     App* find(AppId id);
     const App* find_target(std::uint64_t target) const;
     Duration limit(const App& app) const;
-    std::string json(const App& app) const;
+    status::Sam::Application shown(const App& app) const;
     static void write_app(const App& app, Bytes& out);
     static bool read_app(Reader& in, App& app);
 

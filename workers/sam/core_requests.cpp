@@ -251,7 +251,7 @@ void Core::on_admin(ConnId conn, const Client& client, wire::Request type, std::
     }
     const App* app = find_target(wanted.target);
     if (app == nullptr) return answer(kNotExist);
-    if (type == wire::Request::show) return answer(kOk, as_bytes(json(*app)));
+    if (type == wire::Request::show) return answer(kOk, as_bytes(status::to_json(shown(*app))));
     // Whoever owns it could do the same with kill(2).
     if (client.uid != 0 && client.uid != app->uid) return answer(kAccess);
     switch (type) {
@@ -274,7 +274,7 @@ void Core::list(ConnId conn, std::uint64_t request, AppId after, Output& out) {
     std::string body;
     wire::Reply head{.error = kOk};
     for (auto it = apps_.upper_bound(after); it != apps_.end(); ++it) {
-        const std::string line = json(it->second) + "\n";
+        const std::string line = status::to_json(shown(it->second)) + "\n";
         if (body.size() + line.size() > kReplyMax) {
             head.more = 1;
             break;
@@ -283,7 +283,7 @@ void Core::list(ConnId conn, std::uint64_t request, AppId after, Output& out) {
     }
     if (head.more == 0)
         for (const App& app : ended_) {
-            const std::string line = json(app) + "\n";
+            const std::string line = status::to_json(shown(app)) + "\n";
             if (body.size() + line.size() > kReplyMax) break;
             body += line;
         }
@@ -291,29 +291,31 @@ void Core::list(ConnId conn, std::uint64_t request, AppId after, Output& out) {
     out.reply(conn, request, pieces);
 }
 
-std::string Core::json(const App& app) const {
-    JsonWriter out;
-    out.open('{').field("id", app.id).field("name", app.name).field("uid", app.uid);
-    out.field("state", kStateNames[app.now.state]);
-    out.field("supervision", name_of(app.supervision));
-    out.field("pid", app.now.child);
-    out.field("supervisor", static_cast<std::uint32_t>(pid_of(app.parent_pid)));
-    out.field("standby", static_cast<std::uint32_t>(app.standby_pid));
-    out.field("policy", policy_name(app.policy));
-    out.field("interval_ms", app.interval_ms);
-    out.field("warn_signal", static_cast<std::uint32_t>(app.warn_signal));
-    out.field("instance", app.now.instance);
-    out.field("restarts", app.now.restarts);
-    out.field("takeovers", app.takeovers);
-    out.field("last_failure", kCauseNames[app.last_cause]);
-    out.field("last_status", app.now.exit_status);
-    out.field("silent_ms", app.silent_ms);
-    out.field("registered_ns", app.registered_ns);
-    out.field("started_ns", app.now.child_since_ns);
-    out.field("budget_used", static_cast<std::uint64_t>(app.level));
-    out.field("data_size", app.data_total);
-    out.field("data_kept", app.data.size());
-    return out.close().str();
+status::Sam::Application Core::shown(const App& app) const {
+    status::Sam::Application out;
+    out.id = app.id;
+    out.name = app.name;
+    out.uid = app.uid;
+    out.state = kStateNames[app.now.state];
+    out.supervision = name_of(app.supervision);
+    out.pid = app.now.child;
+    out.supervisor = static_cast<std::uint32_t>(pid_of(app.parent_pid));
+    out.standby = static_cast<std::uint32_t>(app.standby_pid);
+    out.policy = policy_name(app.policy);
+    out.interval_ms = app.interval_ms;
+    out.warn_signal = static_cast<std::uint32_t>(app.warn_signal);
+    out.instance = app.now.instance;
+    out.restarts = app.now.restarts;
+    out.takeovers = app.takeovers;
+    out.last_failure = kCauseNames[app.last_cause];
+    out.last_status = app.now.exit_status;
+    out.silent_ms = app.silent_ms;
+    out.registered_ns = app.registered_ns;
+    out.started_ns = app.now.child_since_ns;
+    out.budget_used = static_cast<std::uint64_t>(app.level);
+    out.data_size = app.data_total;
+    out.data_kept = app.data.size();
+    return out;
 }
 
 void Core::each(const std::function<void(const Shown&)>& show) const {
@@ -346,25 +348,23 @@ bool Core::starves_watchdog(const App& app) {
 
 bool Core::any_failed_for_good() const { return std::ranges::any_of(ended_, starves_watchdog); }
 
-void Core::write_status(JsonWriter& out) const {
-    out.field("application_count", apps_.size());
-    out.field("enrolled", counters_.enrolled);
-    out.field("restarts", counters_.restarts);
-    out.field("restarts_delayed", counters_.delayed);
-    out.field("given_up", counters_.given_up);
-    out.field("takeovers", counters_.takeovers);
-    out.field("hung_supervisors", counters_.hung_parents);
-    out.field("lost", counters_.lost);
-    out.field("orders", counters_.orders);
-    out.open("failures", '{');
-    for (std::size_t i = 1; i < wire::kCauses; ++i) out.field(kCauseNames[i], counters_.failures[i]);
-    out.close().open("applications", '[');
-    std::size_t shown = 0;
+status::Sam Core::status() const {
+    status::Sam out;
+    out.application_count = apps_.size();
+    out.enrolled = counters_.enrolled;
+    out.restarts = counters_.restarts;
+    out.restarts_delayed = counters_.delayed;
+    out.given_up = counters_.given_up;
+    out.takeovers = counters_.takeovers;
+    out.hung_supervisors = counters_.hung_parents;
+    out.lost = counters_.lost;
+    out.orders = counters_.orders;
+    for (std::size_t i = 1; i < wire::kCauses; ++i) out.failures.all.emplace_back(kCauseNames[i], counters_.failures[i]);
     for (const auto& [id, app] : apps_) {
-        if (shown++ == kShownMax) break;
-        out.literal(json(app));
+        if (out.applications.size() == kShownMax) break;
+        out.applications.push_back(shown(app));
     }
-    out.close();
+    return out;
 }
 
 }  // namespace motet::sam

@@ -117,11 +117,10 @@ void SamEngine::on_outside(ByteView news) {
 
 Verdict SamEngine::verdict() const { return std::max(monitors_.verdict(), core_.any_failed_for_good() ? Verdict::starve : Verdict::feed); }
 
-// A supervisor of release 0.4 or before, which may start this program during an upgrade, reads the first field.
 std::string SamEngine::status_json() {
-    JsonWriter json;
-    core_.write_status(json.open('{').field("watchdog", name_of(verdict())));
-    return json.close().str();
+    status::Sam page = core_.status();
+    page.watchdog = name_of(verdict());
+    return status::to_json(page);
 }
 
 void SamEngine::values(metrics::ValueWriter& out) const {

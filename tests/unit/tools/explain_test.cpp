@@ -29,8 +29,9 @@ TEST(Explain, NamesPassFromAProcessToTheDiagnosis) {
     const auto names = [](const std::string& page) {
         return health::diagnose({{"quorum", {page, 0}}}).as_json()["trouble_names"].dump();
     };
-    JsonWriter page;
-    EXPECT_EQ(names(write_troubles(page.open('{'), {{"device-silent", "a"}}).close().str()), R"(["device-silent"])");
+    status::Quorum page;
+    page.troubles = {{{"device-silent", "a"}}};
+    EXPECT_EQ(names(status::to_json(page)), R"(["device-silent"])");
     EXPECT_EQ(names(R"({"troubles":["a"]})"), R"(["unnamed"])");
     EXPECT_EQ(names(R"({"troubles":["a",1,"b","c"],"trouble_names":[7,"link-down","new"]})"),
               R"(["unnamed","unnamed","unnamed"])");

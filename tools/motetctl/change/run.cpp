@@ -34,13 +34,7 @@ std::string line_of(const Words& words) {
     return joined(all, " ");
 }
 
-// Such a message of Health outlasts a command's waits, and does not say why one has failed.
-bool is_forewarning(const std::string& name) {
-    constexpr auto kNames =
-        std::to_array<TroubleName>({"restart-needed", "packet-loss", "node-paused", "token-late", "timeout-too-long",
-                                    "clock-slewed", "member-not-quorate", "no-fallback"});
-    return std::ranges::count(kNames, TroubleName::read(name)) != 0;
-}
+bool is_forewarning(const std::string& name) { return TroubleName::read(name).row().commands == Commands::ignore; }
 
 // Empty if it shows all that the goal asks.
 std::string shortfall(const Seen& seen, const Goal& goal) {

@@ -56,8 +56,7 @@ std::chrono::seconds deadtime_in(const pacemaker::Cib& cib) {
 // Pacemaker's controllers meet in this group, so each ordinary start and election follows a change of it.
 bool controllers_changed_within(const Invocation& invocation, std::chrono::milliseconds time) {
     const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    if (const Json group = status ? health::controllers_in(section(*status, "cpg")) : Json(); !group.is_null())
-        return number_of(group, "changed_ms_ago") < time.count();
+    if (const auto group = status ? health::controllers_in(*status) : std::nullopt) return group->changed_ms_ago < time.count();
     return active_for(kPacemakerUnit) < time;
 }
 
@@ -111,9 +110,8 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
     seen.ring = ring_in(status);
-    const Json controllers = list_of(health::controllers_in(section(status, "cpg")), "members");
-    seen.pacemaker.active =
-        std::ranges::any_of(controllers, [&](const Json& one) { return number_of(one, "node") == seen.id; });
+    const auto controllers = health::controllers_in(status).value_or(status::Cpg::Group()).members;
+    seen.pacemaker.active = std::ranges::count(controllers, seen.id, &status::Cpg::Member::node) != 0;
     const bool installed = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     if (installed && !seen.pacemaker.active) seen.pacemaker = unit_state(kPacemakerUnit);
     const Result<pacemaker::Cib> cib = pacemaker::current_cib(seen, kHealthLimit);
@@ -127,8 +125,7 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     if (!cib || !cib->complete)
         std::erase_if(troubles,
                       [](const Trouble& one) { return one.name == "node-unclean" || one.name == "pacemaker-offline"; });
-    Json out = health::trouble_fields(troubles);
-    Json& unseen = out["unseen"] = Json::object();
+    status::Findings::Unseen unseen;
     const std::string why =
         !seen.pacemaker.active ? "it does not run here"
         : !installed           ? "its tools are not installed"
@@ -137,10 +134,10 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
             ? "it is not ready"
             : "";
     const bool stalled = std::ranges::any_of(troubles, [](const Trouble& one) { return one.name == "pacemaker-stalled"; });
-    if (!why.empty() && !stalled && (installed || !controllers.empty())) unseen["pacemaker"] = "Pacemaker, as " + why;
+    if (!why.empty() && !stalled && (installed || !controllers.empty())) unseen.pacemaker = "Pacemaker, as " + why;
     if (change::has_arbiter(seen.loaded) && seen.device.empty())
-        unseen["device"] = "the settings of the quorum device, as corosync-qdevice-tool gets no answer";
-    return {dumped(out), 0};
+        unseen.device = "the settings of the quorum device, as corosync-qdevice-tool gets no answer";
+    return {status::to_json(status::Findings{{troubles}, unseen}), 0};
 }
 
 }  // namespace motet::ctl

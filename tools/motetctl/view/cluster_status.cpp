@@ -22,7 +22,7 @@ std::string health_of(const Machine& one, const std::vector<change::Flaw>& flaws
     int worst = one.seen.health;
     for (const change::Flaw& flaw : flaws)
         worst =
-            std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : health::gravity_of(flaw.name)));
+            std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : flaw.name.row().gravity));
     const auto health = static_cast<std::size_t>(worst);
     return health < kNames.size() ? kNames.at(health) : "unknown";
 }

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "libs/base/json.h"
+#include "libs/status/services.h"
 #include "workers/quorum/core/core.h"
 
 namespace motet::quorum {
@@ -75,13 +75,6 @@ std::string by_hand(const Voting& v) {
 
 std::string name_of(const FileRule& file) {
     return "the file of node " + std::to_string(file.holder) + " (config_version " + std::to_string(file.version) + ")";
-}
-
-void write_leases(JsonWriter& json, const wire::LeaseTable& table, Instant now) {
-    json.open("leases", '[');
-    for (const wire::LeaseTable::Entry& lease : std::span(table.entries).first(std::min(table.entries.size(), kNodesShown)))
-        json.open('{').field("node", lease.node).field("ends_in_ms", (std::max(lease.until, now) - now).ms()).close();
-    json.close();
 }
 
 }  // namespace
@@ -178,34 +171,42 @@ Troubles Core::troubles() const {
 }
 
 std::string Core::status_json(Instant now) const {
-    JsonWriter json;
-    json.open('{').field("provider", provider_name(rule().provider)).field("synchronised", synchronised_).field("quorate", quorate());
-    json.field("ring", std::to_string(ring_.rep) + "." + std::to_string(ring_.seq)).field("node", self());
-    json.field("connections", clients_.size()).field("dropped", dropped_).list("members", members_);
-    write_leases(json, leases_, now);
-    json.field("overruled", unsatisfied_file() != nullptr);
-    write_troubles(json, troubles()).field("reason_name", text_of(reason()).name).field("why", why()).field("change", change());
+    status::Quorum page;
+    page.provider = provider_name(rule().provider);
+    page.synchronised = synchronised_;
+    page.quorate = quorate();
+    page.ring = std::to_string(ring_.rep) + "." + std::to_string(ring_.seq);
+    page.node = self();
+    page.connections = clients_.size();
+    page.dropped = dropped_;
+    page.members = members_;
+    for (const wire::LeaseTable::Entry& lease : std::span(leases_.entries).first(std::min(leases_.entries.size(), kNodesShown)))
+        page.leases.push_back({lease.node, (std::max(lease.until, now) - now).ms()});
+    page.overruled = unsatisfied_file() != nullptr;
+    page.troubles = {troubles()};
+    page.reason_name = text_of(reason()).name;
+    page.why = why();
+    page.change = change();
     const Rule& s = rule();
-    if (!s.has_votes()) return json.close().str();
+    if (!s.has_votes()) return status::to_json(page);
     const Count& last = votes_.last();
-    json.open("votes", '{').field("expected", last.expected()).field("total", votes_.total_votes()).field("quorum", last.needed);
-    json.field("ev_barrier", last.floor).field("ev_tracking", last.tracked);
-    json.field("lowest_node_id", last.lowest).field("highest_node_id", last.highest);
-    json.field("wait_for_all_status", votes_.waiting_for_all() ? 1 : 0).close();
-    json.open("features", '{').field("two_node", s.two_node).field("wait_for_all", s.wait_for_all);
-    json.field("last_man_standing", s.last_man_standing).field("auto_tie_breaker", s.breaks_ties());
-    json.field("allow_downscale", s.allow_downscale).field("expected_votes_tracking", s.expected_votes_tracking).close();
     const Local& local = votes_.local();
-    json.open("device", '{').field("configured", s.has_device()).field("registered", votes_.device_registered());
-    json.field("alive", local.has(wire_vq::kQdeviceAlive)).field("votes_for_us", local.device_casts());
-    json.field("votes", s.has_witness() ? 0 : votes_.voters().device_votes).field("name", votes_.device_name()).close();
-    json.open("witness", '{').field("has_vote", s.has_witness()).field("answers", witness_answers()).field("votes_for_us", local.witness_grants).close();
+    page.votes = {.expected = last.expected(), .total = votes_.total_votes(), .quorum = last.needed, .ev_barrier = last.floor,
+                  .ev_tracking = last.tracked, .lowest_node_id = last.lowest, .highest_node_id = last.highest,
+                  .wait_for_all_status = votes_.waiting_for_all() ? 1U : 0U};
+    page.features = {.two_node = s.two_node, .wait_for_all = s.wait_for_all, .last_man_standing = s.last_man_standing,
+                     .auto_tie_breaker = s.breaks_ties(), .allow_downscale = s.allow_downscale,
+                     .expected_votes_tracking = s.expected_votes_tracking};
+    page.device = {.configured = s.has_device(), .registered = votes_.device_registered(), .alive = local.has(wire_vq::kQdeviceAlive),
+                   .votes_for_us = local.device_casts(), .votes = s.has_witness() ? 0 : votes_.voters().device_votes,
+                   .name = votes_.device_name()};
+    page.witness = {.has_vote = s.has_witness(), .answers = witness_answers(), .votes_for_us = local.witness_grants};
     std::vector<Voter> sorted = votes_.voters().all;
     std::sort(sorted.begin(), sorted.end(), [](const Voter& a, const Voter& b) { return a.id < b.id; });
-    json.open("nodes", '[');
+    page.nodes.emplace();
     for (const Voter& v : std::span(sorted).first(std::min(sorted.size(), kNodesShown)))
-        json.open('{').field("id", v.id).field("state", state_name(v.state)).field("votes", v.votes).field("expected_votes", v.expected_votes).close();
-    return json.close().close().str();
+        page.nodes->push_back({v.id, state_name(v.state), v.votes, v.expected_votes});
+    return status::to_json(page);
 }
 
 }  // namespace motet::quorum

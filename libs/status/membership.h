@@ -1,0 +1,108 @@
+// The page of the membership process; motetctl-json(5) explains the fields. A reader finds the initial value in a field
+// that an older release lacks, and where that would mislead it, the field is optional.
+#pragma once
+#include "libs/base/ids.h"
+#include "libs/status/kinds.h"
+
+namespace motet::status {
+
+inline constexpr std::size_t kNameMax = 256, kSentenceMax = 512, kLongTextMax = 8192;  // bytes on the page
+
+struct Membership {
+    struct Ring {
+        NodeId rep = 0;
+        std::uint64_t seq = 0;
+        MOTET_FIELDS(rep, seq)
+    };
+    struct Member {
+        NodeId id = 0;
+        Text<kNameMax> name, address;
+        std::string state = "joined";
+        MOTET_FIELDS(id, name, address, state)
+    };
+    struct Witness {
+        struct Route {
+            Text<kSentenceMax> address;
+            bool answers = false;
+            MOTET_FIELDS(address, answers)
+        };
+        std::string identity, key;
+        bool lacks_key = false, cluster_copy = false;
+        std::vector<Route> addresses;
+        Warnings<kSentenceMax> troubles;
+        MOTET_FIELDS(identity, key, lacks_key, cluster_copy, addresses, troubles)
+    };
+    struct Family {
+        std::uint64_t link = 0;
+        Text<8> ip_version;
+        MOTET_FIELDS(link, ip_version)
+    };
+    struct Wait {
+        std::string for_;
+        NodeId at = 0, node = 0;
+        std::int64_t ms = 0;
+        Text<kSentenceMax> text;
+        MOTET_FIELDS(for_, at, node, ms, text)
+    };
+    struct Loss {
+        NodeId node = 0;
+        std::uint32_t link = 0, loss_permille = 0;
+        MOTET_FIELDS(node, link, loss_permille)
+    };
+    struct NearMiss {
+        std::int64_t ms = 0, ms_ago = 0;
+        MOTET_FIELDS(ms, ms_ago)
+    };
+    struct Link {
+        NodeId node = 0;
+        std::uint32_t link = 0;
+        Text<kNameMax> address;
+        bool enabled = false, connected = false, one_way = false, unauthenticated = false;
+        Text<kSentenceMax> cause;
+        std::optional<std::string> transport;
+        std::optional<Text<kSentenceMax>> knet_down;
+        std::optional<bool> closed, unresolved;
+        std::int64_t changed_ms_ago = 0;
+        std::uint64_t mtu = 0, latency_ave = 0, latency_min = 0, latency_max = 0, latency_samples = 0, loss_permille = 0,
+                      up_count = 0, down_count = 0, send_errors = 0;
+        MoreCounters traffic;
+        MOTET_FIELDS(node, link, address, enabled, connected, one_way, unauthenticated, cause, transport, knet_down, closed,
+                     unresolved, changed_ms_ago, mtu, latency_ave, latency_min, latency_max, latency_samples, loss_permille,
+                     up_count, down_count, send_errors, traffic)
+    };
+    struct Rejected {
+        std::uint64_t unauthenticated = 0, malformed = 0, duplicate = 0, unknown_sender = 0, unreachable_sender = 0,
+                      not_for_us = 0, in_kernel = 0;
+        MOTET_FIELDS(unauthenticated, malformed, duplicate, unknown_sender, unreachable_sender, not_for_us, in_kernel)
+    };
+
+    NodeId node = 0;
+    Text<kLongTextMax> name, cluster, transport, witness, sync;
+    std::string state = "unknown";
+    Ring ring;
+    std::vector<Member> members;
+    bool encrypted = false, tries_links = false, stays_alone = false;
+    std::optional<Witness> witness_state;
+    Null quorate;  // motetctl puts the word of the quorum service here
+    std::vector<Text<kLongTextMax>> unenforced;
+    Text<kSentenceMax> not_in_force;
+    std::vector<Family> families;
+    std::optional<Wait> wait;
+    std::vector<NodeId> bad_links_to, peers_alone, members_without_quorum, peers_with_bad_links;
+    std::optional<std::vector<NodeId>> peers_not_joining;
+    std::vector<std::string> late_workers;
+    std::int64_t timeout_ms = 0, syncing_ms = 0;
+    std::optional<std::int64_t> slew_ppm;
+    std::vector<Loss> losses;
+    std::optional<NearMiss> pause, late_token;
+    Counters counters;
+    std::optional<std::vector<Link>> links;
+    std::optional<Rejected> rejected;
+    std::optional<Counters> knet;
+    MOTET_FIELDS(node, name, cluster, state, ring, members, transport, encrypted, witness, witness_state, sync, quorate,
+                 unenforced, not_in_force, tries_links, families, bad_links_to, wait, peers_alone, late_workers, timeout_ms,
+                 syncing_ms, slew_ppm, losses, pause, late_token, members_without_quorum, peers_not_joining,
+                 peers_with_bad_links, stays_alone, counters, links, rejected, knet)
+};
+
+}  // namespace motet::status
