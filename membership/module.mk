@@ -51,21 +51,36 @@ include membership/detector/module.mk
 noinst_LTLIBRARIES += membership/sync/libsync.la membership/node/libnode.la
 membership_sync_libsync_la_SOURCES = membership/sync/sync.cpp membership/sync/sync.h
 membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h membership/node/ring_reserve.h membership/node/node_leases.cpp \
-	membership/node/held_steps.cpp membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
+	membership/node/config.h membership/node/state.h membership/node/member_log.h membership/node/held_step.cpp membership/node/held_step.h \
+	membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la libs/witness/libmessages.la
 
 noinst_LTLIBRARIES += membership/trial/libtrial.la
 membership_trial_libtrial_la_SOURCES = membership/trial/probe.cpp membership/trial/probe.h membership/trial/trial.cpp membership/trial/trial.h
 
 pkglibexec_PROGRAMS += motet-membership
-motet_membership_SOURCES = membership/main.cpp membership/open_transport.cpp membership/process.cpp membership/process.h membership/reconfigure.cpp membership/link.cpp membership/heard.h membership/lookups.h membership/watched_lines.cpp membership/watched_lines.h membership/link.h \
-	membership/leases/grant_file.cpp membership/leases/grant_file.h membership/ring_file.cpp membership/ring_file.h membership/slow_start.h membership/settings.cpp membership/settings.h \
-	membership/link_trial.cpp membership/trial/sockets.cpp membership/trial/sockets.h membership/other_family.cpp membership/other_family.h membership/reporting.cpp membership/start_up.cpp membership/reporting.h membership/early_warnings.cpp membership/early_warnings.h membership/loss_meter.h membership/near_misses.h membership/addresses.cpp membership/addresses.h membership/outbox.h membership/worker_links.h membership/wait_lines.cpp membership/wait_lines.h membership/witness_contact.cpp membership/witness_contact.h membership/witness_file.cpp membership/witness_file.h membership/worker_links.cpp \
-	membership/evidence/contact.h membership/evidence/interfaces.cpp membership/evidence/interfaces.h membership/evidence/recorder.cpp \
-	membership/evidence/recorder.h \
-	membership/status.cpp membership/status.h membership/status_values.cpp membership/status_values.h membership/transport/transport.h membership/hints.h \
-	membership/transport/udp/udp.cpp membership/transport/udp/udp.h
+motet_membership_SOURCES = membership/process/hints.h membership/process/link_trial.cpp membership/process/main.cpp \
+	membership/process/open_transport.cpp membership/process/outbox.h membership/process/process.cpp \
+	membership/process/process.h membership/process/reconfigure.cpp membership/process/settings.cpp \
+	membership/process/settings.h membership/process/slow_start.h membership/process/standstill.h \
+	membership/process/start_up.cpp membership/process/yield_policy.h \
+	membership/workers/worker_link.cpp membership/workers/worker_link.h membership/workers/worker_links.cpp \
+	membership/workers/worker_links.h \
+	membership/addresses/address_choice.cpp membership/addresses/address_choice.h membership/addresses/addresses.cpp \
+	membership/addresses/addresses.h membership/addresses/lookups.h membership/addresses/other_family.cpp \
+	membership/addresses/other_family.h \
+	membership/store/grant_file.cpp membership/store/grant_file.h membership/store/ring_file.cpp \
+	membership/store/ring_file.h membership/store/witness_file.cpp membership/store/witness_file.h \
+	membership/witness/witness_contact.cpp membership/witness/witness_contact.h \
+	membership/observers/early_warnings.cpp membership/observers/early_warnings.h membership/observers/evidence/contact.h \
+	membership/observers/evidence/interfaces.cpp membership/observers/evidence/interfaces.h membership/observers/evidence/recorder.cpp \
+	membership/observers/evidence/recorder.h membership/observers/heard.h membership/observers/loss_meter.h \
+	membership/observers/near_misses.h membership/observers/reporting.cpp membership/observers/reporting.h \
+	membership/observers/slew_meter.h membership/observers/status.cpp membership/observers/status.h \
+	membership/observers/status_values.cpp membership/observers/status_values.h membership/observers/wait_lines.cpp \
+	membership/observers/wait_lines.h membership/observers/watched_lines.cpp membership/observers/watched_lines.h \
+	membership/trial/sockets.cpp membership/trial/sockets.h \
+	membership/transport/transport.h membership/transport/udp/udp.cpp membership/transport/udp/udp.h
 motet_membership_LDADD = membership/trial/libtrial.la libs/witness/libchannel.la $(knet_objects) $(rdma_objects) $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la \
 	libs/feed/libfeed.la libs/ring/libring.la libs/config/libconfig.la libs/control/libcontrol.la \
 	libs/metrics/libmetrics.la libs/sandbox/libsandbox.la libs/loop/libloop.la libs/wire/libwire.la libs/base/libbase.la $(SECCOMP_LIBS) $(CAPNG_LIBS)
-include membership/links.mk

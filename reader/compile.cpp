@@ -29,17 +29,20 @@ constexpr const char* kStartedTolerant = "motet.tolerant";
 
 // What cmap accepts in the name of a key.
 bool cmap_name(std::string_view name) {
-    return !name.empty() && name.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/:") == name.npos;
+    return !name.empty() &&
+           name.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/:") == name.npos;
 }
 
 // What the name would be without what stands around it.
 std::string plain_letters(std::string text) {
-    std::erase_if(text, [](char c) { return static_cast<unsigned char>(c) <= ' ' || static_cast<unsigned char>(c) >= 0x7f; });
+    std::erase_if(text,
+                  [](char c) { return static_cast<unsigned char>(c) <= ' ' || static_cast<unsigned char>(c) >= 0x7f; });
     return text;
 }
 
 std::string in_small_letters(std::string text) {
-    std::transform(text.begin(), text.end(), text.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+    std::transform(text.begin(), text.end(), text.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
     return text;
 }
 
@@ -52,10 +55,11 @@ public:
     Compiler(const Input& input, Names& names, Problems& problems) : input_(input), names_(names), problems_(problems) {}
 
     Snapshot run() {
-        problems_.tolerant = problems_.tolerant && syntax_of(Plain(input_.main.text).text, syntax_by_name(input_.main.name)) == Syntax::corosync;
+        problems_.tolerant = problems_.tolerant &&
+                             syntax_of(Plain(input_.main.text).text, syntax_by_name(input_.main.name)) == Syntax::corosync;
         const Document document = parse(input_.main.name, input_.main.text, syntax_by_name(input_.main.name), problems_);
         if (document.parts.empty()) return {};
-        const bool whole = problems_.ok();     // what a fault of the syntax has swallowed is not missing
+        const bool whole = problems_.ok();  // what a fault of the syntax has swallowed is not missing
         yaml_ = document.yaml;
         take(document);
         for (const Source& source : input_.uidgid) take_access(source);
@@ -72,24 +76,30 @@ public:
         old_names();
         addresses();
         node_ids();
-        for (const config::Finding& finding : problems_.tolerant && whole ? tolerate(snapshot_) : std::vector<config::Finding>()) object_to(finding);
+        for (const config::Finding& finding :
+             problems_.tolerant&& whole ? tolerate(snapshot_) : std::vector<config::Finding>())
+            object_to(finding);
         note_objections();
         keyfile();
         if (whole) relations();
         if (problems_.ok()) local_node();
         if (problems_.ok() && input_.running) while_running();
         note_objections();
-        if (input_.starts || (input_.running && input_.running->get(kStartedTolerant))) snapshot_.set(kStartedTolerant, "yes");
+        if (input_.starts || (input_.running && input_.running->get(kStartedTolerant)))
+            snapshot_.set(kStartedTolerant, "yes");
         snapshot_.set("motet.file", input_.main.name);
         snapshot_.set("motet.syntax", document.yaml ? "yaml" : "corosync");
-        if (snapshot_.encode().size() > config::kSnapshotMax) problems_.fail({input_.main.name}, "", "more than this build can hold; shorten it");
+        if (snapshot_.encode().size() > config::kSnapshotMax)
+            problems_.fail({input_.main.name}, "", "more than this build can hold; shorten it");
         return std::move(snapshot_);
     }
 
 private:
     void object_to(const config::Finding& finding) {
-        if (finding.ignored.empty() && input_.running && !input_.running->get(kStartedTolerant)) problems_.fail(place(finding.key), finding.key, finding.text);
-        else problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
+        if (finding.ignored.empty() && input_.running && !input_.running->get(kStartedTolerant))
+            problems_.fail(place(finding.key), finding.key, finding.text);
+        else
+            problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
     }
     // It may hold the role that limits somebody whom a grant would make an admin.
     void unreadable(const Source& source) {
@@ -97,11 +107,14 @@ private:
         const bool limits = std::ranges::any_of(before.items(), [this](const auto& item) {
             return item.second.role < config::Role::admin && !roles_.items().contains(item.first);
         });
-        if (limits) problems_.fail({source.name}, "", source.text);
-        else problems_.object({source.name}, "", source.text, "the file is ignored, and its roles limit nobody");
+        if (limits)
+            problems_.fail({source.name}, "", source.text);
+        else
+            problems_.object({source.name}, "", source.text, "the file is ignored, and its roles limit nobody");
     }
     void note_objections() {
-        if (std::string lines = problems_.objections(); !lines.empty()) snapshot_.set(config::kObjections, std::move(lines));
+        if (std::string lines = problems_.objections(); !lines.empty())
+            snapshot_.set(config::kObjections, std::move(lines));
     }
     void take(const Document& document) {
         prefixes_.assign(document.parts.size(), "");
@@ -109,13 +122,15 @@ private:
     }
     // Files of uidgid.d: nothing but uidgid sections.
     void take_access(const Source& source) {
-        const Document document = parse(source.name, source.text, source.name.ends_with(".yaml") ? Syntax::yaml : Syntax::corosync, problems_);
+        const Document document =
+            parse(source.name, source.text, source.name.ends_with(".yaml") ? Syntax::yaml : Syntax::corosync, problems_);
         yaml_ = document.yaml;
         for (const Part& part : document.parts) {
             if (part.path == "uidgid") {
                 access(part);
             } else if (!part.path.empty() || !part.settings.empty()) {
-                problems_.fail(part.path.empty() ? part.settings[0].at : part.at, part.path, "only uidgid sections may stand in this file; remove it");
+                problems_.fail(part.path.empty() ? part.settings[0].at : part.at, part.path,
+                               "only uidgid sections may stand in this file; remove it");
             }
         }
     }
@@ -148,13 +163,16 @@ private:
 
     void store(const std::string& key, std::string value, const Place& at) {
         if (key.size() > config::kKeyMax) {
-            problems_.fail(at, "", "the name of the key is longer than " + std::to_string(config::kKeyMax) + " bytes; shorten it");
+            problems_.fail(at, "",
+                           "the name of the key is longer than " + std::to_string(config::kKeyMax) + " bytes; shorten it");
             return;
         }
         const auto before = places_.find(key);
         if (!yaml_ && before != places_.end() && snapshot_.get(key) && *snapshot_.get(key) != value)
-            problems_.warn(at, key, "stands in line " + std::to_string(before->second.line) + " too, with another value; the last one counts, as with Corosync" +
-                           (key.starts_with("nodelist.node.") ? ". Give each node a node section of its own" : ""));
+            problems_.warn(at, key,
+                           "stands in line " + std::to_string(before->second.line) +
+                               " too, with another value; the last one counts, as with Corosync" +
+                               (key.starts_with("nodelist.node.") ? ". Give each node a node section of its own" : ""));
         snapshot_.set(key, std::move(value));
         places_.insert_or_assign(key, at);
     }
@@ -176,11 +194,11 @@ private:
     bool yaml_ = true;
     Snapshot snapshot_;
     config::Roles roles_;
-    std::map<std::string, Place, std::less<>> places_;   // of keys and of sections
-    std::vector<std::string> prefixes_;                  // of the document's parts: "nodelist.node.0."
+    std::map<std::string, Place, std::less<>> places_;  // of keys and of sections
+    std::vector<std::string> prefixes_;                 // of the document's parts: "nodelist.node.0."
     std::size_t nodes_ = 0, services_ = 0;
-    bool silent_about_encryption_ = false;               // in Corosync's syntax
-    std::map<std::string, std::size_t> members_;         // per interface
+    bool silent_about_encryption_ = false;        // in Corosync's syntax
+    std::map<std::string, std::size_t> members_;  // per interface
     struct Ignored {
         std::vector<std::string> keys;
         std::size_t count = 0;
@@ -253,7 +271,8 @@ void Compiler::setting(const Setting& s, const std::string& section, const std::
         const Substitute instead = problems_.tolerant ? substitute(*key, s.value) : Substitute();
         if (instead.kind == Substitute::Kind::refused) return problems_.fail(s.at, full, text);
         if (instead.kind == Substitute::Kind::ignored) return problems_.object(s.at, full, text, "the line is ignored");
-        problems_.object(s.at, full, text, instead.value == s.value ? "the value stays as it is" : "the value is " + instead.value);
+        problems_.object(s.at, full, text,
+                         instead.value == s.value ? "the value stays as it is" : "the value is " + instead.value);
         store(full, instead.value, s.at);
     }
 }
@@ -262,29 +281,36 @@ void Compiler::setting(const Setting& s, const std::string& section, const std::
 std::string Compiler::remedy(const Key& key, const std::string& value) const {
     if (const auto odd = find_odd(value)) return "it has " + odd->what + ", remove that";
     if (!yaml_ && value.find('#') != value.npos) return "a comment needs a line of its own, put it there";
-    if (is_quoted(value) && config::normalise(key, value.substr(1, value.size() - 2), yaml_)) return "write it without quotes";
-    if (const std::string small = in_small_letters(value); small != value && config::normalise(key, small, yaml_)) return "write " + small + ", in small letters";
+    if (is_quoted(value) && config::normalise(key, value.substr(1, value.size() - 2), yaml_))
+        return "write it without quotes";
+    if (const std::string small = in_small_letters(value); small != value && config::normalise(key, small, yaml_))
+        return "write " + small + ", in small letters";
     return "correct it";
 }
 
 // Values that may be anything: they stay as they are, but not without a word. Addresses are looked at by the checks.
 void Compiler::odd_text(const Setting& s, const std::string& full) {
-    if (full.ends_with("_addr") || full == "totem.key") return;   // nothing of a key is shown
+    if (full.ends_with("_addr") || full == "totem.key") return;  // nothing of a key is shown
     if (const auto odd = find_odd(s.value)) {
-        problems_.warn(s.at, full, "\"" + visible(s.value.substr(0, 80)) + "\" has " + odd->what + "; remove that character unless it belongs to the value");
+        problems_.warn(s.at, full,
+                       "\"" + visible(s.value.substr(0, 80)) + "\" has " + odd->what +
+                           "; remove that character unless it belongs to the value");
     } else if (const std::size_t foreign = first_foreign_byte(s.value); !yaml_ && foreign != s.value.npos) {
         problems_.warn(s.at, full, foreign_byte_message(s.value, foreign));
     } else if (!yaml_ && (s.value.find(" #") != s.value.npos || s.value.find("\t#") != s.value.npos)) {
         problems_.warn(s.at, full, "what follows # is part of the value; if it is a comment, give it a line of its own");
     } else if (!yaml_ && is_quoted(s.value)) {
-        problems_.warn(s.at, full, "the quotes are part of the value, as with Corosync; remove them unless all nodes have them");
+        problems_.warn(s.at, full,
+                       "the quotes are part of the value, as with Corosync; remove them unless all nodes have them");
     }
 }
 
 void Compiler::ignore(const Setting& s, const std::string& full) {
     // Sections and keys of Corosync 1 that still stand in many files.
     constexpr std::string_view kOld[] = {"service.", "aisexec.", "amf.", "compatibility", "totem.vsftype"};
-    const bool old = std::any_of(std::begin(kOld), std::end(kOld), [&full](std::string_view name) { return name.ends_with('.') ? full.starts_with(name) : full == name; });
+    const bool old = std::any_of(std::begin(kOld), std::end(kOld), [&full](std::string_view name) {
+        return name.ends_with('.') ? full.starts_with(name) : full == name;
+    });
     Ignored& to = old ? of_corosync_1_ : unknown_;
     if (to.count++ == 0) to.at = s.at;
     if (to.keys.size() < 20) to.keys.push_back(full);
@@ -293,12 +319,14 @@ void Compiler::ignore(const Setting& s, const std::string& full) {
 void Compiler::unknown(const Setting& s, const std::string& section, const std::string& prefix) {
     const std::string full = prefix + s.name;
     if (section == "nodelist.node" && s.name.starts_with("ring") && s.name.ends_with("_addr")) {
-        problems_.object(s.at, full, "links are numbered from 0 to 7; write ring0_addr to ring7_addr", "the line is ignored");
+        problems_.object(s.at, full, "links are numbered from 0 to 7; write ring0_addr to ring7_addr",
+                         "the line is ignored");
         return;
     }
     // A name with an invisible character looks right, and what it was meant to set would be lost.
     if (const auto odd = find_odd(s.name)) {
-        if (s.name.starts_with("x-")) return problems_.warn(s.at, prefix + visible(s.name), "ignored: the name has " + odd->what + "; remove it");
+        if (s.name.starts_with("x-"))
+            return problems_.warn(s.at, prefix + visible(s.name), "ignored: the name has " + odd->what + "; remove it");
         problems_.fail(s.at, prefix + visible(s.name), "the name has " + odd->what + "; remove it");
         problems_.mark_broken(prefix + plain_letters(s.name));
         return;
@@ -308,18 +336,25 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
         if (full.size() <= config::kKeyMax && !cmap_name(full)) {
             std::string joined = s.name;
             std::replace(joined.begin(), joined.end(), ' ', '_');
-            problems_.warn(s.at, full, "ignored: no key can have this name: letters, digits and . _ - / : only" +
-                           (config::find_key(section, joined) != nullptr ? "; write " + joined : std::string("; correct it or remove the line")));
+            problems_.warn(
+                s.at, full,
+                "ignored: no key can have this name: letters, digits and . _ - / : only" +
+                    (config::find_key(section, joined) != nullptr ? "; write " + joined
+                                                                  : std::string("; correct it or remove the line")));
             return;
         }
-        if (const Key* meant = config::find_key(in_small_letters(section), in_small_letters(s.name)); meant != nullptr && !meant->name.starts_with("rrp_")) {
-            problems_.warn(s.at, full, "ignored, as by Corosync: names are in small letters; write " + in_small_letters(section + "." + s.name));
+        if (const Key* meant = config::find_key(in_small_letters(section), in_small_letters(s.name));
+            meant != nullptr && !meant->name.starts_with("rrp_")) {
+            problems_.warn(
+                s.at, full,
+                "ignored, as by Corosync: names are in small letters; write " + in_small_letters(section + "." + s.name));
         } else {
             ignore(s, full);
         }
         // Kept all the same, as Corosync does: Pacemaker and others have attributes here. Not kept: what would pass for
         // a known key without its checks, or for a key of the reader's own.
-        const bool reserved = config::find_key(full) != nullptr || full.starts_with("motet.") || full.starts_with("uidgid.") || full == config::kLocalPosition;
+        const bool reserved = config::find_key(full) != nullptr || full.starts_with("motet.") ||
+                              full.starts_with("uidgid.") || full == config::kLocalPosition;
         if (!reserved && cmap_name(full) && s.value.size() <= config::kValueMax) store(full, s.value, s.at);
         return;
     }
@@ -339,17 +374,23 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
 void Compiler::interface(const Part& p, std::string& prefix) {
     std::uint64_t link = 0;
     bool known = true;
-    const bool numbered = std::any_of(p.settings.begin(), p.settings.end(), [](const Setting& s) { return s.name == "linknumber"; });
+    const bool numbered =
+        std::any_of(p.settings.begin(), p.settings.end(), [](const Setting& s) { return s.name == "linknumber"; });
     for (const Setting& s : p.settings) {
         // Corosync 3 does not know the old name: such a section is for link 0.
         if (!yaml_ && s.name == "ringnumber" && !numbered && trimmed(s.value) != "0")
-            problems_.warn(s.at, "totem.interface.ringnumber", "means nothing to Corosync 3, which takes this section for link 0, and so does Motet; write linknumber: " + s.value.substr(0, 20));
+            problems_.warn(
+                s.at, "totem.interface.ringnumber",
+                "means nothing to Corosync 3, which takes this section for link 0, and so does Motet; write linknumber: " +
+                    s.value.substr(0, 20));
         if (s.name != "linknumber") continue;
-        const auto value = config::normalise(*config::find_key("totem.interface", "linknumber"), s.value.substr(s.value.starts_with('+') ? 1 : 0), yaml_);
+        const auto value = config::normalise(*config::find_key("totem.interface", "linknumber"),
+                                             s.value.substr(s.value.starts_with('+') ? 1 : 0), yaml_);
         if (value) {
             std::from_chars(value->data(), value->data() + value->size(), link);
         } else {
-            problems_.object(s.at, "totem.interface." + s.name, value.error().text + "; correct it", "the section is ignored");
+            problems_.object(s.at, "totem.interface." + s.name, value.error().text + "; correct it",
+                             "the section is ignored");
             known = false;
         }
     }
@@ -357,7 +398,10 @@ void Compiler::interface(const Part& p, std::string& prefix) {
     const std::string item = prefix.substr(0, prefix.size() - 1);
     if (!known) return;
     const auto [first, fresh] = places_.try_emplace(item, p.at);
-    if (!fresh && yaml_) problems_.fail(p.at, item, "link " + std::to_string(link) + " appears twice, first in line " + std::to_string(first->second.line) + "; put its keys into one item");
+    if (!fresh && yaml_)
+        problems_.fail(p.at, item,
+                       "link " + std::to_string(link) + " appears twice, first in line " +
+                           std::to_string(first->second.line) + "; put its keys into one item");
     for (const Setting& s : p.settings) {
         if (s.name == "linknumber" || (!yaml_ && s.name == "ringnumber")) continue;
         setting(s, "totem.interface", prefix);
@@ -384,17 +428,24 @@ void Compiler::subsystem(const Part& p) {
     if (p.path == "logging.logging_daemon" && daemon == "corosync" && subsys.empty()) {
         section = "logging", prefix = "logging.";
     } else if (p.path == "logging.logging_daemon" && daemon != "corosync") {
-        return;                                    // another program's logging
+        return;  // another program's logging
     } else if (subsys.empty()) {
-        problems_.object(p.at, "logging.logger_subsys", "No subsys key in logger_subsys directive; add subsys with the name of a subsystem", "the section is ignored");
+        problems_.object(p.at, "logging.logger_subsys",
+                         "No subsys key in logger_subsys directive; add subsys with the name of a subsystem",
+                         "the section is ignored");
         return;
     } else if (subsys.size() > kSubsysNameMax || !cmap_name(subsys) || subsys.find('.') != subsys.npos) {
-        problems_.object(p.at, "logging.logger_subsys", "the name in subsys is not one of a subsystem; write one such as QUORUM", "the section is ignored");
+        problems_.object(p.at, "logging.logger_subsys",
+                         "the name in subsys is not one of a subsystem; write one such as QUORUM",
+                         "the section is ignored");
         return;
     }
     const std::string item = prefix.substr(0, prefix.size() - 1);
     const auto [first, fresh] = places_.try_emplace(item, p.at);
-    if (!fresh && yaml_) problems_.fail(p.at, item, "appears twice, first in line " + std::to_string(first->second.line) + "; put its keys into one item");
+    if (!fresh && yaml_)
+        problems_.fail(
+            p.at, item,
+            "appears twice, first in line " + std::to_string(first->second.line) + "; put its keys into one item");
     for (const Setting& s : p.settings) {
         if (s.name == "name" && p.path == "logging.logging_daemon") continue;
         if (s.name == "subsys" && section == "logging") continue;
@@ -409,7 +460,8 @@ void Compiler::access(const Part& p) {
         if (s.name == "uid" || s.name == "gid") {
             one_access(s, given);
         } else if (config::find_key("uidgid", s.name) == nullptr && !(yaml_ && s.name.starts_with("x-"))) {
-            problems_.fail(s.at, "uidgid." + s.name, "Only uid and gid are allowed items, with role, cpg_groups and cmap_prefixes; remove it");
+            problems_.fail(s.at, "uidgid." + s.name,
+                           "Only uid and gid are allowed items, with role, cpg_groups and cmap_prefixes; remove it");
         }
     }
 }
@@ -422,42 +474,57 @@ config::Rights Compiler::rights(const Part& p) {
         const Key* key = config::find_key("uidgid", s.name);
         if (key == nullptr || s.name == "uid" || s.name == "gid") continue;
         const Result<std::string> value = config::normalise(*key, s.value, yaml_);
-        if (!seen.emplace(s.name, s.at).second) problems_.fail(s.at, "uidgid." + s.name, "stands twice in one item; give each role a uidgid section of its own");
-        else if (!value) problems_.fail(s.at, "uidgid." + s.name, value.error().text + "; correct it");
-        else if (s.name == "role") out.role = config::role_of_item(*value).value_or(config::Role::none);
-        else (s.name == "cpg_groups" ? out.cpg_groups : out.cmap_prefixes) = config::words_in(*value);
+        if (!seen.emplace(s.name, s.at).second)
+            problems_.fail(s.at, "uidgid." + s.name,
+                           "stands twice in one item; give each role a uidgid section of its own");
+        else if (!value)
+            problems_.fail(s.at, "uidgid." + s.name, value.error().text + "; correct it");
+        else if (s.name == "role")
+            out.role = config::role_of_item(*value).value_or(config::Role::none);
+        else
+            (s.name == "cpg_groups" ? out.cpg_groups : out.cmap_prefixes) = config::words_in(*value);
     }
     // It was meant for the item before, whose user would stay an admin.
-    if (!seen.empty() && std::none_of(p.settings.begin(), p.settings.end(), [](const Setting& s) { return s.name == "uid" || s.name == "gid"; }))
-        problems_.fail(seen.begin()->second, "uidgid." + seen.begin()->first, "belongs to nobody; put it into the item of its uid or gid");
+    if (!seen.empty() && std::none_of(p.settings.begin(), p.settings.end(),
+                                      [](const Setting& s) { return s.name == "uid" || s.name == "gid"; }))
+        problems_.fail(seen.begin()->second, "uidgid." + seen.begin()->first,
+                       "belongs to nobody; put it into the item of its uid or gid");
     for (const auto& [list, at] : seen)
-        if (list != "role" && out.role != config::Role::member) problems_.fail(at, "uidgid." + list, "limits a member only; write role: member, or remove it");
+        if (list != "role" && out.role != config::Role::member)
+            problems_.fail(at, "uidgid." + list, "limits a member only; write role: member, or remove it");
     for (const std::string& prefix : out.cmap_prefixes)
         if (config::role_to_write(prefix) != config::Role::member)
-            problems_.fail(seen["cmap_prefixes"], "uidgid.cmap_prefixes", prefix.substr(0, 60) + " is among the node's own keys, which no member writes; remove it");
+            problems_.fail(seen["cmap_prefixes"], "uidgid.cmap_prefixes",
+                           prefix.substr(0, 60) + " is among the node's own keys, which no member writes; remove it");
     return out;
 }
 
 void Compiler::one_access(const Setting& s, const config::Rights& rights) {
     const bool user = s.name == "uid";
     std::uint32_t number = 0;
-    const auto [end, failure] = std::from_chars(s.value.data() + (s.value.starts_with('+') ? 1 : 0), s.value.data() + s.value.size(), number);
+    const auto [end, failure] =
+        std::from_chars(s.value.data() + (s.value.starts_with('+') ? 1 : 0), s.value.data() + s.value.size(), number);
     std::optional<std::uint32_t> id;
     if (failure == std::errc() && end == s.value.data() + s.value.size()) {
         id = number;
     } else if (!s.value.empty() && s.value.size() <= kNameMax) {
         id = user ? names_.user(s.value) : names_.group(s.value);
-        if (id) snapshot_.set(std::string(config::kWrittenName) + "uidgid.config." + s.name + "." + std::to_string(*id), s.value);
+        if (id)
+            snapshot_.set(std::string(config::kWrittenName) + "uidgid.config." + s.name + "." + std::to_string(*id),
+                          s.value);
     }
     if (!id) {
-        problems_.fail(s.at, "uidgid." + s.name, "The '" + s.value.substr(0, 60) + "' " + (user ? "user" : "group") + " is not found in " +
-                       (user ? "/etc/passwd" : "/etc/group") + "; create it or remove the line");
+        problems_.fail(s.at, "uidgid." + s.name,
+                       "The '" + s.value.substr(0, 60) + "' " + (user ? "user" : "group") + " is not found in " +
+                           (user ? "/etc/passwd" : "/etc/group") + "; create it or remove the line");
         return;
     }
     const auto which = user ? config::Roles::Of::user : config::Roles::Of::group;
     if (const config::Rights* before = roles_.find(which, *id); before != nullptr && before->role != rights.role)
-        problems_.warn(s.at, "uidgid." + s.name, "'" + s.value.substr(0, 60) + "' is listed as " + std::string(name(before->role)) + " and as " +
-                       std::string(name(rights.role)) + "; the higher role counts. Remove one of the items, which may be in uidgid.d");
+        problems_.warn(s.at, "uidgid." + s.name,
+                       "'" + s.value.substr(0, 60) + "' is listed as " + std::string(name(before->role)) + " and as " +
+                           std::string(name(rights.role)) +
+                           "; the higher role counts. Remove one of the items, which may be in uidgid.d");
     roles_.add(which, *id, rights);
 }
 
@@ -465,7 +532,8 @@ void Compiler::tell(const Ignored& ignored, const char* before, const char* behi
     if (ignored.count == 0) return;
     std::string list;
     for (const std::string& key : ignored.keys) list += (list.empty() ? "" : ", ") + key.substr(0, 80);
-    if (ignored.count > ignored.keys.size()) list += " and " + std::to_string(ignored.count - ignored.keys.size()) + " more";
+    if (ignored.count > ignored.keys.size())
+        list += " and " + std::to_string(ignored.count - ignored.keys.size()) + " more";
     problems_.warn(ignored.at, "", before + list + behind);
 }
 
@@ -477,9 +545,11 @@ void Compiler::ignored_keys() {
 // In Corosync's syntax no encryption is the default and stays so, but not without a word.
 void Compiler::corosync_defaults() {
     const std::string_view transport = snapshot_.value("totem.transport"_key);
-    silent_about_encryption_ = transport == "knet" && !snapshot_.get("totem.crypto_cipher") && !snapshot_.get("totem.crypto_hash") && !snapshot_.get("totem.secauth");
+    silent_about_encryption_ = transport == "knet" && !snapshot_.get("totem.crypto_cipher") &&
+                               !snapshot_.get("totem.crypto_hash") && !snapshot_.get("totem.secauth");
     if (snapshot_.get("allow_unencrypted") || (transport != "udp" && transport != "udpu")) return;
-    problems_.warn(place("totem.transport"), "totem.transport", std::string(transport) + " neither encrypts nor authenticates; keep its port away from untrusted hosts");
+    problems_.warn(place("totem.transport"), "totem.transport",
+                   std::string(transport) + " neither encrypts nor authenticates; keep its port away from untrusted hosts");
 }
 
 // Where the key is, for the supervisor: only its path travels in the snapshot.
@@ -492,8 +562,10 @@ void Compiler::keyfile() {
 void Compiler::old_names() {
     const std::string prefix = "logging.";
     std::vector<std::pair<std::string, std::string>> more;
-    for (auto i = snapshot_.entries().lower_bound(prefix); i != snapshot_.entries().end() && i->first.starts_with(prefix); ++i) {
-        for (const auto& [old_name, new_name] : {std::pair<std::string_view, std::string_view>{".to_file", ".to_logfile"}, {".syslog_level", ".syslog_priority"}}) {
+    for (auto i = snapshot_.entries().lower_bound(prefix); i != snapshot_.entries().end() && i->first.starts_with(prefix);
+         ++i) {
+        for (const auto& [old_name, new_name] : {std::pair<std::string_view, std::string_view>{".to_file", ".to_logfile"},
+                                                 {".syslog_level", ".syslog_priority"}}) {
             if (!i->first.ends_with(old_name) || config::find_key(i->first) == nullptr) continue;
             more.emplace_back(i->first.substr(0, i->first.size() - old_name.size()) + std::string(new_name), i->second);
         }
@@ -513,11 +585,14 @@ void Compiler::addresses() {
     if (hosts.empty()) return;
     // The time may not be enough for all, and only this node's are needed.
     if (const auto known = config::totem_settings(snapshot_, input_.node_wanted, input_.host))
-        std::stable_partition(hosts.begin(), hosts.end(), [&known](const HostName& host) { return host.node == known->local; });
+        std::stable_partition(hosts.begin(), hosts.end(),
+                              [&known](const HostName& host) { return host.node == known->local; });
     resolve(snapshot_, hosts, names_, input_.running ? &*input_.running : nullptr);
     if (!input_.running) return;
     for (const HostName& host : keep_addresses(*input_.running, snapshot_))
-        problems_.warn(place(host.key()), host.key(), "\"" + host.name.substr(0, 80) + "\" does not resolve now; its last address " + host.address + " stays in use");
+        problems_.warn(
+            place(host.key()), host.key(),
+            "\"" + host.name.substr(0, 80) + "\" does not resolve now; its last address " + host.address + " stays in use");
 }
 
 // A peer's is only a link that is down. Where no node is this machine, any of the names may be the reason.
@@ -525,11 +600,15 @@ void Compiler::unresolved_names() {
     const auto local = snapshot_.number(config::kLocalPosition);
     for (const HostName& host : host_names(snapshot_)) {
         if (!host.address.empty()) continue;
-        const std::string name = "\"" + host.name.substr(0, 80) + "\"", remedy = "; correct it or add the name to /etc/hosts";
+        const std::string name = "\"" + host.name.substr(0, 80) + "\"",
+                          remedy = "; correct it or add the name to /etc/hosts";
         if (local ? *local == host.node : !input_.anywhere)
-            problems_.fail_for_now(place(host.key()), host.key(), name + " is neither an IP address nor the name of a host" + remedy);
+            problems_.fail_for_now(place(host.key()), host.key(),
+                                   name + " is neither an IP address nor the name of a host" + remedy);
         else
-            problems_.warn(place(host.key()), host.key(), name + " does not resolve, and until the name resolves node " + std::to_string(host.id) + " counts as down on this link" + remedy);
+            problems_.warn(place(host.key()), host.key(),
+                           name + " does not resolve, and until the name resolves node " + std::to_string(host.id) +
+                               " counts as down on this link" + remedy);
     }
 }
 
@@ -546,14 +625,18 @@ void Compiler::node_ids() {
 }
 
 void Compiler::relations() {
-    // pcs writes it back into the file of a pair, and sbd and DLM read it from cmap. sbd does not notice a key that is deleted.
+    // pcs writes it back into the file of a pair, and sbd and DLM read it from cmap. sbd does not notice a key that is
+    // deleted.
     if (config::derive(snapshot_).witness.configured()) snapshot_.set("quorum.two_node", "0");
     for (const config::Finding& finding : config::check(snapshot_)) {
         if (finding.warning && finding.tolerable) continue;
         if (finding.warning) {
             // The next release of Corosync has another default, and its nodes could not talk to this one.
             const bool silent = silent_about_encryption_ && finding.key == "totem.transport";
-            problems_.warn(place(finding.key), finding.key, finding.text + (silent ? ". Write crypto_cipher and crypto_hash: releases of Corosync after 3.1 encrypt when a file does not name them" : ""));
+            problems_.warn(place(finding.key), finding.key,
+                           finding.text + (silent ? ". Write crypto_cipher and crypto_hash: releases of Corosync after 3.1 "
+                                                    "encrypt when a file does not name them"
+                                                  : ""));
             continue;
         }
         // Told already, or told about the section it would have stood in.
@@ -563,8 +646,10 @@ void Compiler::relations() {
             if (key.rfind('.') == key.npos) break;
         }
         if (told) continue;
-        if (finding.for_now) problems_.fail_for_now(place(finding.key), finding.key, finding.text);
-        else problems_.fail(place(finding.key), finding.key, finding.text);
+        if (finding.for_now)
+            problems_.fail_for_now(place(finding.key), finding.key, finding.text);
+        else
+            problems_.fail(place(finding.key), finding.key, finding.text);
     }
 }
 
@@ -578,11 +663,14 @@ void Compiler::local_node() {
         if (input_.starts && !input_.host.addresses.empty()) await_address(*settings);
     } else if (input_.node_wanted.empty() && config::nodes_here(config::derive(snapshot_), input_.host) == 0) {
         // A check needs no node here; at a start the address of this one may still come.
-        if (input_.anywhere) problems_.warn(place("nodelist"), "", settings.error().text);
+        if (input_.anywhere)
+            problems_.warn(place("nodelist"), "", settings.error().text);
         else if (std::ranges::none_of(host_names(snapshot_), [](const HostName& host) { return host.address.empty(); }))
             problems_.fail_for_now(place("nodelist"), "", settings.error().text);
-    } else if (const auto first = input_.node_wanted.empty() ? first_node_here(config::derive(snapshot_), input_.host) : std::nullopt) {
-        problems_.object(place("nodelist"), "", settings.error().text, "this machine is node " + std::to_string(config::derive(snapshot_).nodes[*first].id));
+    } else if (const auto first =
+                   input_.node_wanted.empty() ? first_node_here(config::derive(snapshot_), input_.host) : std::nullopt) {
+        problems_.object(place("nodelist"), "", settings.error().text,
+                         "this machine is node " + std::to_string(config::derive(snapshot_).nodes[*first].id));
         snapshot_.set(std::string(config::kLocalPosition), std::to_string(*first));
     } else {
         problems_.fail(place("nodelist"), "", settings.error().text);
@@ -594,18 +682,24 @@ void Compiler::local_node() {
 void Compiler::await_address(const config::TotemSettings& settings) {
     if (settings.transport == config::Transport::knet || settings.transport == config::Transport::udps) return;
     const std::vector<std::string>& own = settings.self().addresses;
-    if (std::ranges::any_of(own, [this](const std::string& text) { return !config::parse_address(text) || is_here(text, input_.host); })) return;
+    if (std::ranges::any_of(
+            own, [this](const std::string& text) { return !config::parse_address(text) || is_here(text, input_.host); }))
+        return;
     const std::string key = "nodelist.node." + std::to_string(settings.local) + ".ring0_addr";
-    problems_.fail_for_now(place(key), key, own[0] + " is not an address of this machine yet; give it to an interface, or correct it");
+    problems_.fail_for_now(place(key), key,
+                           own[0] + " is not an address of this machine yet; give it to an interface, or correct it");
 }
 
 // What can be taken over by a node that runs, and what has to wait.
 void Compiler::while_running() {
     config::Merged merged = config::merge(*input_.running, snapshot_);
     for (const config::Finding& finding : merged.findings) {
-        if (finding.warning) problems_.warn(place(finding.key), finding.key, finding.text);
-        else if (finding.tolerable && finding.ignored.empty()) object_to(finding);
-        else problems_.fail(place(finding.key), finding.key, finding.text);
+        if (finding.warning)
+            problems_.warn(place(finding.key), finding.key, finding.text);
+        else if (finding.tolerable && finding.ignored.empty())
+            object_to(finding);
+        else
+            problems_.fail(place(finding.key), finding.key, finding.text);
     }
     snapshot_ = std::move(merged.snapshot);
     note_objections();
@@ -625,12 +719,19 @@ void Compiler::own_address() {
         const bool here = std::any_of(input_.host.addresses.begin(), input_.host.addresses.end(),
                                       [&](const std::string& own) { return config::parse_address(own) == address; });
         if (here || loopback) continue;
-        const std::string key = "nodelist.node." + std::to_string(settings->local) + ".ring" + std::to_string(link) + "_addr";
+        const std::string key =
+            "nodelist.node." + std::to_string(settings->local) + ".ring" + std::to_string(link) + "_addr";
         // A link that is added is only down so long, which Health shows.
         const std::vector<std::string>& old = before->self().addresses;
-        const bool added = std::ranges::all_of(old, [&](const std::string& own) { return own.empty() || std::ranges::count(settings->self().addresses, own) != 0; });
-        if (added && problems_.tolerant) problems_.warn(place(key), key, text + " is not an address of this machine yet; the link is down until an interface has the address");
-        else problems_.fail(place(key), key, text + " is not an address of this machine yet; give it to an interface first");
+        const bool added = std::ranges::all_of(old, [&](const std::string& own) {
+            return own.empty() || std::ranges::count(settings->self().addresses, own) != 0;
+        });
+        if (added && problems_.tolerant)
+            problems_.warn(
+                place(key), key,
+                text + " is not an address of this machine yet; the link is down until an interface has the address");
+        else
+            problems_.fail(place(key), key, text + " is not an address of this machine yet; give it to an interface first");
     }
 }
 
@@ -638,8 +739,6 @@ void Compiler::own_address() {
 
 Syntax syntax_by_name(std::string_view file) { return file.ends_with(".conf") ? Syntax::corosync : Syntax::yaml; }
 
-Snapshot compile(const Input& input, Names& names, Problems& problems) {
-    return Compiler(input, names, problems).run();
-}
+Snapshot compile(const Input& input, Names& names, Problems& problems) { return Compiler(input, names, problems).run(); }
 
 }  // namespace motet::reader

@@ -15,7 +15,7 @@
 namespace motet::reader {
 namespace {
 
-constexpr std::size_t kCorosyncLineMax = 510;   // bytes
+constexpr std::size_t kCorosyncLineMax = 510;  // bytes
 
 std::string last_name(const std::string& path) { return path.substr(path.rfind('.') + 1); }
 
@@ -48,14 +48,15 @@ std::string understood(const std::string& section, const Setting& s, bool yaml) 
 // Lines of the section totem that the other syntax needs to put the same encryption and the same key into force.
 struct Encryption {
     std::vector<Setting> lines;
-    bool allow_unencrypted = false;   // has to be said in YAML
+    bool allow_unencrypted = false;  // has to be said in YAML
 };
 
 Encryption encryption(const Document& document, const std::string& file) {
     config::Snapshot snapshot;
     for (const Part& part : document.parts)
         for (const Setting& s : part.settings)
-            if (part.path == "totem" && config::find_key("totem", s.name) != nullptr) snapshot.set("totem." + s.name, understood("totem", s, document.yaml));
+            if (part.path == "totem" && config::find_key("totem", s.name) != nullptr)
+                snapshot.set("totem." + s.name, understood("totem", s, document.yaml));
     const bool written = snapshot.get("totem.crypto_cipher") || snapshot.get("totem.crypto_hash");
     set_encryption_defaults(snapshot, document.yaml);
     const config::TotemSettings settings = config::derive(snapshot);
@@ -72,12 +73,15 @@ Encryption encryption(const Document& document, const std::string& file) {
 
 class ToYaml {
 public:
-    ToYaml(const Document& document, const std::string& file) : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
+    ToYaml(const Document& document, const std::string& file)
+        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
 
     Converted run() {
         const auto& top = in_.parts[0].settings;
-        const bool written = std::any_of(top.begin(), top.end(), [](const Setting& s) { return s.name == "allow_unencrypted"; });
-        if (encryption_.allow_unencrypted && !written) out_.text += "# The file this was made from has no encryption.\nallow_unencrypted: yes\n";
+        const bool written =
+            std::any_of(top.begin(), top.end(), [](const Setting& s) { return s.name == "allow_unencrypted"; });
+        if (encryption_.allow_unencrypted && !written)
+            out_.text += "# The file this was made from has no encryption.\nallow_unencrypted: yes\n";
         body(0, "", 0);
         return std::move(out_);
     }
@@ -89,7 +93,8 @@ private:
         if (config::find_key(section, name) == nullptr && !name.starts_with("x-")) {
             std::string own = "x-" + name;
             while (!names.insert(own).second) own = "x-" + own;
-            out_.remarks.push_back((section.empty() ? name : section + "." + name) + " means nothing to Motet and is now called " + own);
+            out_.remarks.push_back((section.empty() ? name : section + "." + name) +
+                                   " means nothing to Motet and is now called " + own);
             name = own;
         }
         if (s.value.empty()) {
@@ -98,10 +103,12 @@ private:
         }
         const std::string value = understood(section, s, false), written = in_utf8(value);
         if (name != s.name && !name.starts_with("x-"))
-            out_.remarks.push_back(section + "." + name + " (line " + std::to_string(s.at.line) + "): the name has letters of an old code page, which are now UTF-8");
+            out_.remarks.push_back(section + "." + name + " (line " + std::to_string(s.at.line) +
+                                   "): the name has letters of an old code page, which are now UTF-8");
         if (written != value)
             out_.remarks.push_back((section.empty() ? name : section + "." + name) + " (line " + std::to_string(s.at.line) +
-                                   ") has letters of an old code page, which are now UTF-8: another value than before, so all nodes must change together");
+                                   ") has letters of an old code page, which are now UTF-8: another value than before, so "
+                                   "all nodes must change together");
         out_.text += indent + yaml_scalar(name) + ": " + yaml_scalar(written) + "\n";
     }
 
@@ -110,8 +117,12 @@ private:
         std::vector<Setting> settings;
         std::set<std::string> names;
         for (const Setting& s : in_.parts[part].settings) {
-            if (names.insert(in_utf8(s.name)).second) settings.push_back(s);
-            else out_.remarks.push_back(in_utf8(s.name) + " (line " + std::to_string(s.at.line) + ") is left out: an earlier line has the same name in another encoding; rename one of them");
+            if (names.insert(in_utf8(s.name)).second)
+                settings.push_back(s);
+            else
+                out_.remarks.push_back(
+                    in_utf8(s.name) + " (line " + std::to_string(s.at.line) +
+                    ") is left out: an earlier line has the same name in another encoding; rename one of them");
         }
         for (const Setting& s : settings) setting(section, s, indent, names);
         if (section == "totem")
@@ -121,8 +132,10 @@ private:
         for (const std::size_t child : children(in_, part)) {
             const std::string& path = in_.parts[child].path;
             const auto known = std::find(order.begin(), order.end(), path);
-            if (known == order.end()) order.push_back(path), groups.push_back({child});
-            else groups[static_cast<std::size_t>(known - order.begin())].push_back(child);
+            if (known == order.end())
+                order.push_back(path), groups.push_back({child});
+            else
+                groups[static_cast<std::size_t>(known - order.begin())].push_back(child);
         }
         for (std::size_t i = 0; i < order.size(); ++i) sections(order[i], groups[i], depth);
     }
@@ -144,14 +157,15 @@ private:
         }
     }
 
-    Converted out_;   // first: making in_ adds remarks
+    Converted out_;  // first: making in_ adds remarks
     const Document in_;
     const Encryption encryption_;
 };
 
 class ToCorosync {
 public:
-    ToCorosync(const Document& document, const std::string& file) : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
+    ToCorosync(const Document& document, const std::string& file)
+        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
 
     Converted run() {
         std::vector<std::size_t> nodes;
@@ -159,8 +173,10 @@ public:
         for (const std::size_t child : children(in_, 0))
             if (in_.parts[child].path == "nodelist.node") nodes.push_back(child);
         for (const std::size_t child : children(in_, 0)) {
-            if (in_.parts[child].path != "nodelist.node") section(child, 0);
-            else if (!std::exchange(nodes_done, true)) node_list(nodes);
+            if (in_.parts[child].path != "nodelist.node")
+                section(child, 0);
+            else if (!std::exchange(nodes_done, true))
+                node_list(nodes);
         }
         // Behind the sections: a first line such as "x-rack: #7" would make the file look like YAML.
         for (const Setting& s : in_.parts[0].settings)
@@ -186,7 +202,8 @@ private:
 
     static bool fits_corosync(std::string_view section, std::string_view name) {
         const auto ends_name = [](unsigned char c) { return c == ':' || c == '{' || c < ' ' || c == 0x7f; };
-        return name == trimmed(name) && std::none_of(name.begin(), name.end(), ends_name) && !(section == "uidgid" && name.starts_with("x-"));
+        return name == trimmed(name) && std::none_of(name.begin(), name.end(), ends_name) &&
+               !(section == "uidgid" && name.starts_with("x-"));
     }
 
     void line(const std::string& section, const std::string& name, const std::string& value, const std::string& indent) {
@@ -200,7 +217,8 @@ private:
             return;
         }
         if (text.size() > kCorosyncLineMax) out_.remarks.push_back(full + " makes a line longer than Corosync reads");
-        if (value.find('{') != value.npos) out_.remarks.push_back(full + ": Corosync takes { for the beginning of a section");
+        if (value.find('{') != value.npos)
+            out_.remarks.push_back(full + ": Corosync takes { for the beginning of a section");
         if (value != trimmed(value)) out_.remarks.push_back(full + ": the blanks around its value are lost");
         out_.text += text + "\n";
     }
@@ -213,8 +231,11 @@ private:
             const config::Key* key = config::find_key(path, s.name);
             const std::string value = understood(path, s, true);
             // The default of both, in a word that only Motet has.
-            if (key != nullptr && value == (s.name == "role" ? "admin" : key->fallback) && only_here(path, s.name, value)) continue;
-            if (only_here(path, s.name, value)) out_.remarks.push_back(path + "." + s.name + ": Corosync does not know " + value + ", only Motet takes this file; --for-corosync says what to do");
+            if (key != nullptr && value == (s.name == "role" ? "admin" : key->fallback) && only_here(path, s.name, value))
+                continue;
+            if (only_here(path, s.name, value))
+                out_.remarks.push_back(path + "." + s.name + ": Corosync does not know " + value +
+                                       ", only Motet takes this file; --for-corosync says what to do");
             line(path, s.name, value, indent + "\t");
         }
         if (path == "totem")
@@ -223,7 +244,7 @@ private:
         out_.text += indent + "}\n" + (depth == 0 ? "\n" : "");
     }
 
-    Converted out_;   // first: making in_ adds remarks
+    Converted out_;  // first: making in_ adds remarks
     const Document in_;
     const Encryption encryption_;
 };

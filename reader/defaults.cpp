@@ -18,9 +18,7 @@ void set_encryption_defaults(config::Snapshot& snapshot, bool yaml) {
         if (!snapshot.get("allow_unencrypted") && transport != "udps") snapshot.set("allow_unencrypted", "yes");
         return;
     }
-    if ((transport != "knet" && transport != "rdma" && transport != "iba") ||
-        snapshot.value("totem.secauth"_key))
-        return;
+    if ((transport != "knet" && transport != "rdma" && transport != "iba") || snapshot.value("totem.secauth"_key)) return;
     if (snapshot.get("totem.crypto_cipher") || snapshot.get("totem.crypto_hash")) return;
     snapshot.set("totem.crypto_cipher", "aes256");
     snapshot.set("totem.crypto_hash", "sha256");

@@ -4,7 +4,7 @@
 // publish a key of the `runtime.` or `stats.` names from another process; it is ready for use:
 //
 //   worker:      override Engine::values(ValueWriter&) and add your values; the frame begins and commits.
-//   membership:  membership/status_values.cpp
+//   membership:  membership/observers/status_values.cpp
 //   supervisor:  supervisor/status.cpp
 //
 // All values of a process are written at once: what is not written again is gone. At most five times a second (frame). Names

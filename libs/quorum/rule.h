@@ -59,7 +59,8 @@ struct Rule {
     std::vector<NodeId> preferred_nodes = {};
     Duration last_man_standing_window = "quorum.last_man_standing_window"_key.by_default();
     Duration device_timeout = "quorum.device.timeout"_key.by_default();  // without a poll for so long, its vote is gone
-    Duration device_sync_timeout = "quorum.device.sync_timeout"_key.by_default();  // the same while a ring is being synchronised
+    Duration device_sync_timeout =
+        "quorum.device.sync_timeout"_key.by_default();  // the same while a ring is being synchronised
     friend auto operator<=>(const Rule&, const Rule&) = default;
 
     // As other nodes know it. A file without a provider or a node list binds nobody.

@@ -60,8 +60,8 @@ public:
             const auto& [id, other] = each;
             if (other.member) return false;
             if (!quorate_) return is_new(other) && other.report.quorate;
-            const bool lost_too =
-                !restarted && other.lost_at != Instant{} && other.lost_at > lost_at - patience && other.lost_at < lost_at + patience;
+            const bool lost_too = !restarted && other.lost_at != Instant{} && other.lost_at > lost_at - patience &&
+                                  other.lost_at < lost_at + patience;
             return (is_new(other) || lost_too) && !may_merge(id);
         });
     }

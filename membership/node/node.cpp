@@ -115,14 +115,14 @@ bool Node::attached(std::uint32_t service, sync::Round round) const {
 
 void Node::start(Instant now) {
     now_ = now;
-    started_ = true;
+    if (const Starting* starting = std::get_if<Starting>(&state_)) state_ = starting->withdrawn ? State(Withdrawn()) : State(Member());
     totem_.start(now, *this);
     after_step(now);
 }
 
 // Before the start there is nothing to form again.
 void Node::resynchronise(Instant now) {
-    if (started_) start(now);
+    if (started()) start(now);
 }
 
 void Node::on_frame(ByteView frame, Instant now) {
@@ -140,12 +140,12 @@ void Node::on_time(Instant now) {
     now_ = now;
     totem_.on_time(now, *this);
     follow_totem();
-    if (started_ && std::min(heartbeats_.deadline(), leases_.deadline()) <= now) {
+    if (started() && std::min(heartbeats_.deadline(), leases_.deadline()) <= now) {
         heartbeats_.on_time(now);
         if (leases_.deadline() <= now) leases_.publish(now, false);
         detect_failures();
     }
-    if (started_ && witness_.deadline() <= now) ask_witness();
+    if (started() && witness_.deadline() <= now) ask_witness();
     after_step(now);
 }
 
@@ -158,8 +158,8 @@ void Node::repeat_token(Instant now) {
 
 Instant Node::deadline() const {
     if (may_release_step()) return now_;
-    const Instant held = held_for().until;
-    if (!started_) return kNever;
+    const Instant held = held_.wait(now_).until;
+    if (!started()) return kNever;
     return std::min({totem_.deadline(), heartbeats_.deadline(), leases_.deadline(), witness_.deadline(), held > now_ ? held : kNever});
 }
 
@@ -266,7 +266,7 @@ void Node::loop_back(ByteView frame) { transport_.loop_back(frame); }
 bool Node::store_ring_sequence(std::uint64_t seq) {
     if (transport_.store_ring_sequence(seq)) return true;
     // Clients must not go on as if the last ring still stood.
-    if (ringless_ || store_is_pending()) return false;
+    if (ringless() || store_is_pending()) return false;
     depart(wire::Departure::disk);
     withdraw(now_);
     return false;
@@ -282,7 +282,7 @@ totem::Verdict Node::deliver(NodeId from, ByteView message, bool foreign_order) 
     if (grouped->service) {
         const auto header = wire::decode_service_header(grouped->payload, foreign_order);
         const std::uint32_t service = header ? header->service() : wire::kServicesMax;
-        if (service == sync::kCmap) compare_version(grouped->payload, foreign_order);
+        if (service == sync::kCmap) held_.compare_version(grouped->payload, foreign_order);
         if (service < wire::kServicesMax && services_[service] != nullptr) {
             Service* const to = services_[service];
             to->message(from, grouped->payload.first(header->size), foreign_order, from == config_.totem.self && owner(submitter) != to);
@@ -312,13 +312,13 @@ void Node::transitional(RingId ring, std::span<const NodeId> members, std::span<
 void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) {
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
-    ringless_ = isolated();
+    if (is<Withdrawn>()) state_ = Member();
     if (ring_size_ > 1 && members.size() == 1) doubt_disk(ring);
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
     processing_ = kNobody;
     awaited_ = {};
-    held_ = {};
+    held_.release();
     deferred_.clear();      // of a round that is over
     sync_.regular(ring, members, *this);
 }
@@ -337,8 +337,42 @@ void Node::service_init(std::uint32_t service, sync::Round round, RingId ring, s
 }
 
 void Node::service_process(std::uint32_t service, sync::Round round) {
-    if (service == sync::kCmap || service == sync::kQuorum || service == sync::kMotet) return hold_step(service, round);
+    if (HeldStep::waits(service)) return held_.hold({service, round}, now_);
     begin_step(service, round);
+}
+
+Node::Wait Node::wait(Instant now) const {
+    if (totem_.state() != totem::State::operational) return {};
+    Wait last = held_.step().service == sync::kCmap ? held_.wait(now_) : Wait{};
+    for (const auto& [id, peer] : heartbeats_.peers())
+        if (!sync_.complete() && peer.member && peer.report.waits_until > last.until)
+            last = {Wait::For::lease, id, peer.report.waits_for, peer.report.waits_until};
+    if (const leases::Wait lease = leases_.device_wait(); last.until <= now)
+        last = {Wait::For::device, config_.totem.self, lease.node, lease.until};
+    return last.until > now ? last : Wait{};
+}
+
+// The service whose worker the held step waits for.
+std::uint32_t Node::held_by() const {
+    if (held_.step().service != sync::kQuorum) return held_.step().service == kNobody || leases_.confirmed() ? kNobody : sync::kQuorum;
+    return attached(sync::kCpg, held_.step().round) && !services_[sync::kCpg]->activated() ? sync::kCpg : kNobody;
+}
+
+bool Node::may_release_step() const {
+    return held_.step().service != kNobody && !isolated() && held_by() == kNobody && !waits_for_others();
+}
+
+void Node::release_step() {
+    if (!may_release_step()) return;
+    const Awaited step = held_.release();
+    begin_step(step.service, step.round);
+}
+
+bool Node::waits_for_others() const { return totem_.state() != totem::State::operational || held_.wait(now_).until > now_; }
+
+Node::Awaited Node::awaited() const {
+    const std::uint32_t service = held_by();
+    return service != kNobody ? Awaited{service, held_.step().round} : awaited_;
 }
 
 void Node::begin_step(std::uint32_t service, sync::Round round) {
@@ -388,7 +422,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
-    if (totem_.members().size() > 1) version_ = Version::checked;
+    if (totem_.members().size() > 1) held_.on_synchronised_with_others();
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
     // Not to those who came in the middle: their services were not part of it.
@@ -420,6 +454,17 @@ void Node::after_step(Instant now) {
             return;
         deferred_.pop_front();
     }
+}
+
+const char* Node::broken_invariant() const {
+    if (const char* broken = totem_.broken_invariant()) return broken;
+    if (ringless() && !leases_.ringless()) return "a node that is no member holds leases";
+    if (isolated() && !heartbeats_.closed()) return "an isolated node would meet others";
+    if (held_.step().service == kNobody) return nullptr;
+    if (!started()) return "a step waits before the first ring";
+    if (sync_.complete()) return "a ring is synchronised while one of its steps waits";
+    if (awaited_.service != kNobody) return "a step is taken while another one waits";
+    return nullptr;
 }
 
 void Node::note(Event event) {

@@ -15,6 +15,8 @@
 #include "membership/detector/heartbeats.h"
 #include "membership/detector/ring_monitor.h"
 #include "membership/leases/witness_client.h"
+#include "membership/node/held_step.h"
+#include "membership/node/state.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
 
@@ -68,28 +70,6 @@ public:
     virtual std::uint64_t sign(std::uint64_t /*session*/, std::uint64_t /*number*/) { return 0; }
 };
 
-struct Config {
-    totem::Config totem;
-    bool votequorum = true;             // announce votes (service 5) although no worker serves it here
-    std::uint32_t votes = 1, expected_votes = 1;
-    quorum::Rule rule;
-    std::string witness;                // tells it from the one before; empty: none is asked
-    leases::WitnessChoice::Choice witness_choice;   // as an earlier process has stored it for this witness
-    NodeId preferred = 0;               // its half wins at the witness; 0: that with the lowest id
-    std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
-    std::uint64_t config_version = 0;   // totem.config_version, 0: absent
-    bool outdated_stays = true;         // false: the node is stopped when its first ring with others has a higher version
-    ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation
-    // After membership has stalled under sbd. Pacemaker takes a lost node for reset after a while, even if it is back by then and runs resources.
-    // So long is enough for sbd to reset a node without quorum, with a watchdog of up to 25 s.
-    Duration stay_alone = seconds(30);
-    sync::Round rounds_from = 0;        // rounds are numbered from here: they must not be those of an earlier process
-    std::uint64_t session = 1;          // tells this process from all others of the node, also across a reboot; not 0
-    Duration device_sync_timeout;       // for which the count of votes may wait for a quorum device
-
-    Duration timeout() const { return totem.token + totem.consensus; }
-};
-
 struct Event {                           // for the log and status; kept by the shell
     enum class Kind : std::uint8_t { transitional, regular, synchronised } kind;
     RingId ring;
@@ -111,13 +91,9 @@ public:
     void attach(ServiceSet services, Service* to);
     // Messages for its ids are dropped, and what peers must hear of them is said here.
     void detach(Service* who);
-    static constexpr std::uint32_t kNobody = UINT32_MAX;
+    static constexpr std::uint32_t kNobody = node::kNobody;
     // The service that was told to take its step of a synchronisation and has not said that it is done.
-    struct Awaited {
-        std::uint32_t service = kNobody;
-        sync::Round round = 0;
-        friend bool operator==(const Awaited&, const Awaited&) = default;
-    };
+    using Awaited = Step;
     Awaited awaited() const;
     // Whether the synchronisation could not go on even if that service were done.
     bool waits_for_others() const;
@@ -125,11 +101,12 @@ public:
     // either, since sbd takes any change of its group for a sign of health.
     void isolate(std::string detail, Instant now);
     void end_isolation(Instant now);
-    bool isolated() const { return isolated_; }
+    bool isolated() const { return is<Isolated>() || is<RolledBack>(); }
     // A voter has proved that this node's memory is from an earlier time. It is isolated() then, and begins a new session as soon
     // as it has withdrawn().
-    bool rolled_back() const { return next_session_ != 0; }
-    // Before start() and leave(): the node has no quorum. withdrawn(): the clients of quorum can read that, or there are none.
+    bool rolled_back() const { return is<RolledBack>(); }
+    // Before start() and leave(): the node has no quorum (state.h). withdrawn() is not that state, but tells that the clients of
+    // quorum can read the latest leases, or that there are none.
     void withdraw(Instant now);
     bool withdrawn() const { return leases_.confirmed(); }
     // The first one may be what the worker has told a predecessor of this process.
@@ -182,15 +159,13 @@ public:
         std::string detail;
     };
     Departed take_departure() { return std::exchange(departure_, {}); }
-    // Why a ring that has formed is not counted yet, for the log and the status. It may end sooner.
-    struct Wait {
-        enum class For : std::uint8_t { nothing, lease, inherited_lease, member, outsiders, witness, device } reason = For::nothing;
-        NodeId at = 0, node = 0;    // the member that waits, and for whom
-        Instant until;
-    };
+    using Wait = node::Wait;
+    // Of any member, or of the quorum device.
     Wait wait(Instant now) const;
+    // What must hold between any two calls; null if all does.
+    const char* broken_invariant() const;
     const Config& config() const { return config_; }
-    bool started() const { return started_; }
+    bool started() const { return !is<Starting>(); }
     const leases::Leases& leases() const { return leases_; }
     const totem::Totem& totem() const { return totem_; }
     const sync::Sync& sync() const { return sync_; }
@@ -213,7 +188,7 @@ private:
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max({least, witness_.least_ring_seq(), least_ring_seq_})); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
     bool may_merge(NodeId node) override;
-    bool may_interrupt_sync(NodeId node) override;
+    bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool steps_aside(std::span<const NodeId> suspects) override;
     bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }
@@ -239,21 +214,18 @@ private:
     void follow_totem();
     void set_members(std::span<const NodeId> members, std::span<const NodeId> considered);
     void take_quorum_state(const wire::QuorumState& state);
-    leases::WitnessClient::Ring ring_for_witness() const;
     void ask_witness();
     void doubt_disk(RingId ring);
     // rollback.cpp
     void on_rollback(std::uint64_t highest_seen);
     void begin_session();
-    // held_steps.cpp
-    void hold_step(std::uint32_t service, sync::Round round);
-    Wait held_for() const;
-    void compare_version(ByteView message, bool foreign_order);
+
+    template <class Wanted> bool is() const { return std::holds_alternative<Wanted>(state_); }
+    // It has dropped its leases, and takes no new ones in this state.
+    bool ringless() const;
     std::uint32_t held_by() const;
-    leases::Wait granted() const;
     bool may_release_step() const;
     void release_step();
-
     void configure_parts();
     void begin_step(std::uint32_t service, sync::Round round);
     void give(std::uint32_t service, Service* to);
@@ -272,12 +244,11 @@ private:
     detector::Gossip gossip_{leases_};
     detector::Heartbeats heartbeats_;
     detector::RingMonitor ring_monitor_;
+    HeldStep held_{config_, totem_, sync_, leases_, witness_, heartbeats_};
+    State state_;
     std::size_t ring_size_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
-    // The step of the synchronisation that waits for leases or for the quorum worker, and since when.
-    Awaited held_;
-    Instant held_since_{};
     std::vector<Service*> services_;        // by id; null: nobody serves it here
     struct Holder {
         Service* service;
@@ -304,13 +275,10 @@ private:
     std::uint32_t processing_ = kNobody;    // service of the present synchronisation step
     Awaited awaited_;
     totem::Verdict verdict_ = totem::Verdict::none;
-    enum class Version : std::uint8_t { unchecked, outdated, checked } version_ = Version::unchecked;
-    std::uint64_t next_session_ = 0, least_ring_seq_ = 0;   // after a rollback
+    std::uint64_t least_ring_seq_ = 0;      // after a rollback
     bool first_ = true;                     // no ring with others yet
     std::uint64_t disk_doubted_since_ = 0;
-    bool started_ = false;
-    bool ringless_ = false;                 // from withdraw() until the next ring outside an isolation
-    bool isolated_ = false, under_sbd_ = false;
+    bool under_sbd_ = false;
 };
 
 }  // namespace motet::node

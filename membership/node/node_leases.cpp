@@ -57,7 +57,7 @@ bool Node::may_merge(NodeId node) {
 
 void Node::on_heartbeat(ByteView frame) {
     const auto beat = wire::decode_heartbeat(frame);
-    if (!beat || !started_) return;
+    if (!beat || !started()) return;
     if (heartbeats_.proves_rollback(*beat)) return on_rollback(beat->highest_probe);
     if (!heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
@@ -107,20 +107,20 @@ void Node::stay_alone(Instant until, wire::Departure reason, std::string detail)
     heartbeats_.stay_alone(until);
     depart(reason, std::move(detail));
     withdraw(now_);
-    if (started_) totem_.step_aside(now_, *this);
+    if (started()) totem_.step_aside(now_, *this);
 }
 
 void Node::isolate(std::string detail, Instant now) {
-    MOTET_ASSERT(started_ && !isolated());
+    MOTET_ASSERT(started() && !isolated());
     now_ = now;
-    isolated_ = true;
+    state_ = Isolated();
     stay_alone(kNever, wire::Departure::late_worker, std::move(detail));
     after_step(now);
 }
 
 void Node::end_isolation(Instant now) {
-    MOTET_ASSERT(isolated() && leases_.ringless() && heartbeats_.closed());
-    isolated_ = false;
+    MOTET_ASSERT(is<Isolated>() && leases_.ringless() && heartbeats_.closed());
+    state_ = Withdrawn();
     heartbeats_.stay_alone({});
     heartbeats_.tell_non_members();
     start(now);
@@ -139,7 +139,7 @@ void Node::follow_totem() {
     const bool counted = totem_.state() == totem::State::operational && sync_.complete();
     // A ring that merges in vain again and again stands only for moments, too short for a round.
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
-    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || ringless_) return;
+    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || ringless()) return;
     set_members(totem_.live_members(), totem_.considered());
 }
 
@@ -151,18 +151,13 @@ void Node::set_members(std::span<const NodeId> members, std::span<const NodeId> 
 
 // --- the witness
 
-leases::WitnessClient::Ring Node::ring_for_witness() const {
-    return {totem_.ring().seq, totem_.members(), totem_.state() == totem::State::operational, sync_.complete(),
-            held_.service == sync::kCmap ? held_since_ : kNever};
-}
-
 void Node::ask_witness() {
     std::vector<NodeId> reached = leases_.members();
     std::erase_if(reached, [&](NodeId node) {
         const auto peer = heartbeats_.peers().find(node);
         return peer != heartbeats_.peers().end() && peer->second.heartbeats && !peer->second.link.usable();
     });
-    leases::WitnessClient::Ring ring = ring_for_witness();
+    leases::WitnessClient::Ring ring = held_.ring_for_witness();
     ring.granted_until = leases_.wait(true).until;
     for (const auto& [node, peer] : heartbeats_.peers())
         if (peer.member) ring.granted_until = std::max(ring.granted_until, peer.report.waits_until);
@@ -177,7 +172,8 @@ bool Node::on_witness(ByteView bytes, Instant now) {
     if (answer && leases_.witness().is_ahead(*answer) &&
         answer->signature == transport_.sign(config_.session, answer->highest))
         on_rollback(answer->highest);
-    const auto outcome = answer ? witness_.on_answer(*answer, ring_for_witness(), now) : leases::WitnessClient::Outcome();
+    const auto outcome =
+        answer ? witness_.on_answer(*answer, held_.ring_for_witness(), now) : leases::WitnessClient::Outcome();
     if (outcome.new_ring) totem_.start(now, *this);
     after_step(now);
     return outcome.chosen;
@@ -185,9 +181,12 @@ bool Node::on_witness(ByteView bytes, Instant now) {
 
 // --- the quorum worker
 
+bool Node::ringless() const { return is<Starting>() ? std::get<Starting>(state_).withdrawn : !is<Member>(); }
+
 void Node::withdraw(Instant now) {
     now_ = now;
-    ringless_ = true;
+    if (is<Starting>()) state_ = Starting{.withdrawn = true};
+    if (is<Member>()) state_ = Withdrawn();
     leases_.drop_witness();
     set_members({}, {});
 }
@@ -223,7 +222,7 @@ void Node::take_quorum_state(const wire::QuorumState& state) {
 
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
     now_ = now;
-    if (state.stalled && !heartbeats_.closed() && !ringless_)
+    if (state.stalled && !heartbeats_.closed() && !ringless())
         stay_alone(now + config_.stay_alone, wire::Departure::stalled,
                    "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
                        " ms, so that the resources on this node stop");

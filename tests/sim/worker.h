@@ -45,7 +45,7 @@ public:
     // Of the own messages: other nodes may have them up to `position`; they are delivered here up to it.
     void numbered(std::uint64_t position) { numbered_ = position; }
     void delivered(std::uint64_t position);
-    // Another membership process serves this worker from now on (membership/link.h). Returns how many messages it gives again.
+    // Another membership process serves this worker from now on (membership/workers/worker_link.h). Returns how many messages it gives again.
     unsigned take_over();
 
     void connect(std::uint32_t conn, std::uint32_t pid);

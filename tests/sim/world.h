@@ -10,7 +10,7 @@
 
 #include "membership/node/lifecycle.h"
 #include "membership/totem/pieces.h"
-#include "membership/hints.h"
+#include "membership/process/hints.h"
 #include "tests/sim/client.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/history.h"

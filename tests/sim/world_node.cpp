@@ -245,7 +245,7 @@ void World::settle(SimNode& n) {
     }
     serve_knet(n);
     collect_events(n);
-    if (const char* broken = n.node_->totem().broken_invariant())
+    if (const char* broken = n.node_->broken_invariant())
         history_.violate("Invariant", "node %u: %s: %s", n.id_, broken, n.node_->totem().describe().c_str());
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;

@@ -2,7 +2,7 @@
 // then.
 #pragma once
 #include "membership/node/node.h"
-#include "membership/standstill.h"
+#include "membership/process/standstill.h"
 #include "membership/transport/rdma/rdma.h"
 #include "tests/sim/fabric/model.h"
 

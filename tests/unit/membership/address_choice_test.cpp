@@ -1,5 +1,5 @@
 // Two ends of a link whose names have other addresses, with drawn outages, clocks and lost requests.
-#include "membership/address_choice.h"
+#include "membership/addresses/address_choice.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // How a node describes its heartbeats with a peer, over the real judge of a link.
-#include "membership/evidence/contact.h"
+#include "membership/observers/evidence/contact.h"
 
 #include <gtest/gtest.h>
 

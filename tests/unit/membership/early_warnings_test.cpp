@@ -4,9 +4,9 @@
 #include <deque>
 #include <random>
 
-#include "membership/loss_meter.h"
-#include "membership/near_misses.h"
-#include "membership/slew_meter.h"
+#include "membership/observers/loss_meter.h"
+#include "membership/observers/near_misses.h"
+#include "membership/observers/slew_meter.h"
 
 namespace motet {
 namespace {

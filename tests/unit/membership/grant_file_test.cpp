@@ -1,4 +1,4 @@
-#include "membership/leases/grant_file.h"
+#include "membership/store/grant_file.h"
 
 #include <gtest/gtest.h>
 

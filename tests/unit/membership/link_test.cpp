@@ -1,5 +1,5 @@
 // A worker's link from membership's side: who may hold the node back, what is kept for a slow worker, when it is cut off.
-#include "membership/link.h"
+#include "membership/workers/worker_link.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -19,7 +19,7 @@ struct Rig {
     int ends[2];
     ring::Segment worker_own, worker_peer;      // as the worker maps them
     std::unique_ptr<ring::Consumer> worker;
-    std::unique_ptr<Link> link;
+    std::unique_ptr<WorkerLink> link;
 
     explicit Rig(ServiceSet services = service_set(2)) {
         delivery = *ring::create_link_segment(ring::Role::membership, 1, kCapacity, 0);
@@ -28,7 +28,7 @@ struct Rig {
         worker_own = std::move(*ring::Segment::map(submit.writable, true));
         worker_peer = std::move(*ring::Segment::map(delivery.read_only, false));
         worker = std::make_unique<ring::Consumer>(worker_own.page(), worker_peer.page(), std::uint32_t{kCapacity / 2}, kCapacity);
-        link = std::make_unique<Link>(1, "worker", services, 1, ends[0], std::move(*ring::Segment::map(delivery.writable, true)),
+        link = std::make_unique<WorkerLink>(1, "worker", services, 1, ends[0], std::move(*ring::Segment::map(delivery.writable, true)),
                                       std::move(*ring::Segment::map(submit.read_only, false)));
     }
     ~Rig() {
@@ -49,7 +49,7 @@ struct Rig {
     }
 };
 
-TEST(Link, AnActivationIsDoneWhenTheWorkerHasTakenIt) {
+TEST(WorkerLink, AnActivationIsDoneWhenTheWorkerHasTakenIt) {
     Rig rig;
     rig.deliver(1);
     rig.link->activate(2, 1);
@@ -60,7 +60,7 @@ TEST(Link, AnActivationIsDoneWhenTheWorkerHasTakenIt) {
     EXPECT_TRUE(rig.link->activated());
 }
 
-TEST(Link, ACursorThatGoesBackBeforeAnActivationKeepsNobodyAwake) {
+TEST(WorkerLink, ACursorThatGoesBackBeforeAnActivationKeepsNobodyAwake) {
     Rig rig;
     rig.link->activate(2, 1);
     rig.link->publish();
@@ -97,7 +97,7 @@ void ask(Rig& rig, ring::Producer& worker, std::uint64_t what, std::string_view 
     rig.link->drain(node, Instant{1}, 100);
 }
 
-TEST(Link, TheWorkerOfCfgMayAskForOperations) {
+TEST(WorkerLink, TheWorkerOfCfgMayAskForOperations) {
     Rig rig(service_set(0) | service_set(1));
     ring::Producer worker(rig.worker_own.page(), rig.worker_peer.page());
     ask(rig, worker, 2, "because");
@@ -109,7 +109,7 @@ TEST(Link, TheWorkerOfCfgMayAskForOperations) {
 }
 
 // What follows an operation may say that it is done.
-TEST(Link, NothingIsTakenFromBehindAnOperationBeforeTheNextRound) {
+TEST(WorkerLink, NothingIsTakenFromBehindAnOperationBeforeTheNextRound) {
     Rig rig(service_set(1));
     ring::Producer worker(rig.worker_own.page(), rig.worker_peer.page());
     feed::SubmitHeader header;
@@ -121,7 +121,7 @@ TEST(Link, NothingIsTakenFromBehindAnOperationBeforeTheNextRound) {
     EXPECT_EQ(rig.link->operations()[0].what, feed::kOperationForgetKey);
 }
 
-TEST(Link, AnyOtherWorkerThatAsksForOneIsCutOff) {
+TEST(WorkerLink, AnyOtherWorkerThatAsksForOneIsCutOff) {
     Rig rig(service_set(2));
     ring::Producer worker(rig.worker_own.page(), rig.worker_peer.page());
     ask(rig, worker, 2, "because");
@@ -129,7 +129,7 @@ TEST(Link, AnyOtherWorkerThatAsksForOneIsCutOff) {
     EXPECT_TRUE(rig.link->operations().empty());
 }
 
-TEST(Link, AWorkerThatIsAtWorkHoldsTheNodeBackOneThatIsNotDoesNot) {
+TEST(WorkerLink, AWorkerThatIsAtWorkHoldsTheNodeBackOneThatIsNotDoesNot) {
     Rig rig;
     Instant now{seconds(100).ns};
     EXPECT_FALSE(rig.link->congested(now));
@@ -146,7 +146,7 @@ TEST(Link, AWorkerThatIsAtWorkHoldsTheNodeBackOneThatIsNotDoesNot) {
     EXPECT_TRUE(rig.link->congested(now));
 }
 
-TEST(Link, HoldingTheNodeBackEndsHoweverBusyTheWorkerLooks) {
+TEST(WorkerLink, HoldingTheNodeBackEndsHoweverBusyTheWorkerLooks) {
     Rig rig;
     Instant now{seconds(100).ns};
     EXPECT_FALSE(rig.link->congested(now));
@@ -163,7 +163,7 @@ TEST(Link, HoldingTheNodeBackEndsHoweverBusyTheWorkerLooks) {
     EXPECT_LT(seconds_held, 90);
 }
 
-TEST(Link, DeliveriesAreVisibleBeforeASleepingWorkerIsWokenOnce) {
+TEST(WorkerLink, DeliveriesAreVisibleBeforeASleepingWorkerIsWokenOnce) {
     Rig rig;
     const auto tokens = [&] {
         char bytes[16];
@@ -188,7 +188,7 @@ TEST(Link, DeliveriesAreVisibleBeforeASleepingWorkerIsWokenOnce) {
 }
 
 // Its room must come back without another message: a worker whose ring is full sends none.
-TEST(Link, ALongOwnMessageThatIsPublishedAsItComesGivesItsRoomBack) {
+TEST(WorkerLink, ALongOwnMessageThatIsPublishedAsItComesGivesItsRoomBack) {
     Rig rig(service_set(2));
     ring::Producer worker(rig.worker_own.page(), rig.worker_peer.page());
     Bytes message;
@@ -212,7 +212,7 @@ TEST(Link, ALongOwnMessageThatIsPublishedAsItComesGivesItsRoomBack) {
     EXPECT_EQ(worker.used_bytes(), 0u);
 }
 
-TEST(Link, WhatDoesNotFitWaitsInOrder) {
+TEST(WorkerLink, WhatDoesNotFitWaitsInOrder) {
     Rig rig;
     rig.deliver(600);
     std::size_t taken = 0;
@@ -226,14 +226,14 @@ TEST(Link, WhatDoesNotFitWaitsInOrder) {
     EXPECT_EQ(rig.link->broken(), nullptr);
 }
 
-TEST(Link, AWorkerThatTakesNothingIsCutOffAtTheLimit) {
+TEST(WorkerLink, AWorkerThatTakesNothingIsCutOffAtTheLimit) {
     Rig rig;
-    rig.deliver(Link::kBacklogMax / 4096 + kCapacity / 4096 + 2);
+    rig.deliver(WorkerLink::kBacklogMax / 4096 + kCapacity / 4096 + 2);
     EXPECT_NE(rig.link->broken(), nullptr);
-    EXPECT_LE(rig.link->backlog(), Link::kBacklogMax + 8192);
+    EXPECT_LE(rig.link->backlog(), WorkerLink::kBacklogMax + 8192);
 }
 
-TEST(Link, AnImpossibleCursorIsSeen) {
+TEST(WorkerLink, AnImpossibleCursorIsSeen) {
     Rig rig;
     rig.deliver(10);
     rig.worker_own.page()->tail.store(std::uint64_t{1} << 40);

@@ -1,5 +1,5 @@
 // When the names of links that are down are looked up.
-#include "membership/lookups.h"
+#include "membership/addresses/lookups.h"
 
 #include <gtest/gtest.h>
 

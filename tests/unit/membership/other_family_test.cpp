@@ -1,4 +1,4 @@
-#include "membership/other_family.h"
+#include "membership/addresses/other_family.h"
 
 #include <gtest/gtest.h>
 

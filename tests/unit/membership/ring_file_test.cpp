@@ -1,5 +1,5 @@
 // The stored ring sequence survives, tolerates a short file, and says where it cannot be kept.
-#include "membership/ring_file.h"
+#include "membership/store/ring_file.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

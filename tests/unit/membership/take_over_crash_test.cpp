@@ -15,7 +15,7 @@
 
 #include "libs/base/crash_point.h"
 #include "libs/wire/service.h"
-#include "membership/link.h"
+#include "membership/workers/worker_link.h"
 
 namespace motet {
 void (*crash_hook)(const char*) = nullptr;
@@ -304,7 +304,7 @@ public:
 
 private:
     Wire wire_;
-    std::optional<Link> link_;
+    std::optional<WorkerLink> link_;
     std::unique_ptr<node::Node> node_;      // after the link: it goes first
     std::uint64_t lives_ = 0;
 
@@ -404,7 +404,7 @@ TEST(TakeOver, AnOperationThatWaitsIsNotLost) {
         int ends[2];
         EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
         close(ends[1]);
-        return std::make_unique<Link>(1, "confdb", kServices, 1, ends[0], std::move(*ring::Segment::map(delivery.writable, true)),
+        return std::make_unique<WorkerLink>(1, "confdb", kServices, 1, ends[0], std::move(*ring::Segment::map(delivery.writable, true)),
                                       std::move(*ring::Segment::map(submit.read_only, false)));
     };
     std::deque<Frame> frames;

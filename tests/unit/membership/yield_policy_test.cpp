@@ -1,4 +1,4 @@
-#include "membership/yield_policy.h"
+#include "membership/process/yield_policy.h"
 
 #include <gtest/gtest.h>
 

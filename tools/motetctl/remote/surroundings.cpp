@@ -56,7 +56,8 @@ std::chrono::seconds deadtime_in(const pacemaker::Cib& cib) {
 // Pacemaker's controllers meet in this group, so each ordinary start and election follows a change of it.
 bool controllers_changed_within(const Invocation& invocation, std::chrono::milliseconds time) {
     const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    if (const auto group = status ? health::controllers_in(*status) : std::nullopt) return group->changed_ms_ago < time.count();
+    if (const auto group = status ? health::controllers_in(*status) : std::nullopt)
+        return group->changed_ms_ago < time.count();
     return active_for(kPacemakerUnit) < time;
 }
 

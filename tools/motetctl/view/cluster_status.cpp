@@ -21,8 +21,7 @@ std::string health_of(const Machine& one, const std::vector<change::Flaw>& flaws
     if (!one.seen.running) return "stopped";
     int worst = one.seen.health;
     for (const change::Flaw& flaw : flaws)
-        worst =
-            std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : flaw.name.row().gravity));
+        worst = std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : flaw.name.row().gravity));
     const auto health = static_cast<std::size_t>(worst);
     return health < kNames.size() ? kNames.at(health) : "unknown";
 }

@@ -65,12 +65,15 @@ std::string sum(const Voting& v) {
 // Expected votes cannot be set below the tracked ones, nor below those present with the device's.
 std::string by_hand(const Voting& v) {
     const bool device_away = v.rule().has_device() && !v.local().device_casts();
-    if (!device_away && !v.rule().expected_votes_tracking) return "corosync-quorumtool -e " + std::to_string(v.total_votes());
+    if (!device_away && !v.rule().expected_votes_tracking)
+        return "corosync-quorumtool -e " + std::to_string(v.total_votes());
     const std::string cancel = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1";
-    if (v.total_votes() >= v.last().needed) return v.local().overruled ? "corosync-quorumtool -e " + std::to_string(v.last().expected()) : cancel;
+    if (v.total_votes() >= v.last().needed)
+        return v.local().overruled ? "corosync-quorumtool -e " + std::to_string(v.last().expected()) : cancel;
     return "corosync-quorumtool -v " + std::to_string(v.voters().own().votes + v.last().needed - v.total_votes()) +
            (v.waiting_for_all() ? " and " + cancel : "") + " here, and a reload " +
-           (v.rule().expected_votes_tracking ? "before they start again, or the further votes are expected for good" : "when they are back");
+           (v.rule().expected_votes_tracking ? "before they start again, or the further votes are expected for good"
+                                             : "when they are back");
 }
 
 std::string name_of(const FileRule& file) {
@@ -96,8 +99,10 @@ std::string Core::why() const {
     if (votes_.counting() && votes_.device_lags()) detail += "; waiting for the quorum device to vote on this membership";
     if (rule().provider == Provider::none) return "no provider is configured, so every node may always go on";
     if (now == Reason::none && short_of_votes && !votes_.counting())
-        return detail + (rule().has_device() ? ", because the master's device votes for this part" : ", by the tie breaker");
-    if (now == Reason::none && local.witness_grants && votes_.total_votes() == votes_.last().needed) return detail + ", with that of the witness";
+        return detail +
+               (rule().has_device() ? ", because the master's device votes for this part" : ", by the tie breaker");
+    if (now == Reason::none && local.witness_grants && votes_.total_votes() == votes_.last().needed)
+        return detail + ", with that of the witness";
     if (now == Reason::none) return detail + (rule().two_node && votes_.last().needed == 1 ? " (two_node)" : "");
 
     std::vector<NodeId> nodes = missing(votes_);
@@ -105,24 +110,30 @@ std::string Core::why() const {
     if (now == Reason::bad_link) nodes = leases_.bad_links;
     if (now == Reason::leases_ended) {
         nodes = votes_.last().members;
-        std::erase_if(nodes, [&](NodeId id) { return std::ranges::count(leases_.entries, id, &wire::LeaseTable::Entry::node) != 0; });
+        std::erase_if(
+            nodes, [&](NodeId id) { return std::ranges::count(leases_.entries, id, &wire::LeaseTable::Entry::node) != 0; });
         if (nodes.empty()) nodes = missing(votes_);
         detail.clear();
     }
     if (const FileRule* file = unsatisfied_file(); now == Reason::other_file && file != nullptr) {
         nodes = {file->holder};
         detail = std::to_string(file->rule.votes_of(members_, present({}).device)) + " of " +
-                 count(file->rule.node_votes() + file->rule.device_votes, "vote") + " under config_version " + std::to_string(file->version);
+                 count(file->rule.node_votes() + file->rule.device_votes, "vote") + " under config_version " +
+                 std::to_string(file->version);
     }
     if (const NodeId preferred = votes_.last().preferred; now == Reason::tie_lost)
-        detail += preferred == 0 || among(members_, preferred) ? "; a tie only keeps the quorum of members that had it together"
-                                                               : "; the half with node " + std::to_string(preferred) + " wins";
+        detail += preferred == 0 || among(members_, preferred)
+                      ? "; a tie only keeps the quorum of members that had it together"
+                      : "; the half with node " + std::to_string(preferred) + " wins";
     if (rule().has_witness() && !local.witness_grants && (now == Reason::no_arbiter_vote || now == Reason::leases_ended))
         detail += std::string(detail.empty() ? "" : "; ") +
-                  (witness_answers() ? "the witness has chosen the other half, may still be bound to it, or knows a later quorate ring"
-                                     : "the witness does not answer");
+                  (witness_answers()
+                       ? "the witness has chosen the other half, may still be bound to it, or knows a later quorate ring"
+                       : "the witness does not answer");
     std::string sentence(text_of(now).sentence);
-    sentence.replace(sentence.find("NODES"), 5, nodes.empty() && rule().has_device() && !local.device_casts() ? "the vote of the quorum device" : named(nodes));
+    sentence.replace(
+        sentence.find("NODES"), 5,
+        nodes.empty() && rule().has_device() && !local.device_casts() ? "the vote of the quorum device" : named(nodes));
     return detail.empty() ? sentence : sentence + " (" + detail + ")";
 }
 
@@ -132,7 +143,8 @@ std::string Core::change() const {
     const std::uint32_t total = votes_.total_votes(), needed = votes_.last().needed;
     if (now != Reason::none) {
         const bool by_votes = now <= Reason::other_file && rule().has_votes() && !votes_.counting() && total != 0;
-        return std::string(text_of(now).remedy) + (by_votes ? "; if all nodes that are not here are off: " + by_hand(votes_) : "");
+        return std::string(text_of(now).remedy) +
+               (by_votes ? "; if all nodes that are not here are off: " + by_hand(votes_) : "");
     }
     if (rule().provider == Provider::none) return "nothing";
     if (total < needed) return "any further loss";
@@ -154,19 +166,33 @@ Troubles Core::troubles() const {
     if (reason() == Reason::other_file) {
         out.push_back({"binding-file", why() + "; " + change()});
     } else if (const FileRule* gone = comparison_.held_by_nobody()) {
-        out.push_back({"binding-file", name_of(*gone) + " is binding although no member has it, so quorum may need more nodes; if no node is to come back with that file, " +
-                      (rule().has_votes() ? "run corosync-quorumtool -e " + std::to_string(votes_.last().expected()) : "reload with a higher totem.config_version")});
+        out.push_back({"binding-file",
+                       name_of(*gone) +
+                           " is binding although no member has it, so quorum may need more nodes; if no node is to come "
+                           "back with that file, " +
+                           (rule().has_votes() ? "run corosync-quorumtool -e " + std::to_string(votes_.last().expected())
+                                               : "reload with a higher totem.config_version")});
     }
     if (rule().has_witness() && !witness_answers())
-        out.push_back({"witness-silent", "the witness does not answer, so the next failure may cost quorum; look at motet-witness there, its firewall, and whether it has this cluster's key"});
+        out.push_back({"witness-silent",
+                       "the witness does not answer, so the next failure may cost quorum; look at motet-witness there, its "
+                       "firewall, and whether it has this cluster's key"});
     if (device_is_silent())
-        out.push_back({"device-silent", "the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice"});
+        out.push_back({"device-silent",
+                       "the quorum device does not answer, so the next failure may cost quorum; look at corosync-qdevice"});
     else if (rule().has_device() && !votes_.local().device_casts())
-        out.push_back({"device-no-vote", leases_.device != wire::LeaseTable::Device::counts ? "the vote of the quorum device does not count yet" : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server"});
+        out.push_back(
+            {"device-no-vote",
+             leases_.device != wire::LeaseTable::Device::counts
+                 ? "the vote of the quorum device does not count yet"
+                 : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server"});
     const Rule& r = rule();
     const NodeId own = self();
-    if (r.has_votes() && r.nodes.size() == 2 && r.expected_votes == 2 * r.votes_of({&own, 1}) && !r.two_node && !r.breaks_ties() && !r.has_device())
-        out.push_back({"no-tie-breaker", "a pair without a tie breaker: either node's failure stops both; run motetctl witness add HOST, or else add a quorum device or set quorum.two_node"});
+    if (r.has_votes() && r.nodes.size() == 2 && r.expected_votes == 2 * r.votes_of({&own, 1}) && !r.two_node &&
+        !r.breaks_ties() && !r.has_device())
+        out.push_back({"no-tie-breaker",
+                       "a pair without a tie breaker: either node's failure stops both; run motetctl witness add HOST, or "
+                       "else add a quorum device or set quorum.two_node"});
     return out;
 }
 
@@ -180,7 +206,8 @@ std::string Core::status_json(Instant now) const {
     page.connections = clients_.size();
     page.dropped = dropped_;
     page.members = members_;
-    for (const wire::LeaseTable::Entry& lease : std::span(leases_.entries).first(std::min(leases_.entries.size(), kNodesShown)))
+    for (const wire::LeaseTable::Entry& lease :
+         std::span(leases_.entries).first(std::min(leases_.entries.size(), kNodesShown)))
         page.leases.push_back({lease.node, (std::max(lease.until, now) - now).ms()});
     page.overruled = unsatisfied_file() != nullptr;
     page.troubles = {troubles()};
@@ -191,14 +218,25 @@ std::string Core::status_json(Instant now) const {
     if (!s.has_votes()) return status::to_json(page);
     const Count& last = votes_.last();
     const Local& local = votes_.local();
-    page.votes = {.expected = last.expected(), .total = votes_.total_votes(), .quorum = last.needed, .ev_barrier = last.floor,
-                  .ev_tracking = last.tracked, .lowest_node_id = last.lowest, .highest_node_id = last.highest,
+    page.votes = {.expected = last.expected(),
+                  .total = votes_.total_votes(),
+                  .quorum = last.needed,
+                  .ev_barrier = last.floor,
+                  .ev_tracking = last.tracked,
+                  .lowest_node_id = last.lowest,
+                  .highest_node_id = last.highest,
                   .wait_for_all_status = votes_.waiting_for_all() ? 1U : 0U};
-    page.features = {.two_node = s.two_node, .wait_for_all = s.wait_for_all, .last_man_standing = s.last_man_standing,
-                     .auto_tie_breaker = s.breaks_ties(), .allow_downscale = s.allow_downscale,
+    page.features = {.two_node = s.two_node,
+                     .wait_for_all = s.wait_for_all,
+                     .last_man_standing = s.last_man_standing,
+                     .auto_tie_breaker = s.breaks_ties(),
+                     .allow_downscale = s.allow_downscale,
                      .expected_votes_tracking = s.expected_votes_tracking};
-    page.device = {.configured = s.has_device(), .registered = votes_.device_registered(), .alive = local.has(wire_vq::kQdeviceAlive),
-                   .votes_for_us = local.device_casts(), .votes = s.has_witness() ? 0 : votes_.voters().device_votes,
+    page.device = {.configured = s.has_device(),
+                   .registered = votes_.device_registered(),
+                   .alive = local.has(wire_vq::kQdeviceAlive),
+                   .votes_for_us = local.device_casts(),
+                   .votes = s.has_witness() ? 0 : votes_.voters().device_votes,
                    .name = votes_.device_name()};
     page.witness = {.has_vote = s.has_witness(), .answers = witness_answers(), .votes_for_us = local.witness_grants};
     std::vector<Voter> sorted = votes_.voters().all;

@@ -14,7 +14,8 @@ constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 }  // namespace
 
 PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
-    if (look.stalled && now - lowered_ > kMeasurement * 2) return lower(look.narrow || interim_ || is_interim(look.size), now);
+    if (look.stalled && now - lowered_ > kMeasurement * 2)
+        return lower(look.narrow || interim_ || is_interim(look.size), now);
     if (limit_ != 0) {
         if (now - lowered_ < lasts_) return {};
         limit_ = 0;

@@ -34,8 +34,8 @@ public:
         bool stalled = false;  // frames are sent again and again in vain
         bool narrow = false;   // some link is known not to take packets of kSmall bytes
         std::size_t links = 0;
-        Duration round_trips{};  // the sum of those of all links
-        std::size_t size = 0;    // of libknet's IP packets now
+        Duration round_trips{};    // the sum of those of all links
+        std::size_t size = 0;      // of libknet's IP packets now
         std::size_t returned = 0;  // peers to which a link has come up within kMeasurement
         bool untried = false;      // a link is up that has never taken more than kInterim
     };

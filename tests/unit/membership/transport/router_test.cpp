@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "membership/standstill.h"
+#include "membership/process/standstill.h"
 
 namespace motet::transport::knet {
 namespace {
