@@ -74,7 +74,7 @@ void Lifecycle::stop(Instant now) {
 }
 
 void Lifecycle::advance(Instant now) {
-    if (phase_ == Phase::withdrawing && (node_.withdrawn() || now >= deadline_)) {
+    if (phase_ == Phase::withdrawing && (node_.clients_know() || now >= deadline_)) {
         enter(Phase::running);
         host_.before_start();
         node_.start(now);
@@ -84,7 +84,7 @@ void Lifecycle::advance(Instant now) {
         enter(Phase::leaving, now + kLeavingMax);
         node_.withdraw(now);
     }
-    if (phase_ == Phase::leaving && (node_.withdrawn() || now >= deadline_)) {
+    if (phase_ == Phase::leaving && (node_.clients_know() || now >= deadline_)) {
         enter(Phase::ended);
         node_.leave(now);
     }

@@ -266,7 +266,7 @@ void Node::loop_back(ByteView frame) { transport_.loop_back(frame); }
 bool Node::store_ring_sequence(std::uint64_t seq) {
     if (transport_.store_ring_sequence(seq)) return true;
     // Clients must not go on as if the last ring still stood.
-    if (ringless() || store_is_pending()) return false;
+    if (without_leases() || store_is_pending()) return false;
     depart(wire::Departure::disk);
     withdraw(now_);
     return false;
@@ -458,7 +458,7 @@ void Node::after_step(Instant now) {
 
 const char* Node::broken_invariant() const {
     if (const char* broken = totem_.broken_invariant()) return broken;
-    if (ringless() && !leases_.ringless()) return "a node that is no member holds leases";
+    if (without_leases() && !leases_.ringless()) return "a node that is no member holds leases";
     if (isolated() && !heartbeats_.closed()) return "an isolated node would meet others";
     if (held_.step().service == kNobody) return nullptr;
     if (!started()) return "a step waits before the first ring";

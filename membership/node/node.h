@@ -103,12 +103,12 @@ public:
     void end_isolation(Instant now);
     bool isolated() const { return is<Isolated>() || is<RolledBack>(); }
     // A voter has proved that this node's memory is from an earlier time. It is isolated() then, and begins a new session as soon
-    // as it has withdrawn().
+    // as its clients_know().
     bool rolled_back() const { return is<RolledBack>(); }
-    // Before start() and leave(): the node has no quorum (state.h). withdrawn() is not that state, but tells that the clients of
-    // quorum can read the latest leases, or that there are none.
+    // The node drops its leases, and so has no quorum; state.h has the states. To be called before start() and leave().
     void withdraw(Instant now);
-    bool withdrawn() const { return leases_.confirmed(); }
+    // The clients of quorum can read what follows from the latest leases, or there are no clients.
+    bool clients_know() const { return leases_.confirmed(); }
     // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
@@ -134,7 +134,7 @@ public:
     bool hears_witness(Instant now) const { return leases_.witness().heard_until() > now; }
     void on_time(Instant now);
     Instant deadline() const;
-    // The others go on at once if the node has withdrawn(), and otherwise when its leases have run out.
+    // The others go on at once if the node has withdrawn and its clients_know(), and otherwise when its leases have run out.
     void leave(Instant now);
     // Other timers, limits and nodes from now on; this node and the largest frame stay what they are.
     void reconfigure(const Config& config);
@@ -222,7 +222,7 @@ private:
 
     template <class Wanted> bool is() const { return std::holds_alternative<Wanted>(state_); }
     // It has dropped its leases, and takes no new ones in this state.
-    bool ringless() const;
+    bool without_leases() const;
     std::uint32_t held_by() const;
     bool may_release_step() const;
     void release_step();

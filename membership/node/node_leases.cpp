@@ -139,7 +139,7 @@ void Node::follow_totem() {
     const bool counted = totem_.state() == totem::State::operational && sync_.complete();
     // A ring that merges in vain again and again stands only for moments, too short for a round.
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
-    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || ringless()) return;
+    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || without_leases()) return;
     set_members(totem_.live_members(), totem_.considered());
 }
 
@@ -181,7 +181,7 @@ bool Node::on_witness(ByteView bytes, Instant now) {
 
 // --- the quorum worker
 
-bool Node::ringless() const { return is<Starting>() ? std::get<Starting>(state_).withdrawn : !is<Member>(); }
+bool Node::without_leases() const { return is<Starting>() ? std::get<Starting>(state_).withdrawn : !is<Member>(); }
 
 void Node::withdraw(Instant now) {
     now_ = now;
@@ -222,7 +222,7 @@ void Node::take_quorum_state(const wire::QuorumState& state) {
 
 void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
     now_ = now;
-    if (state.stalled && !heartbeats_.closed() && !ringless())
+    if (state.stalled && !heartbeats_.closed() && !without_leases())
         stay_alone(now + config_.stay_alone, wire::Departure::stalled,
                    "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
                        " ms, so that the resources on this node stop");

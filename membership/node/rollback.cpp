@@ -19,7 +19,7 @@ void Node::on_rollback(std::uint64_t highest_seen) {
 
 // The voters take a new session for the return of their leases, so the clients must have lost quorum before.
 void Node::begin_session() {
-    if (!withdrawn() || totem_.state() != totem::State::operational || totem_.members().size() != 1) return;
+    if (!clients_know() || totem_.state() != totem::State::operational || totem_.members().size() != 1) return;
     config_.session = std::get<RolledBack>(state_).next_session;
     state_ = Isolated();
     leases_.begin_session(config_.session, now_);

@@ -26,8 +26,8 @@ struct Member {};
 // It has dropped all leases, and the reason for its lack of quorum is "no-ring" until the next ring has formed.
 struct Withdrawn {};
 
-// It is withdrawn and meets nobody, because a worker neither serves its clients nor ends. The rings that it forms alone
-// are not counted, and do not end this state.
+// It is withdrawn and meets nobody, because a worker neither serves its clients nor ends, or for a moment after a rollback.
+// The rings that it forms alone are not counted. Lifecycle ends this state when no such reason is left.
 struct Isolated {};
 
 // It is isolated because its memory is from an earlier time, as after the restore of a virtual machine's snapshot.

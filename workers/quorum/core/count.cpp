@@ -36,8 +36,8 @@ void expect(const Rule& rule, const Expectations& said, const Local& local, std:
 // expected votes. So the wait is for all votes that were configured, however few are expected now.
 bool still_waits(const Rule& rule, const Tally& tally, const Local& local, const Count& next) {
     if (tally.standing != Standing::waiting || !(rule.wait_for_all || local.beside_last_man)) return false;
-    if (tally.not_waiting.quorate && tally.occasion != Occasion::maybe_outdated) return false;
-    // Under last_man_standing the wait is what keeps two parts from being quorate, so only a quorate member ends it.
+    if (tally.not_waiting.quorate && tally.occasion != Occasion::change) return false;
+    // Under last_man_standing the wait is what keeps two parts from being quorate, so an inquorate member does not end it.
     if (tally.not_waiting.inquorate && !rule.last_man_standing && !local.beside_last_man) return false;
     // Nobody waits for a witness, but a quorum device must cast its vote.
     const std::uint32_t here = next.voters.member_votes() + (rule.has_witness() ? 1 : local.device_votes(next.voters));
@@ -80,10 +80,10 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
 
     // "tie-lost": alpha and delta remember different quorate rings, and would win by alpha's while beta and gamma win by
     // theirs. So a tie goes by the preferred node of the last count, and only among members of one quorate ring. Nor is
-    // there a tie if the nodes that have left it are so many that they could have the needed votes themselves.
-    const bool may_tie = tally.may_tie && last.members.size() < next.members.size() + next.needed;
+    // there a tie if the ring has shrunk by as many nodes as votes are needed, since those could be a quorum.
+    const bool tie_is_open = tally.may_tie && last.members.size() < next.members.size() + next.needed;
     const bool enough =
-        threshold_of(rule, next.needed, next.expected(), may_tie ? last.preferred : 0).met_by(votes, voting) ||
+        threshold_of(rule, next.needed, next.expected(), tie_is_open ? last.preferred : 0).met_by(votes, voting) ||
         master_wins(rule, next.voters, local);
     const bool waits = still_waits(rule, tally, local, next);
     // "other-file": gamma's own file gives it enough votes, but the file of alpha and beta binds it.
@@ -99,10 +99,10 @@ Count count(const Rule& rule, const Count& last, const Tally& tally, const Local
             next.lowest = std::min(next.lowest, node), next.highest = std::max(next.highest, node);
     }
     if (!waits && enough) next.preferred = preferred_of(rule, next.lowest, next.highest, next.members);
-    next.may_tie = tally.may_tie && next.quorate();  // a node that has lost quorum does not get it back by a reload
+    next.may_tie = tally.may_tie && next.quorate();  // who has lost quorum wins no later tie in this ring
     // A quorate member's message that may be outdated has not ended the wait in this count. It does so for the next one,
-    // except under last_man_standing.
-    next.excused = tally.not_waiting.quorate && tally.occasion == Occasion::maybe_outdated && !next.quorate() &&
+    // because even an old one shows that all nodes have met since the start. Under last_man_standing that is not enough.
+    next.excused = tally.not_waiting.quorate && tally.occasion == Occasion::change && !next.quorate() &&
                    !rule.last_man_standing && !local.beside_last_man;
     const char* const broken = broken_invariant(rule, tally, local, next);
     MOTET_ASSERT(broken == nullptr, "%s", broken);

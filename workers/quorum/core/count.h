@@ -33,7 +33,7 @@ struct Count {
     std::uint32_t needed = 0;         // votes; the winner of a tie has one less
     std::uint32_t floor = 0;          // the expected votes as configured or set by hand: what wait_for_all waits for
     std::uint32_t tracked = 0;        // the highest expected votes seen, under expected_votes_tracking
-    NodeId lowest = voters.self, highest = voters.self;  // of the last ring that had the needed votes
+    NodeId lowest = voters.self, highest = voters.self;  // of the last ring that had the needed votes and did not wait
     NodeId preferred = 0;                                // the half with this node wins the next tie
     // The next three are carried into the next tally.
     bool may_tie = false;  // as there; never without quorum

@@ -28,6 +28,7 @@ bool Tally::hear(const Rule& rule, wire_vq::NodeInfo info, Sender sender) {
     // Another member without quorum may remember another ring. Voting::allow_tie() opens the tie again if all name the
     // same.
     may_tie = may_tie && (is_quorate || info.nodeid == voters.self);
+    // The flag says that the member waits now, not that its file has the option.
     if (!leaves && (info.flags & wire_vq::kWaitForAll) == 0) {
         not_waiting.quorate |= is_quorate;
         not_waiting.inquorate |= !is_quorate && occasion == Occasion::ring && sender == Sender::same_rule;

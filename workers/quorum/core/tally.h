@@ -14,10 +14,11 @@ enum class Sender : std::uint8_t { unknown, same_rule, other_rule };
 // What is to be counted.
 enum class Occasion : std::uint8_t {
     ring,    // a new ring, in which each member states its votes
-    change,  // something new in a ring that has been counted: a member's message, the arbiter's vote, or a reload
-    // The same, but a message may have been on its way since an earlier ring. Its "I am quorate" may be true no longer.
-    // That is assumed of every change, unless this node has repeated its votes in this ring (Voting::repeat).
-    maybe_outdated,
+    // Something new in a ring that has been counted: a member's message, the arbiter's vote, or a reload. A message may have
+    // been on its way since an earlier ring, so its "I am quorate" may be true no longer.
+    change,
+    // The same after this node has repeated its votes in this ring (Voting::repeat), when no such message can be left.
+    recent_change,
 };
 
 // How this node enters the count.
@@ -38,14 +39,15 @@ struct Expectations {
     std::uint32_t by_hand = 0;     // set with corosync-quorumtool -e or by a reload
     std::uint32_t by_quorate = 0;  // the highest that a quorate member of a new ring has named
     std::uint32_t by_any = 0;      // the highest that any member of a new ring has named
-    // The needed votes never fall by themselves. They may in this count if a node's votes were set, or if this node takes
-    // the expected votes of a quorate member.
+    // Unless expected votes are named or shrink, the needed votes do not fall below those of the last count. This lets them:
+    // a node's votes were set, or this node has met a quorate member while it has no quorum itself.
     bool may_need_fewer = false;
     // Only the members are expected from now on: a node leaves under allow_downscale, or the window of last_man_standing
     // is over.
     bool shrink = false;
 };
 
+// Voting::init() begins the tally of a ring, and decides there whether the quorum is kept and the tie is open.
 struct Tally {
     Voters voters;                     // all nodes ever heard of, with what each has stated last
     std::vector<NodeId> members = {};  // of the ring

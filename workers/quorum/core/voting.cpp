@@ -102,7 +102,7 @@ void Voting::lose_ring() {
 // --- counting
 
 Tally Voting::next_event() const {
-    const Occasion occasion = repeated_ ? Occasion::change : Occasion::maybe_outdated;
+    const Occasion occasion = repeated_ ? Occasion::recent_change : Occasion::change;
     Tally event{last_.voters, last_.members, occasion, standing_of(quorate(), last_.excused), last_.may_tie};
     event.not_waiting.inquorate = last_.inquorate_not_waiting;
     event.named_ring = quorate_ring_;
