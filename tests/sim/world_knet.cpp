@@ -77,8 +77,7 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
         ++history_.figures.renewed;
         if (plan_.link.duplicate != 0) disturb();  // docs/reference/links.md states this limit too
     }
-    const auto* const limit = std::get_if<knet::LimitPackets>(&order);
-    if (limit != nullptr && limit->bytes != 0 && limit->bytes != knet::PathSearch::kInterim) {
+    if (const auto* const limit = std::get_if<knet::LimitPackets>(&order); limit != nullptr && limit->bytes != 0) {
         ++history_.figures.limited;
         if (!network_.has_lost() && history_.figures.mistaken == 0)
             history_.violate("Truth", "at %lld ms node %u blames a path, and no path has lost or repeated a packet",

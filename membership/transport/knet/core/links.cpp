@@ -71,7 +71,6 @@ void Links::configure(const KnetConfig& config) {
             if (const Link* const old = find(id); old != nullptr && old->watch.state().address == node.addresses[n]) {
                 link.watch = old->watch;
                 link.health = old->health;
-                link.was_wide = old->was_wide;
                 link.pings.pace = old->pings.pace;
                 if (config.ends(node.id, n) == config_.ends(node.id, n)) link.pings.timers.grace = old->pings.timers.grace;
             }
@@ -278,41 +277,34 @@ void Links::search_paths(Instant now) {
     if (config_.mtu != 0) return;  // nothing is measured
     // A link that is set up anew is down for a moment. If its measurement fails each time, only a limit ends that.
     PathSearch::Look look{.cut_off = now - renewed_ < kUnusedMax * 2, .stalled = stalled, .links = states_.size()};
-    look.size = ip_packet_size();
     bool held_up = false;
     std::uint32_t smallest = UINT32_MAX;
-    for (auto& [id, peer] : peers_) {
-        bool returned = false;
-        for (Link& link : peer.links) {
+    for (const auto& [id, peer] : peers_) {
+        for (const Link& link : peer.links) {
             const LinkState& state = link.watch.state();
             // libknet counts only the probes that the interface takes.
             const LinkState::Kind& probes = state.kinds[Sample::kProbe];
             look.narrow |= probes.tx_bytes < probes.tx_packets * kWideProbe;
             // A link that has fallen silent is no narrow path, but holds up the measurement until libknet gives it up.
             held_up |= state.carries && link.traffic.silent_since_probe;
-            link.was_wide |= state.mtu > PathSearch::kInterim;
-            look.untried |= state.connected && !link.was_wide;
-            returned |= state.connected && now - state.changed < PathSearch::kMeasurement;
             if (!state.connected || !link.traffic.answers) continue;
             look.round_trips = look.round_trips + microseconds(state.latency_us);
             smallest = std::min(smallest, state.mtu);
         }
-        look.returned += returned ? 1 : 0;
     }
     // A new link has the smallest size, and one whose measurement has failed may have less. A path may really take no more,
     // but then that size is in use.
     look.cut_off |= smallest <= PathSearch::kSmallest && smallest != packet_max_;
-    look.cut_off |= smallest == packet_max_ && paths_.is_interim(look.size);
     look.cut_off &= !held_up;
     const PathSearch::Step step = paths_.on_time(look, now);
     // On a path that drops large packets the running measurement would take hours, and libknet heeds no limit meanwhile.
-    if (step.restart || (step.changed && paths_.blames_path())) orders_.emplace_back(EndMeasurement{});
+    if (step.restart || (step.changed && paths_.limit() != 0)) orders_.emplace_back(EndMeasurement{});
     // After that end libknet stops at the first link that is not due. It ignores the wish to measure all of them until its
     // thread has noticed the end, so that comes one look later.
     const bool ended = std::exchange(measurement_ended_, step.restart);
     if (!step.changed && !(ended && look.cut_off)) return;
     orders_.emplace_back(LimitPackets{paths_.limit()});
-    if (!paths_.blames_path()) return;
+    if (paths_.limit() == 0) return;
     say(log::Level::warning,
         "a path drops large packets and sends no ICMP error, or loses or repeats many packets of all sizes; packets of " +
             std::to_string(paths_.limit()) +

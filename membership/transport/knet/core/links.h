@@ -84,7 +84,6 @@ private:
         Pings pings;
         Traffic traffic{};
         LinkHealth health{};
-        bool was_wide = false;  // has been measured to take more than the interim size
     };
     struct Peer {
         std::vector<Link> links;  // by their numbers

@@ -1,11 +1,11 @@
 #include "membership/transport/knet/core/path_search.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace motet::transport::knet {
 namespace {
 
+constexpr Duration kMeasurement = seconds(1);  // libknet looks five times a second; a sound path is then measured at once
 constexpr Duration kPerLink = milliseconds(100);  // it measures one link after the other
 constexpr std::int64_t kProbesMax = 16;           // for one link, each of which waits for the answer to the one before
 // The path may have been mended, or was only losing packets. Each further limit lasts twice as long.
@@ -14,18 +14,16 @@ constexpr Duration kLastsFirst = seconds(60), kLastsMost = seconds(3600);
 }  // namespace
 
 PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
-    if (look.stalled && now - lowered_ > kMeasurement * 2)
-        return lower(look.narrow || interim_ || is_interim(look.size), now);
+    if (look.stalled && now - lowered_ > kMeasurement * 2) return lower(look.narrow, now);
     if (limit_ != 0) {
         if (now - lowered_ < lasts_) return {};
         limit_ = 0;
         return {.changed = true};
     }
-    const bool changed = follow_links(look);
-    if (!look.cut_off || changed || interim_) {
+    if (!look.cut_off) {
         waiting_since_ = kNever;
         restarts_ = 0;
-        return {.changed = changed};
+        return {};
     }
     waiting_since_ = std::min(waiting_since_, now);
     const Duration all_links = kPerLink * static_cast<std::int64_t>(look.links) + look.round_trips * kProbesMax;
@@ -34,17 +32,7 @@ PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
     return ++restarts_ > kRestarts ? lower(look.narrow, now) : Step{.restart = true};
 }
 
-// True: the interim size begins or ends.
-bool PathSearch::follow_links(const Look& look) {
-    const bool calm = look.returned == 0, smallest = look.size <= kSmallest;
-    if (interim_ && !smallest && look.size <= kInterim) interim_size_ = look.size;
-    if (look.size > kInterim || (calm && !interim_ && !is_interim(look.size))) wide_ = look.size > kInterim;
-    const bool wanted = !calm && (interim_ || (wide_ && smallest && look.returned >= kManyPeers && !look.untried));
-    return std::exchange(interim_, wanted) != wanted;
-}
-
 PathSearch::Step PathSearch::lower(bool narrow, Instant now) {
-    wide_ = interim_ = false;
     if (limit_ == 0) lasts_ = std::clamp(lasts_ * 2, kLastsFirst, kLastsMost);
     lowered_ = now;
     waiting_since_ = kNever;

@@ -42,26 +42,6 @@ TEST_F(PathSearchTest, APathThatIsNeverMeasuredGetsSmallPackets) {
     EXPECT_EQ(search.limit(), PathSearch::kSmall);
 }
 
-TEST_F(PathSearchTest, WhileLinksComeUpPacketsHaveAMediumSizeOnlyWhereLargerOnesHavePassed) {
-    const auto look = [&](std::size_t size, std::size_t returned, bool untried = false) {
-        search.on_time({.size = size, .returned = returned, .untried = untried}, now = now + milliseconds(250));
-        return search.limit();
-    };
-    EXPECT_EQ(look(536, 4), 0U);
-    EXPECT_EQ(look(1500, 0), 0U);
-    EXPECT_EQ(look(536, 3), 0U);
-    EXPECT_EQ(look(536, 4, true), 0U);
-    EXPECT_EQ(look(536, 4), PathSearch::kInterim);
-    EXPECT_EQ(look(1250, 1), PathSearch::kInterim);
-    EXPECT_FALSE(search.blames_path());
-    EXPECT_EQ(look(1250, 0), 0U);
-    EXPECT_TRUE(search.is_interim(1250));
-    EXPECT_EQ(look(1000, 0), 0U);
-    EXPECT_EQ(look(536, 4), 0U);
-    search.on_time({.stalled = true, .size = 1250}, now + seconds(3));
-    EXPECT_EQ(search.limit(), PathSearch::kSmallest) << "a path that drops the interim size drops kSmall too";
-}
-
 TEST_F(PathSearchTest, ManyLinksGetMoreTime) {
     links = 31;
     run(seconds(3), true, false);
