@@ -13,9 +13,9 @@ enum class Sender : std::uint8_t { unknown, same_rule, other_rule };
 
 // What is to be counted.
 enum class Occasion : std::uint8_t {
-    ring,    // a new ring, in which each member states its votes
-    // Something new in a ring that has been counted: a member's message, the arbiter's vote, or a reload. A message may have
-    // been on its way since an earlier ring, so its "I am quorate" may be true no longer.
+    ring,  // a new ring, in which each member states its votes
+    // Something new in a ring that has been counted: a member's message, the arbiter's vote, or a reload. A message may
+    // have been on its way since an earlier ring, so its "I am quorate" may be true no longer.
     change,
     // The same after this node has repeated its votes in this ring (Voting::repeat), when no such message can be left.
     recent_change,
@@ -39,8 +39,8 @@ struct Expectations {
     std::uint32_t by_hand = 0;     // set with corosync-quorumtool -e or by a reload
     std::uint32_t by_quorate = 0;  // the highest that a quorate member of a new ring has named
     std::uint32_t by_any = 0;      // the highest that any member of a new ring has named
-    // Unless expected votes are named or shrink, the needed votes do not fall below those of the last count. This lets them:
-    // a node's votes were set, or this node has met a quorate member while it has no quorum itself.
+    // Unless expected votes are named or shrink, the needed votes do not fall below those of the last count. This lets
+    // them: a node's votes were set, or this node has met a quorate member while it has no quorum itself.
     bool may_need_fewer = false;
     // Only the members are expected from now on: a node leaves under allow_downscale, or the window of last_man_standing
     // is over.
