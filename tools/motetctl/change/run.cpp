@@ -486,12 +486,13 @@ Status Run::mark(bool finished, bool undone) {
     std::string earlier;
     for (const Index machine : marked_)
         if (const Machine& one = survey_[machine]; one.ours && earlier.empty()) earlier = one.seen.unfinished;
-    // Only restarts finish a move to udps, and only its mark tells it from a cluster that is to speak both transports. So
-    // other commands leave that mark as it is, unless the file has gone back to knet.
+    // Only restarts of a running ring finish a move to udps, and only its mark tells it from a cluster that is to speak
+    // both transports. So other commands leave that mark as it is, unless the file has gone back to knet.
     const std::optional<Settings>& file = survey_.here().disk.settings;
     const bool back = file && file->get("totem.transport_next").empty() && file->get("totem.transport") != "udps";
     const bool was_moving = earlier.find(kMovesToUdps) != std::string::npos && !back;
-    if (was_moving && !request_.restart) return Done{};
+    const bool move_stays = was_moving && (!request_.restart || survey_.ring().empty());
+    if (move_stays && !finished && !undone) return Done{};
     const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
     const std::string own =
         "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
@@ -500,7 +501,7 @@ Status Run::mark(bool finished, bool undone) {
         (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") +
         std::string(plan_.moves_to_udps || was_moving ? kMovesToUdps : "") + identity;
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
-    const bool stays = undone || (loose && !earlier.ends_with(identity));
+    const bool stays = undone || move_stays || (loose && !earlier.ends_with(identity));
     Step step{"Marking the change"};
     for (const Index machine : marked_) {
         const bool is_node = undone ? survey_[machine].ours : std::ranges::count(plan_.nodes, machine) != 0;
