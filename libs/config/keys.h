@@ -49,6 +49,7 @@ enum Trait : std::uint32_t {
     kShownInForce = 32768,  // cmap has its value or default under runtime.config.
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): these are the columns of the table.
 struct Key {
     std::string_view section;  // "totem", "nodelist.node"; "" at the top
     std::string_view name;     // "token"; "<n>" stands for digits, "<name>" for anything

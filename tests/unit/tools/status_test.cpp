@@ -86,7 +86,7 @@ TEST(Status, AFieldOfAnotherTypeCountsAsMissing) {
 }
 
 TEST(Status, ThePagesOfEarlierReleasesGiveTheirHealth) {
-    std::ifstream file(vectors() / "released/pages.jsonl");
+    std::ifstream file(vectors() / "status/released.jsonl");
     unsigned seen = 0;
     for (std::string line; std::getline(file, line); ++seen) {
         const health::Json stored = health::Json::parse(line);
