@@ -1,5 +1,6 @@
 #include "admin/history.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -176,6 +177,8 @@ int EventLog::shorten(off_t size) {
 
 // Any client can cause events. In a flood they share their syncs, and each is still on the disk within a second.
 void EventLog::before_sync() {
+    // The events of a failure then find room on a disk that has filled up. Not every file system can do that.
+    (void)!fallocate(file_.get(), FALLOC_FL_KEEP_SIZE, size_of(file_.get()), kReserve);
     if (!syncs_.take(loop::monotonic_now())) std::this_thread::sleep_for(std::chrono::nanoseconds(kSyncPause.ns));
 }
 

@@ -72,6 +72,7 @@ private:
     int shorten(off_t size) override;
     void before_sync() override;
 
+    static constexpr off_t kReserve = off_t{64} * 1024;  // behind the end of the file
     static constexpr Duration kSyncPause = milliseconds(400);
     KeptEvents kept_;
     Budget syncs_{64, kSyncPause};

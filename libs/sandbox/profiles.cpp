@@ -162,6 +162,7 @@ std::vector<Rule> admin() {
         {SCMP_SYS(sendfile), {}},                                  // to a pipe or a terminal
         {SCMP_SYS(sendfile64), {}},
         {SCMP_SYS(fdatasync), {}},
+        {SCMP_SYS(fallocate), {equal(1, FALLOC_FL_KEEP_SIZE)}},    // room for the next events
         {SCMP_SYS(futex), {}},                                     // new records; locks between threads
         {SCMP_SYS(nanosleep), {}},
         {SCMP_SYS(clock_nanosleep), {}},
