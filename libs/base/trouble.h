@@ -86,6 +86,7 @@ inline constexpr auto kTroubles = std::to_array<TroubleRow>({
     {"pacemaker-other-name", Gravity::warning, Rank::news, Commands::wait},
     {"packet-loss", Gravity::warning, Rank::news, Commands::ignore},
     {"node-paused", Gravity::warning, Rank::news, Commands::ignore},
+    {"node-lost", Gravity::warning, Rank::news, Commands::ignore},
     {"token-late", Gravity::warning, Rank::news, Commands::ignore},
     {"member-not-quorate", Gravity::warning, Rank::news, Commands::ignore},
     {"timeout-too-long", Gravity::warning, Rank::news, Commands::ignore},

@@ -121,7 +121,24 @@ std::string why_only_udps(const Membership& ring, const Membership::Member& memb
     return member.state == "joined" ? why : "";
 }
 
-// What has cost no node yet.
+// One that is still away is absent, and one that has been removed concerns nobody.
+void add_of_lost(const Membership& ring, Troubles& out) {
+    std::vector<std::string> back;
+    std::int64_t ms_ago = INT64_MAX;
+    for (const Membership::Lost& lost : ring.lost) {
+        const auto member = std::ranges::find(ring.members, lost.node, &Membership::Member::id);
+        if (member == ring.members.end() || member->state != "joined") continue;
+        back.push_back(called(*member));
+        ms_ago = std::min(ms_ago, lost.ms_ago);
+    }
+    if (back.empty()) return;
+    const bool one = back.size() == 1;
+    out.push_back({"node-lost", back[0] + (one ? " is" : " and " + to_string(back.size() - 1) + " more are") +
+                                    " back, but " + (one ? "was" : "were") + " lost unannounced " + duration(ms_ago) +
+                                    " ago; motetctl why --all"});
+}
+
+// What costs no node now.
 void add_early_warnings(const Supervisor& supervisor, const Membership& ring, bool quorate, Troubles& out) {
     for (const Membership::Member& member : ring.members)
         if (quorate && has(ring.members_without_quorum, member.id))
@@ -142,8 +159,8 @@ void add_early_warnings(const Supervisor& supervisor, const Membership& ring, bo
                            duration(kPmxcfsTimeoutMs)});
     if (const std::int64_t slew = ring.slew_ppm.value_or(0) / 1000; slew != 0)
         out.push_back({"clock-slewed", "the clock runs " + tenths(std::abs(slew)) + " % " + (slew < 0 ? "slow" : "fast") +
-                                           ", so a node that is cut off may keep quorum for too long; "
-                                           "set maxslewrate 1000 in chrony.conf"});
+                                           ", so a node that is cut off may keep quorum for too long"});
+    add_of_lost(ring, out);
     const auto add_miss = [&](const std::optional<Membership::NearMiss>& miss, TroubleName name, const char* what) {
         if (miss)
             out.push_back({name, what + tenths(miss->ms / 100) + " s, " + duration(miss->ms_ago) + " ago; a silence of " +

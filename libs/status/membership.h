@@ -53,6 +53,11 @@ struct Membership {
         std::int64_t ms = 0, ms_ago = 0;
         MOTET_FIELDS(ms, ms_ago)
     };
+    struct Lost {
+        NodeId node = 0;
+        std::int64_t ms_ago = 0;
+        MOTET_FIELDS(node, ms_ago)
+    };
     struct Link {
         NodeId node = 0;
         std::uint32_t link = 0;
@@ -95,13 +100,14 @@ struct Membership {
     std::optional<std::int64_t> slew_ppm;
     std::vector<Loss> losses;
     std::optional<NearMiss> pause, late_token;
+    std::vector<Lost> lost;
     Counters counters;
     std::optional<std::vector<Link>> links;
     std::optional<Rejected> rejected;
     std::optional<Counters> knet;
     MOTET_FIELDS(node, name, cluster, state, ring, members, transport, encrypted, witness, witness_state, sync, quorate,
                  unenforced, not_in_force, tries_links, families, bad_links_to, wait, peers_alone, late_workers, timeout_ms,
-                 syncing_ms, slew_ppm, losses, pause, late_token, members_without_quorum, peers_not_joining,
+                 syncing_ms, slew_ppm, losses, pause, late_token, lost, members_without_quorum, peers_not_joining,
                  peers_with_bad_links, stays_alone, counters, links, rejected, knet)
 };
 

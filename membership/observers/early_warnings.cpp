@@ -90,7 +90,7 @@ void EarlyWarnings::look_at_clock() {
     if (!known && slew_.lasting_ppm() != 0)
         MOTET_LOG(
             warning,
-            "the clock is slewed by %lld ppm, which is more than the leases allow for; set maxslewrate 1000 in chrony.conf",
+            "the clock is slewed by %lld ppm, which is more than the leases allow for; see motetctl explain clock-slewed",
             static_cast<long long>(slew_.lasting_ppm()));
 }
 
@@ -129,6 +129,7 @@ void EarlyWarnings::fill(status::Membership& page, Instant now) const {
     for (const Loss& loss : lasting_losses()) page.losses.push_back({loss.node, loss.link, loss.permille});
     if (const auto miss = near_misses.pause(now)) page.pause = {{miss->lasted.ms(), (now - miss->ended).ms()}};
     if (const auto miss = near_misses.wait(now)) page.late_token = {{miss->lasted.ms(), (now - miss->ended).ms()}};
+    for (const auto& [id, at] : near_misses.lost(now)) page.lost.push_back({id, (now - at).ms()});
     std::vector<NodeId>& not_joining = page.peers_not_joining.emplace();
     for (const auto& [id, watched] : peers_) {
         if (watched.lacks_quorum) page.members_without_quorum.push_back(id);

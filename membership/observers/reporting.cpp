@@ -76,7 +76,9 @@ void Reporting::tell_departure(NodeId node, wire::Departure departure, const std
     // The other members can give the node up before its leave arrives here.
     if (departure == wire::Departure::stop && node != settings_.self().id && !announced_)
         tell_event("node " + std::to_string(node) + " was stopped", evidence::saw("stop").number("peers", node));
+    if (departure == wire::Departure::stop) warnings_.near_misses.on_stopped(node, explain_until_ - kReasonMax);
     if (departure == wire::Departure::stop || (departure == wire::Departure::unknown && heard_.leave_recent(now))) return;
+    if (node != settings_.self().id) warnings_.near_misses.on_lost(node, now);
     const std::string reason = wire::reason_of(departure) + (detail.empty() ? "" : "; " + detail);
     const std::string text =
         (node == settings_.self().id ? "this node" : "node " + std::to_string(node)) + " leaves the ring: " + reason;
@@ -135,6 +137,8 @@ void Reporting::log_events(const node::Node::Departed& departed, const std::vect
                     MOTET_LOG(notice, "ring %u.%llx: left: %s", e.ring.rep, seq, list(e.left).c_str());
                     warnings_.near_misses.on_member_left();
                     announced_ = heard_.leave_recent(now);
+                    for (const NodeId node : e.left)
+                        if (!announced_) warnings_.near_misses.on_lost(node, now);
                     evidence_.on_departure(announced_, now);
                     unexplained_ = e.left;
                     explain_until_ = now + kReasonMax;

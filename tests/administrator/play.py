@@ -76,8 +76,8 @@ class Play:
         """The first advice, after what the error asks a person to do."""
         if carried := re.search(r"carry (/\S+)", said["error"]):
             self.cluster.give_witness(run(origin, f"cat {carried[1]}"))
-        if confirm := re.search(r"stonith_admin --confirm [\w-]+", said["error"]):
-            states.pacemaker(self.cluster, confirm[0])
+        if confirm := re.search(r"until ([\w-]+) is fenced; see motetctl explain node-unclean", said["error"]):
+            states.pacemaker(self.cluster, f"stonith_admin --confirm {confirm[1]}")
         self.cluster.at_rest(limit=RECOVERY_LIMIT)
         line, _, machine = said["advice"][0].partition("     # on ")
         return self.motetctl(machine_of(machine) or origin, line.removeprefix("motetctl "))

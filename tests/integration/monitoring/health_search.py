@@ -44,7 +44,7 @@ class Watch:
         self.cluster, self.links, self.draw = cluster, links, draw
         self.pacemakers = {n: Pacemaker(cluster, n) for n in NODES}
         self.said = {}  # {(node, name): its first text}
-        self.struck_at = self.near_miss_until = 0
+        self.struck_at = self.near_miss_until = self.lost_until = 0
         # The users may not be able to reach the build tree.
         for file in (binary("motetctl"), *Path(LIBRARIES).glob("*.so.?")):
             os.chmod(shutil.copy(file, cluster.dir), 0o755)
@@ -90,7 +90,8 @@ class Watch:
         return self.prometheus.messages(n) if view == "metrics" else set(self.health(n, view)["trouble_names"])
 
     def lingering(self):
-        return NEAR_MISSES if time.monotonic() < self.near_miss_until else set()
+        now = time.monotonic()
+        return (NEAR_MISSES if now < self.near_miss_until else set()) | ({"node-lost"} if now < self.lost_until else set())
 
     def wait_calm(self, *more):
         def left():
@@ -237,7 +238,7 @@ def stopped_pacemaker(watch, victim, others):
 
 
 def unclean(watch, victim, others):
-    true = RING_CHANGES | {"node-absent", "node-unclean", "no-fence-device"}
+    true = RING_CHANGES | {"node-absent", "node-lost", "node-unclean", "no-fence-device"}
     with watch.only("a power cut without a fence device", true, victim, RESTARTING):
         watch.set_option(others[0], "stonith-enabled", "true")
         watch.pacemakers[victim].kill()
@@ -245,6 +246,8 @@ def unclean(watch, victim, others):
         watch.cluster.must(others[0], "stonith_admin", "--confirm", f"n{victim}")
         wait_for("the CIB", lambda: watch.set_option(others[0], "stonith-enabled", "false"), 60)
         watch.start(victim)
+        watch.lost_until = time.monotonic() + NEAR_MISS_SECONDS + 20
+        watch.expect("node-lost", others[0])
 
 
 FAULTS = {fault.__name__: fault for fault in (restart, loss, cable, pause, outage, deleted_file, stopped_pacemaker, unclean)}
@@ -282,7 +285,7 @@ def main():
             print(f"# {name} at node {victim}", flush=True)
             FAULTS[name](watch, victim, others)
         if options.to_the_end:
-            time.sleep(max(watch.near_miss_until - time.monotonic(), 0))
+            time.sleep(max(watch.near_miss_until - time.monotonic(), watch.lost_until - time.monotonic(), 0))
             watch.wait_calm("metrics")
             print("ok - all messages have gone")
     checks.end()

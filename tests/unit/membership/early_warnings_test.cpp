@@ -114,6 +114,16 @@ TEST(NearMisses, ALateTokenIsShownForAQuarterOfAnHourUnlessAMemberHasLeft) {
     }
 }
 
+TEST(NearMisses, ALostNodeIsShownAsLongUnlessWordOfItsStopFollows) {
+    NearMisses misses;
+    misses.on_lost(2, second(10));
+    misses.on_lost(3, second(10));
+    misses.on_stopped(3, second(10));
+    misses.on_stopped(2, second(60));
+    EXPECT_EQ(misses.lost(second(909)), (std::map<NodeId, Instant>{{2, second(10)}}));
+    EXPECT_TRUE(misses.lost(second(910)).empty());
+}
+
 TEST(NearMisses, NeitherASlowJoinNorAShorterTokenIsOne) {
     NearMisses misses;
     misses.look_at_token(true, second(10), seconds(30), second(10));

@@ -87,14 +87,14 @@ TEST_F(ChangeHarm, WhatWasWrongBeforeStopsNothing) {
         }
 }
 
-TEST(Soundness, OnlyAQuorateNodeAdvisesToConfirmAFencing) {
+TEST(Soundness, OnlyAQuorateNodeTellsOfAnUncleanOneAndAdvisesNothing) {
     Seen seen;
     seen.running = seen.pacemaker.active = true;
     seen.managed.emplace().unclean = {"far"};
-    const auto advises = [](const Flaw& flaw) { return flaw.text.ends_with("--confirm far"); };
+    const auto tells = [](const Flaw& flaw) { return flaw.text.ends_with("until far is fenced"); };
     for (const bool quorate : {true, false}) {
         seen.quorate = quorate;
-        EXPECT_EQ(std::ranges::any_of(flaws_of(seen, {&seen}), advises), quorate);
+        EXPECT_EQ(std::ranges::any_of(flaws_of(seen, {&seen}), tells), quorate);
     }
 }
 

@@ -22,6 +22,13 @@ TEST(Health, ANodeThatHasJustStoppedIsAbsentThoughItsLinkIsStillUp) {
     EXPECT_TRUE(line(R"(,"peers_not_joining":[2],"peers_with_bad_links":[2])").ends_with("links [node-not-joining]"));
 }
 
+TEST(Health, ALostNodeIsAbsentUntilItIsBack) {
+    const char* const lost = R"(,"peers_not_joining":[],"lost":[{"node":2,"ms_ago":30000},{"node":7,"ms_ago":0}])";
+    EXPECT_TRUE(diagnose(pages(lost, "left")).line().ends_with("[node-absent]"));
+    EXPECT_EQ(diagnose(pages(lost)).line(),
+              "WARNING: node 2 beta is back, but was lost unannounced 30 s ago; motetctl why --all [node-lost]");
+}
+
 TEST(Health, AClosedLinkIsNamedOnceWithItsCause) {
     const std::string link = R"("link":1,"connected":false,"closed":true,"cause":"mlx5_0 port 2 has no carrier"})";
     const std::string line = diagnose(pages(R"(,"links":[{"node":2,)" + link + R"(,{"node":3,)" + link + "]")).line();

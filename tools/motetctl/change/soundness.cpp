@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "libs/config/address.h"
-#include "tools/motetctl/programs.h"
 
 namespace motet::change {
 namespace {
@@ -36,13 +35,18 @@ void add_of_device(const Seen& node, const State& expected, std::vector<Flaw>& o
                                               : "the file names an arbiter; install corosync-qdevice and set it up"});
 }
 
+// This is also said while a sound fencing is under way, so it advises nothing.
+std::string until_fenced(const std::string& name) {
+    return "Pacemaker starts no resource, and stops no clone, until " + name + " is fenced";
+}
+
 // A member that Pacemaker has not met yet is unclean, too. So are all absent nodes to a node without quorum, though
 // they may run the services: advice to confirm their fencing would point at the healthy ones.
 void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw>& out) {
     for (const std::string& name : managed.unclean) {
         const auto is_member = [&](const auto& known) { return known.second == name && node.ring.contains(known.first); };
         if (node.quorate && (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member)))
-            out.push_back({Kind::pacemaker, "node-unclean", about_unclean(name)});
+            out.push_back({Kind::pacemaker, "node-unclean", until_fenced(name)});
     }
     if (managed.activity == Managed::Activity::looping)
         out.push_back({Kind::loop, "pacemaker-loops",
@@ -86,11 +90,7 @@ std::string about_other_name(const Seen& node) {
            ", and would stall at this node's next start; put the old name back, or run motetctl cluster stop and start";
 }
 
-std::string about_unclean(const std::string& name) {
-    return "Pacemaker starts no resource, and stops no clone, until " + name +
-           " is fenced; fix the fence device, or make sure that the node is off and run stonith_admin --confirm " +
-           ctl::quoted(name);
-}
+std::string about_unclean(const std::string& name) { return until_fenced(name) + "; see motetctl explain node-unclean"; }
 
 Words removal_from_stored_cib(const std::string& name) {
     return {"env",
