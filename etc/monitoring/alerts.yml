@@ -1,5 +1,6 @@
 # Prometheus: rule_files: [/usr/share/motet/monitoring/alerts.yml]. The metrics come from motet-metrics (metrics.listen in motet.yaml)
-# on each node. Each alert says what to look at first.
+# on each node. Each alert says what to look at first. Those that follow from a dead node wait three minutes, so that MotetDown comes
+# before them and alertmanager.yml can silence them.
 groups:
   - name: motet
     rules:
@@ -12,15 +13,24 @@ groups:
           severity: critical
         annotations:
           summary: "Motet on {{ $labels.instance }} does not answer"
-          description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
+          description: "It has stopped, or its machine is down. `motetctl why --all` on any node tells what is known."
 
       # One alert for each message of Health. The labels `name` and `severity` come from the metric.
       - alert: MotetHealth
-        expr: motet_health_message{name!="change-unfinished"} == 1
+        expr: motet_health_message{name!~"change-unfinished|node-absent"} == 1
         for: 1m
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }}"
           description: "`motetctl status` on the node has the details, and `motetctl explain {{ $labels.name }}` says what to do."
+
+      - alert: MotetHealth
+        expr: motet_health_message{name="node-absent"} == 1
+        for: 3m
+        labels:
+          name: node-absent
+        annotations:
+          summary: "node-absent on {{ $labels.instance }}"
+          description: "`motetctl status` on the node shows who is missing, and `motetctl why --all` tells why."
 
       # This message also stands while a command runs, and a restart of all nodes has to wait for their resources.
       - alert: MotetHealth
@@ -70,7 +80,7 @@ groups:
 
       - alert: MotetNodeMissing
         expr: motet_quorum_members < motet_quorum_nodes_listed
-        for: 2m
+        for: 3m
         labels:
           severity: warning
         annotations:
@@ -96,7 +106,7 @@ groups:
 
       - alert: MotetLinkDown
         expr: motet_knet_connected == 0 and motet_knet_enabled == 1
-        for: 30s
+        for: 3m
         labels:
           severity: warning
         annotations:

@@ -11,4 +11,4 @@ endif
 
 # For those who watch: alert rules and a dashboard of these metrics.
 monitoringdir = $(pkgdatadir)/monitoring
-dist_monitoring_DATA = etc/monitoring/alerts.yml etc/monitoring/dashboard.json
+dist_monitoring_DATA = etc/monitoring/alertmanager.yml etc/monitoring/alerts.yml etc/monitoring/dashboard.json

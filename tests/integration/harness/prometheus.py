@@ -23,6 +23,11 @@ SOCKET = "/run/motet/metrics.sock"  # for metrics.listen
 INTERVALS = (5, 15, 60)
 
 
+def free_address() -> str:
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return f"127.0.0.1:{free.getsockname()[1]}"
+
+
 class Proxy(socketserver.ThreadingTCPServer):
     """A node serves only its own machine."""
 
@@ -46,7 +51,7 @@ class Scrape(socketserver.StreamRequestHandler):
 class Prometheus:
     """A job is named by its interval, and an instance by its node's number."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, alertmanager: str = "") -> None:
         targets = []
         for node in cluster.nodes:
             proxy = Proxy(("127.0.0.1", 0), Scrape)
@@ -58,8 +63,9 @@ class Prometheus:
             "rule_files": [os.path.join(TOP, "etc/monitoring/alerts.yml")],
             "scrape_configs": [{"job_name": str(every), "scrape_interval": f"{every}s", "static_configs": targets} for every in INTERVALS],
         }
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.address = f"127.0.0.1:{free.getsockname()[1]}"
+        if alertmanager:
+            settings["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": [alertmanager]}]}]}
+        self.address = free_address()
         words = ["--config.file", cluster.write("prometheus.yml", json.dumps(settings)), "--storage.tsdb.path", cluster.file("tsdb")]
         words += ["--web.listen-address", self.address, "--log.level", "error"]
         cluster.clients.append(subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "prometheus", *words]))

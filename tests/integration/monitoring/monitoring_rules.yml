@@ -24,7 +24,7 @@ tests:
   - interval: 10s
     input_series:
       - series: 'motet_knet_connected{instance="a",node="2",link="1"}'
-        values: '1x3 0x30'
+        values: '1x3 0x40'
       - series: 'motet_knet_enabled{instance="a",node="2",link="1"}'
         values: '1x40'
       - series: 'motet_process_up{instance="a",process="cpg"}'
@@ -32,7 +32,7 @@ tests:
       - series: 'motet_worker_restarts_total{instance="a",worker="cpg"}'
         values: '0x5 1x5 2x30'
     alert_rule_test:
-      - eval_time: 3m
+      - eval_time: 4m
         alertname: MotetLinkDown
         exp_alerts:
           - exp_labels:
@@ -70,7 +70,7 @@ tests:
           - exp_labels: {severity: critical, job: cluster, instance: a}
             exp_annotations:
               summary: "Motet on a does not answer"
-              description: "It has stopped, or its machine is down. `motetctl why` on the node tells what it recorded last."
+              description: "It has stopped, or its machine is down. `motetctl why --all` on any node tells what is known."
       - eval_time: 3m
         alertname: MotetWitnessDead
         exp_alerts:
