@@ -53,7 +53,7 @@ PARTS = {
     "fuzz": "make fuzz SECONDS=15",
     "rdma": "make check-rdma",
     "parity": "make check-parity",
-    "why": "SEED=$FRESH_SEED COUNT=44 make check-long TEST=why_search",
+    "why": "SEED=$FRESH_SEED COUNT=48 make check-long TEST=why_search",
     "models": "CONFIGURE_FLAGS= tests/in-idle-time make model",
     "distcheck": "make distcheck",
     **{f"packages-{suite}": f'tests/release/packages.py {suite} "$BUILT_{suite}"' for suite in (HOST, "bookworm", "trixie")},
