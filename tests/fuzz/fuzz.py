@@ -24,6 +24,7 @@ SKIP = 77
 RUNS = 1500  # inputs of each target in a test
 TEST_SECONDS = 20  # and then it is enough, on a slow machine
 LENGTHS = {"reader_fuzz": 4000, "snapshot_fuzz": 1500, "restore_fuzz": 600, "pages_fuzz": 2000, "texts_fuzz": 600, "pacemaker_fuzz": 12000}
+LENGTHS["why_fuzz"] = 50000
 LENGTHS |= {"wire_fuzz": 4000, "services_fuzz": 4000, "file_edit_fuzz": 2000, "heartbeat_fuzz": 300, "trial_fuzz": 300}
 KNOWN = {file: file.name.split("-")[0] + "_fuzz" for file in sorted((SRC / "tests/fuzz/known").iterdir())}
 IN_TESTS = ["cpg_fuzz", "ring_fuzz", "server_fuzz"]

@@ -148,6 +148,10 @@ class Seeds:
                 self.put(target, file.stem, from_hex(file.read_text()))
         for file in sorted((self.src / "tests/vectors/pacemaker").glob("*.xml")):
             self.put("pacemaker", file.stem, file.read_bytes())
+        for report in sorted((self.src / "tests/vectors/reports").iterdir()):
+            parts = {str(file.relative_to(report)).encode(): file.read_bytes() for file in sorted(report.glob("*/*"))}
+            self.put("why", report.name, b"".join(b"%d %s\0%s" % (len(text), name, text) for name, text in parts.items()))
+            self.put("why", report.name + ".events", next(iter(parts.values())))
 
 
 def from_hex(text: str) -> bytes:

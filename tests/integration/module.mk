@@ -3,6 +3,7 @@ quick_scripts = \
 	tests/integration/administration/config_files.py \
 	tests/integration/administration/help_pages.py \
 	tests/integration/confdb/short_clients.py \
+	tests/integration/incidents/why_files.py \
 	tests/integration/libraries/abi_built.sh \
 	tests/integration/membership/ring.py \
 	tests/integration/quorum/quorum_tracking.py \
@@ -139,7 +140,7 @@ EXTRA_DIST += \
 	tests/integration/monitoring/monitoring_rules.yml \
 	tests/integration/quorum/quorum_options.expected \
 	tests/integration/compatibility/upgrade.py
-EXTRA_DIST += tests/bench/sam.py
+EXTRA_DIST += tests/bench/sam.py tests/integration/monitoring/notifications.py
 
 # The harness.
 EXTRA_DIST += \
@@ -153,6 +154,8 @@ EXTRA_DIST += \
 	tests/integration/harness/loopback.py \
 	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \
+	tests/integration/incidents/faults.py \
+	tests/integration/incidents/machine.py \
 	tests/integration/incidents/scene.py \
 	tests/integration/harness/outside_voter.py \
 	tests/integration/harness/own_witness.py \

@@ -117,7 +117,7 @@ def with_both_transports(checks: Checks) -> None:
     number = numbers(NODES)
 
     def all_use_both(links: int) -> bool:
-        used = f"test $(motetctl links | grep -c 'over udps$') = {2 * links} && ! motetctl links | grep DOWN"
+        used = f"test $(motetctl links | grep -c ' udps$') = {2 * links} && ! motetctl links | grep DOWN"
         return all(succeeds(node, f"motetctl status | grep '^Transport *knet and udps, encrypted' && {used}") for node in NODES)
 
     does(checks, FIRST, "pcs cluster setup large x y --start --enable --wait=120 && pcs property set stonith-enabled=false")

@@ -148,7 +148,7 @@ def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
         checks.that(f"{node}: the engine of {before.name} is taken over", "a restart is due" in said, said)
     checks.that("apt has not disturbed the resource", history(three) == [("start", FIRST)] and members(FIRST) == 3, history(three))
     waiting = run(SECOND, "motetctl cluster status", check=False)
-    checks.that("each node waits for its restart", waiting.split().count("needed") == 3, waiting)
+    checks.that("each node waits for its restart", waiting.count("[restart-needed]") == 3, waiting)
     does(checks, SECOND, "motetctl cluster restart")
     works(checks, *three)
     checks.that("none waits any more", "needed" not in run(SECOND, "motetctl cluster status"))

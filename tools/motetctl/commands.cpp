@@ -91,7 +91,7 @@ Options unlisted(Options options) {
 std::vector<Command> viewing_commands() {
     return {
         {"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
-         "show this node, its ring, members, processes, and what needs attention", "--json"},
+         "show this node, its ring, and what needs attention", "--json"},
         {.name = "health",
          .run = run_health,
          .about = "show the status in one line; exit status 0 good, 1 warning, 2 critical, 3 unknown",
@@ -100,7 +100,7 @@ std::vector<Command> viewing_commands() {
         {"explain",
          run_explain,
          "[NAME]",
-         "tell what a message of Health means, how urgent it is, and what to do",
+         "tell what a message of Health means, and what to do",
          "link-down",
          "Each message ends with its name in brackets. Without NAME, the names are listed.",
          {},
@@ -121,12 +121,14 @@ std::vector<Command> viewing_commands() {
         {"why",
          run_why,
          "[FILE]...",
-         "tell who was away, for how long and why, and the last change of the ring and of quorum",
+         "tell who was away and why; --all asks all nodes",
          "--all --hours 72",
-         "It gives the evidence, what to do, a timeline of all nodes, and the last client that was disconnected. It works "
+         "It begins with the newest incident: the cause, the evidence, what to do, and a timeline of all nodes. The last "
+         "change of the ring and of quorum follows. It works "
          "while Motet is down. FILE is what motetctl --json events printed on another node. It may also be the archive of "
          "motetctl report, packed or not, which is then read in the place of this node.",
-         {{"all", "", "ask the other nodes too, over ssh"}, {"hours", "N", "how far back to list incidents (default: 24)"}},
+         {{"all", "", "ask the other nodes too, over ssh, and quote Pacemaker and the kernel"},
+          {"hours", "N", "how far back to list incidents (default: 24)"}},
          Offer::file},
         {"timing", run_timing, "", "tell how long the token was waited for, and whether the token time is long enough",
          "--json"},
@@ -139,7 +141,7 @@ std::vector<Command> viewing_commands() {
         {"report",
          run_report,
          "[FILE]",
-         "write one archive about all nodes for a request for help, without keys",
+         "write an archive for a request for help, without keys",
          "outage.tar.gz",
          "The archive (default: motet-report-DATE.tar.gz) has the configuration, status, events, flight recorder and logs "
          "of every node that ssh reaches. It holds no key, but names and addresses.",
@@ -210,7 +212,7 @@ std::vector<Command> changing_commands() {
         {"key rotate", run_verb<Verb::rotate>, "", "put a new key into force on every node, and delete the earlier keys",
          "--dry-run", "No node leaves the ring. " + ssh, risks},
         {"cluster", nullptr, "", "show, start or stop all nodes at once, with their Pacemaker"},
-        {"cluster status", run_cluster_status, "", "show release, file, key, Pacemaker and health of all nodes", "--json",
+        {"cluster status", run_cluster_status, "", "show all nodes, the resources and the last fencing", "--json",
          "Other nodes are reached by ssh.", unlisted(risks)},
         {"cluster start", run_verb<Verb::start>, "", "start Motet on all nodes, and then Pacemaker", "--dry-run", ssh,
          risks},
@@ -389,8 +391,11 @@ const Command* find_command(const std::string& name) {
 const std::vector<Command>& commands() {
     static const std::vector<Command> all = [] {
         std::vector<Command> out;
-        for (const auto part : {viewing_commands, changing_commands, service_commands, own_commands})
-            std::ranges::move(part(), std::back_inserter(out));
+        for (const auto& [group, part] : {std::pair(Group::viewing, &viewing_commands),
+                                          {Group::changing, changing_commands},
+                                          {Group::services, service_commands},
+                                          {Group::own, own_commands}})
+            for (Command& command : part()) out.emplace_back(std::move(command)).group = group;
         return out;
     }();
     return all;

@@ -8,6 +8,8 @@
 
 namespace motet::ctl {
 
+enum class Group : std::uint8_t { viewing, changing, services, own };
+
 struct Command {
     std::string name;               // "status", "node" or "node add"
     int (*run)(const Invocation&);  // null: one of its verbs has to follow
@@ -21,6 +23,7 @@ struct Command {
     bool counts_operands = false;          // it does that itself
     int usage_status = 2;
     bool dashed_operands = false;  // the operands of its verbs may begin with a dash
+    Group group = Group::own;
 
     bool is_verb_of(const Command& other) const { return name.starts_with(other.name + " "); }
     std::string last_word() const { return name.substr(name.rfind(' ') + 1); }

@@ -8,6 +8,7 @@
 #include "libs/config/schema.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/programs.h"
+#include "tools/motetctl/view/layout.h"
 #include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
@@ -15,7 +16,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr std::size_t kPageWidth = 80, kHelpColumn = 24;
+constexpr std::size_t kHelpColumn = 24;
 
 int print_text(const std::string& text) { return std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0; }
 
@@ -26,22 +27,10 @@ Words split_at(char separator, const std::string& text) {
     return out;
 }
 
-// `line` has been begun. The words follow it, and go on in the same column.
-std::string wrapped(std::string line, const std::string& text) {
-    const std::size_t column = line.size();
-    std::string out;
-    for (const std::string& word : split_at(' ', text)) {
-        if (line.size() > column && line.size() + 1 + word.size() >= kPageWidth)
-            out += std::exchange(line, std::string(column, ' ')) + "\n";
-        line.append(line.size() > column ? " " : "").append(word);
-    }
-    return out + line + "\n";
-}
-
 std::string entry(const std::string& term, const std::string& about) {
     const std::string begun = "  " + term;
-    if (begun.size() + 2 > kHelpColumn) return begun + "\n" + wrapped(std::string(kHelpColumn, ' '), about);
-    return wrapped(begun + std::string(kHelpColumn - begun.size(), ' '), about);
+    if (begun.size() + 2 > kHelpColumn) return begun + "\n" + hanging(std::string(kHelpColumn, ' '), about);
+    return hanging(begun + std::string(kHelpColumn - begun.size(), ' '), about);
 }
 
 std::vector<Option> listed_options(std::vector<Option> options) {
@@ -150,23 +139,38 @@ Words completions(Invocation typed) {
     return out;
 }
 
+// One screen, which begins with what somebody on call needs.
+std::string first_page() {
+    const Words first{"status", "cluster status", "why", "explain", "report"};
+    std::string out = "Usage: motetctl [OPTION]... COMMAND\n\nWhen something is wrong:\n";
+    for (const std::string& name : first) {
+        const Command& command = *std::ranges::find(commands(), name, &Command::name);
+        out += entry(usage_of(command), command.about);
+    }
+    std::map<Group, std::string> groups;
+    for (const Command* one : listed_below(nullptr))
+        if (std::ranges::count(first, one->name) == 0)
+            groups[one->group].append(groups[one->group].empty() ? "" : ", ").append(one->name);
+    return out + "\nMore commands; `motetctl help COMMAND` describes each:\n" +
+           entry("to look closer", groups[Group::viewing]) + entry("to change a cluster", groups[Group::changing]) +
+           entry("for applications", groups[Group::services]) + "\nOptions:\n" + option_entries(common_options()) +
+           "\nExit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
+}
+
 }  // namespace
 
 std::string help_page(const Command* command) {
     if (command != nullptr && command->about.empty()) command = nullptr;
+    if (command == nullptr) return first_page();
     std::string below, examples;
     for (const Command* one : listed_below(command)) {
         below += entry(usage_of(*one), one->about);
         examples += example_of(*one);
     }
-    if (command == nullptr)
-        return "Usage: motetctl [OPTION]... COMMAND\n\nCommands:\n" + below + "\nOptions:\n" +
-               option_entries(common_options()) +
-               "\nExit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
     std::string about = command->about + ".";
     about[0] = static_cast<char>(std::toupper(about[0]));
-    std::string out = "Usage: motetctl " + usage_of(*command, " [OPTION]...") + "\n" + wrapped("", about);
-    if (!command->details.empty()) out += "\n" + wrapped("", command->details);
+    std::string out = "Usage: motetctl " + usage_of(*command, " [OPTION]...") + "\n" + hanging("", about);
+    if (!command->details.empty()) out += "\n" + hanging("", command->details);
     if (!below.empty())
         return out + "\n" + below + "\nExamples:\n" + examples + "\nmotetctl help " + command->name +
                " VERB shows the options of a verb.\n";

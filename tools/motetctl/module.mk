@@ -7,7 +7,8 @@ tools_libmotetctl_la_SOURCES = tools/motetctl/view/text.cpp tools/motetctl/view/
 	tools/motetctl/incidents/diagnosis.cpp tools/motetctl/incidents/diagnosis.h tools/motetctl/incidents/history.cpp \
 	tools/motetctl/incidents/history.h tools/motetctl/incidents/incidents.cpp tools/motetctl/incidents/incidents.h \
 	tools/motetctl/incidents/network.cpp tools/motetctl/incidents/old_events.cpp tools/motetctl/incidents/old_events.h \
-	tools/motetctl/incidents/timeline.cpp \
+	tools/motetctl/view/layout.cpp tools/motetctl/view/layout.h tools/motetctl/view/why_incidents.cpp tools/motetctl/view/why_incidents.h \
+	tools/motetctl/incidents/quotes.cpp tools/motetctl/incidents/reading.cpp tools/motetctl/incidents/reading.h tools/motetctl/incidents/timeline.cpp \
 	tools/motetctl/programs.cpp tools/motetctl/programs.h tools/motetctl/view/timing.cpp tools/motetctl/view/timing.h \
 	tools/motetctl/view/values.cpp tools/motetctl/view/values.h tools/motetctl/view/top.cpp tools/motetctl/view/top.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/motetctl/change/quorum_rule.h \
@@ -46,7 +47,8 @@ tools_libpacemakerxml_la_LIBADD = $(XML_LIBS)
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la tools/libpacemakerxml.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
-	tools/motetctl/view/why_run.cpp tools/motetctl/view/screen.cpp
+	tools/motetctl/view/why_run.cpp tools/motetctl/view/why_files.cpp tools/motetctl/view/why_files.h \
+	tools/motetctl/view/journal.cpp tools/motetctl/view/journal.h tools/motetctl/view/screen.cpp
 motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.h \
 	tools/motetctl/lock/contender.cpp tools/motetctl/lock/contender.h \
 	tools/motetctl/lock/descendants.cpp tools/motetctl/lock/descendants.h \

@@ -60,13 +60,14 @@ void finish(Running& running, Outcome& outcome, const char* why_ended) {
     if (why_ended == nullptr) outcome.status = end.status;
 }
 
-void take(Running& running, Outcome& outcome) {
+void take(Running& running, Outcome& outcome, std::size_t most) {
     std::array<char, 65536> bytes{};
     const ssize_t size = read(running.output.get(), bytes.data(), bytes.size());
     if (size < 0 && errno == EINTR) return;
     if (size <= 0) return finish(running, outcome, nullptr);
+    if (outcome.output.size() + static_cast<std::size_t>(size) > most)
+        return finish(running, outcome, ("the answer is longer than " + std::to_string(most >> 20) + " MiB").c_str());
     outcome.output.append(bytes.data(), static_cast<std::size_t>(size));
-    if (outcome.output.size() > kOutputMax) finish(running, outcome, "the answer is too long");
 }
 
 void run_together(std::span<const Program> programs, std::span<Outcome> outcomes, std::chrono::seconds limit) {
@@ -85,7 +86,7 @@ void run_together(std::span<const Program> programs, std::span<Outcome> outcomes
         if (ready < 0 && errno == EINTR) continue;
         for (std::size_t i = 0; i < running.size(); ++i) {
             if (waiting[i].fd >= 0 && ready <= 0) finish(running[i], outcomes[i], late.c_str());
-            if (ready > 0 && waiting[i].revents != 0) take(running[i], outcomes[i]);
+            if (ready > 0 && waiting[i].revents != 0) take(running[i], outcomes[i], programs[i].output_max);
         }
     }
 }

@@ -10,9 +10,12 @@
 
 namespace motet::ctl {
 
+inline constexpr std::size_t kOutputMax = std::size_t{64} << 20;
+
 struct Program {
     std::vector<std::string> words;  // the first is looked for in PATH
     std::string input = {};
+    std::size_t output_max = kOutputMax;  // bytes; beyond, it is ended
 };
 
 struct Outcome {
@@ -22,8 +25,6 @@ struct Outcome {
     // The last thing that it said, as one line.
     std::string complaint() const;
 };
-
-inline constexpr std::size_t kOutputMax = std::size_t{64} << 20;  // bytes of one program; beyond, it is ended
 
 std::vector<Outcome> run_all(const std::vector<Program>& programs, std::chrono::seconds limit);
 inline Outcome run_one(Program program, std::chrono::seconds limit) { return run_all({std::move(program)}, limit).front(); }

@@ -69,8 +69,9 @@ def main() -> None:
         p = first.client("motetctl", "--runtime-dir", first.run_dir, "why", "--all", env=env)
         out, err = p.communicate(timeout=60)
         checks.that("why tells the last change of the ring", p.returncode == 0 and "The ring changed last at" in out, (out, err))
-        recorded = "engine-killed" in out and "signal 9" in out
+        recorded = "engine-killed" in out and "signal 9" in " ".join(out.split())
         checks.that("and what the other node recorded: its membership was killed", recorded, (out, err))
+        wait_for("the warning that the node was lost", lambda: "[node-lost]" in first.ctl("status").stdout, 30)
     checks.end()
 
 

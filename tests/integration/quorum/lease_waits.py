@@ -83,7 +83,7 @@ def shorter_token_after_a_boot(checks):
         for node in (first, second):
             node.wait_log(WAITS)
             for command in ("why", "status", "quorum"):
-                said = node.ctl(command).stdout
+                said = " ".join(node.ctl(command).stdout.split())
                 checks.that(f"motetctl {command} of node {node.number} names the wait", WAITS in said and "s for node 3" in said, said)
         third.start()
         together(cluster, 1, 2, 3)

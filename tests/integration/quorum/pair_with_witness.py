@@ -62,7 +62,7 @@ with Cluster("mm", "udps", token=1000, start=False) as cluster:
     wait_together(clients[1:])
     wait_not_quorate(clients[0])
     checks.steady("after a split the preferred node goes on", not upsets(clients[1:], began), clients[1].words)
-    checks.that("the other tells why", "the witness" in one.ctl("why").stdout, one.ctl("why").stdout)
+    checks.that("the other tells why", "the witness" in " ".join(one.ctl("why").stdout.split()), one.ctl("why").stdout)
     lose(cluster, [])
     healed = wait_together(clients)
     tokens = [token_of(two)]

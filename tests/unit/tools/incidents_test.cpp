@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/motetctl/incidents/reading.h"
+
 namespace motet::ctl::incidents {
 namespace {
 
@@ -46,27 +48,65 @@ protected:
     std::vector<History> all;
 };
 
-TEST_F(Incidents, ARecordThatJustEndsNeverBlamesTheNetwork) {
-    saw({3}, 500, R"("silent":[1,2],"no_carrier":[0])");
-    saw({3}, 502, R"("links":[0])");
-    others_miss_the_third();
-    third_boots();
-    EXPECT_EQ(only().causes, (Causes{machine_down, machine_paused, engine_killed}));
-    EXPECT_EQ(only().until_ms, 1'301'000);
+TEST_F(Incidents, ARecordThatBreaksOffExcludesNothingWhateverItEndsWith) {
+    const std::vector<History> before = all;
+    for (const char* last : {R"("saw":"network","lossy":[1,2],"text":"40 % loss")", R"("saw":"pause","lasted_ms":6500)",
+                             R"("saw":"network","silent":[1,2],"no_carrier":[0])", R"("saw":"network","links":[0])"}) {
+        all = before;
+        add({3}, 967, "evidence", last);
+        saw({1, 2}, 995, R"("lossy":[3])");
+        add({1, 2}, 1000, "view", R"("left":[3])");
+        EXPECT_EQ(only().causes, any_cause()) << last;
+        third_boots();
+        EXPECT_EQ(only().causes, any_cause()) << last;
+        EXPECT_EQ(only().until_ms, 1'301'000);
+        if (std::string_view(last).ends_with("loss\"")) {
+            EXPECT_EQ(only().evidence.at(0),
+                      "Node 3 (gamma) recorded no stop. Its last trouble, 33.0 s before: 40 % loss.");
+        }
+    }
 }
 
-TEST_F(Incidents, AnEarlierReleaseLosesItsLastEventsSoTheirLackExcludesNothing) {
-    all[2].events[0].erase("timeout_ms");
+TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossHaveNotBrokenOff) {
     others_miss_the_third();
-    third_boots();
-    EXPECT_TRUE(only().causes.contains(carrier_lost) && only().causes.contains(machine_down));
-}
-
-TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossExcludeNothing) {
-    others_miss_the_third();
-    EXPECT_TRUE(only().causes.contains(carrier_lost));
+    EXPECT_EQ(only().unheard, Nodes{3});
     all[2].down = true;
-    EXPECT_FALSE(only().causes.contains(carrier_lost));
+    EXPECT_EQ(only().broken_off, Nodes{3});
+}
+
+TEST_F(Incidents, APauseThatHasCostNothingHidesNeitherAKillNorAStop) {
+    add({3}, 990, "evidence", R"("saw":"pause","lasted_ms":6500)");
+    add({3}, 992, "exit", R"("signal":9)");
+    others_miss_the_third();
+    EXPECT_TRUE(only().causes.contains(engine_killed));
+    all[2].events.back().erase("signal");
+    EXPECT_EQ(only().causes, Causes{orderly_stop});
+}
+
+TEST_F(Incidents, TheJournalsAreQuotedForTheirOwnIncidentByEachNodesClock) {
+    others_miss_the_third();
+    third_boots();
+    const auto kernel = [&](int boot, int second, int priority, const char* text) {
+        all[2].warnings.push_back(
+            {{"time_ms", second * 1000}, {"boot_ms", boot * 1000}, {"priority", priority}, {"text", text}});
+    };
+    kernel(0, 300, 2, "long before");
+    kernel(0, 980, 3, "out of memory");
+    for (const char* text : {"trace 1", "trace 2", "trace 3"}) kernel(0, 981, 4, text);
+    kernel(1280, 1281, 3, "of the next boot");
+    for (const auto& [second, target, text] : {std::tuple(970, "gamma", "db failed there"),
+                                               {971, "gamma", "db failed there"},
+                                               {972, "beta", "another node"},
+                                               {1400, "gamma", "a later time"}})
+        all[1].warnings.push_back({{"time_ms", second * 1000}, {"target", target}, {"text", text}});
+    for (auto* list : {&all[1].events, &all[1].warnings})
+        for (Json& one : *list) one["time_ms"] = ms_of(one) + 3'600'000;
+    const Incident one = incidents_in(all, {{2, "beta"}, {3, "gamma"}}).at(0);
+    std::string texts;
+    for (const Quote& quote : one.quotes) texts += quote.text + ";";
+    EXPECT_EQ(texts, "db failed there;out of memory;trace 2;trace 3;");
+    EXPECT_EQ(one.quotes.at(0).time_ms, 970'000);
+    EXPECT_EQ(one.causes, any_cause());
 }
 
 TEST_F(Incidents, APauseWithTheClockStoppedIsAPause) {
@@ -77,24 +117,22 @@ TEST_F(Incidents, APauseWithTheClockStoppedIsAPause) {
 
 TEST_F(Incidents, OneLinkOfTwoWithoutItsCarrierIsNotTheWholeCause) {
     saw({3}, 995, R"("silent":[1,2],"links":[0,1],"no_carrier":[1])");
+    add({3}, 1000, "view", R"("left":[1,2])");
     others_miss_the_third();
     third_boots();
     EXPECT_EQ(only().causes, (Causes{carrier_lost, switch_down, firewall}));
 }
 
-TEST_F(Incidents, AFencingThatEndsWithTheLossMayBeItsCause) {
+TEST_F(Incidents, TheTimelineHasAFencingInPacemakersTimeZone) {
     others_miss_the_third();
     third_boots();
     const auto fenced_at = [&](const std::string& time) {
         const std::string event = R"(<fence_event action="off" target="gamma" status="success" completed=")" + time;
-        all[1].fencings = fencings_of("<pacemaker-result>" + event + "\"/></pacemaker-result>");
+        all[1].fencings = *fencings_of("<pacemaker-result>" + event + "\"/></pacemaker-result>");
         return only();
     };
-    EXPECT_EQ(fenced_at("1970-01-01 01:16:40.250 +01:00").causes,
-              (Causes{machine_down, machine_paused, engine_killed, fenced_as_member}));
-    const Incident later = fenced_at("1970-01-01 00:18:22Z");
-    EXPECT_FALSE(later.causes.contains(fenced_as_member));
-    EXPECT_EQ(std::ranges::count(later.timeline, 1'102'000, &Moment::time_ms), 1);
+    EXPECT_EQ(std::ranges::count(fenced_at("1970-01-01 01:16:40.250 +01:00").timeline, 1'000'250, &Moment::time_ms), 1);
+    EXPECT_EQ(std::ranges::count(fenced_at("1970-01-01 00:18:22Z").timeline, 1'102'000, &Moment::time_ms), 1);
 }
 
 TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
@@ -115,7 +153,7 @@ TEST_F(Incidents, ThePauseOfAnotherNodeHidesNoPowerCut) {
     add({1}, 992, "evidence", R"("saw":"pause","lasted_ms":6500)");
     others_miss_the_third();
     third_boots();
-    EXPECT_EQ(only().causes, (Causes{machine_down, machine_paused, engine_killed}));
+    EXPECT_TRUE(only().causes.contains(machine_down));
 }
 
 TEST_F(Incidents, AStopBesideAFailureIsStillAStop) {
@@ -131,6 +169,7 @@ TEST_F(Incidents, NeitherAnEarlierPauseNorTheSpareLinkOfAnotherNodeHidesALostCar
     saw({3}, 995, R"("silent":[1,2],"links":[0,1],"no_carrier":[0,1])");
     saw({1}, 995, R"("silent":[3],"links":[0,1],"no_carrier":[1])");
     add({1, 2}, 1000, "view", R"("left":[3])");
+    add({3}, 1000, "view", R"("left":[1,2])");
     third_boots();
     EXPECT_EQ(only().causes, (Causes{machine_paused, carrier_lost}));
 }

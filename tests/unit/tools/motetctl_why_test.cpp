@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <regex>
+
+#include "tools/motetctl/incidents/reading.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
@@ -24,7 +27,11 @@ History here() {
                        event(500'015, "quorum", "quorum", "quorate: 2 of 3 votes present, 2 needed")}};
 }
 
-bool has(const std::string& where, const char* what) { return where.find(what) != std::string::npos; }
+// Wherever its lines are broken.
+bool has(const std::string& where, const char* what) {
+    const auto words = [](const std::string& text) { return std::regex_replace(text, std::regex("\\s+"), " "); };
+    return words(where).find(words(what)) != std::string::npos;
+}
 
 TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     const std::string text = explain({here()});
@@ -36,11 +43,23 @@ TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
     EXPECT_TRUE(has(text, "no disconnected client has been recorded")) << text;
 }
 
+TEST(MotetctlWhy, BeginsWithTheNewestIncidentAndTheQuickestCheck) {
+    History history = here();
+    history.has_pacemaker = true;
+    history.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
+    history.events.push_back(event(900'000, "membership", "view", "1 left: 2 (last heard 1043 ms before)"));
+    const std::string text = explain({history, {.node = 2, .place = "b", .events = {}, .silent = true}});
+    EXPECT_TRUE(has(text.substr(0, text.find('\n')), "node 2 was away")) << text;
+    EXPECT_TRUE(has(text, "Cause not known yet") && !has(text, "carrier-lost")) << text;
+    EXPECT_LT(text.find("`journalctl -u pacemaker -g 'will be fenced'`"), text.find("cannot be fetched")) << text;
+    EXPECT_FALSE(has(explain({here()}), "acemaker"));
+}
+
 TEST(MotetctlWhy, AdvisesAllOnlyForANodeThatItWouldAsk) {
     const std::string text = explain({here()}, {{1, "alpha"}, {2, "beta"}});
     EXPECT_TRUE(has(text, "no longer in the nodelist")) << text;
     EXPECT_FALSE(has(text, "--all")) << text;
-    EXPECT_TRUE(has(explain({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all fetches"));
+    EXPECT_TRUE(has(explain({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all` fetches"));
 }
 
 TEST(MotetctlWhy, TellsADecisionBeforeTheRingFromOneAfterIt) {

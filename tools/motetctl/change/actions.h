@@ -48,7 +48,7 @@ struct Look {
     Words fenced = {};       // who can fence these nodes; only then Pacemaker and the quorum device are asked
 };
 struct CollectReport {};  // the files of this node's part of a report
-struct CollectEvents {};  // one file, as motetctl --json events prints it
+struct CollectEvents {};  // its events, the fencing history and the warnings of its journal
 struct Lock {             // until the connection ends
     std::string holder;
     Words credentials = {};  // for the audit log

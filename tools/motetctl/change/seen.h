@@ -49,6 +49,7 @@ struct Managed {
     std::map<std::string, std::vector<NodeId>> instances = {};
     std::set<std::string> disabled = {};  // of those names
     std::set<std::string> failed = {};    // of those names, on any node; release 0.6 does not tell them
+    std::set<std::string> stopped = {};   // the resources without an instance; releases up to 0.7 do not tell them
     bool starting = false;                // a node or a Pacemaker has come or gone lately
 };
 

@@ -58,6 +58,9 @@ void look_back(Account& account) {
         const bool just_mended = account.end == End::lost_peers && !account.announced && end_ms - ms_of(event) < timeout &&
                                  troubled_in(event).empty();
         if (saw == "network" && (!just_mended || account.troubled().empty())) account.network = &event;
+        if (saw == "network")
+            account.trouble = troubled_in(event).empty() && !event.contains("unwatched") ? nullptr : &event;
+        if (recent && saw == "pause") account.trouble = &event;
         if (text_of(event, "kind") == "quorum") {
             const bool lapsed = text_of(event, "reason_name") == "leases-ended" && account.network == nullptr;
             lapsed_ms = lapsed && account.paused_ms == 0 ? ms_of(event) : -1;

@@ -24,6 +24,7 @@ struct Account {
     Nodes parted = {};              // these left with the others, though they answered, and are in the next ring
     Nodes stopped = {};             // these have said so in a heartbeat
     const Json* network = nullptr;  // what it saw of the others then
+    const Json* trouble = nullptr;  // its last pause, or the last trouble of the network that has not ended
     std::map<std::int64_t, const Json*> aside = {};  // the reasons of the nodes that stepped aside
     Nodes outdated = {};                             // these had an older config_version
     std::int64_t paused_ms = 0, awake_ms = 0;        // lately in all; since the last pause
@@ -37,6 +38,9 @@ struct Account {
 
     const Json& event() const { return (*record)[at]; }
     std::int64_t time_ms() const { return record->times[at]; }
+    std::int64_t time_of(const Json& other) const {
+        return record->times[static_cast<std::size_t>(&other - record->history->events.data())];
+    }
     Contact contact_with(std::int64_t node) const;
     Nodes troubled() const;
     // It has noticed something, and has no heartbeats with some members to say more.

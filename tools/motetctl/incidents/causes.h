@@ -33,14 +33,16 @@ struct CauseText {
 
 inline constexpr std::array<CauseText, 17> kCauses{{
     {"machine-down", "the machine lost its power or its disk, crashed, or was reset",
-     "Look for a power cut or a reset in the log of its hardware or hypervisor, and for a fencing in Pacemaker's."},
+     "Look for a power cut or a reset in the log of its hardware or hypervisor."},
     {"machine-paused", "the machine stood still, or gave Motet no processor",
-     "Look for a snapshot, a migration, swapping or overload at that time. motetctl timing says which token covers a "
+     "Look for a snapshot, a migration, swapping or overload at that time. `motetctl timing` says which token covers a "
      "pause."},
     {"engine-killed", "Motet was killed, or has crashed",
-     "Look for who ended Motet in that node's journal: journalctl -u corosync -u motet, and journalctl -k."},
+     "Look for who ended Motet in that node's journal: `journalctl -u corosync`, and for a lack of memory in the kernel's: "
+     "`journalctl -k`, after a reboot with `-b -1`."},
     {"engine-hung", "a process of Motet stood still while others ran",
-     "Look for a debugger, a frozen control group or a hung driver there. Otherwise keep the archive of motetctl report."},
+     "Look for a debugger, a frozen control group or a hung driver there. Otherwise keep the archive of `motetctl "
+     "report`."},
     {"disk-failed", "the state directory could not be written",
      "Make room on the disk of the state directory, or mend it."},
     {"carrier-lost", "an interface lost its carrier, or was switched off",
@@ -56,17 +58,23 @@ inline constexpr std::array<CauseText, 17> kCauses{{
     {"link-lossy", "a link was full, or lost packets",
      "After long round trips, look for a backup or a migration on that network. After short ones, check cable and port."},
     {"long-packets-lost", "short packets passed and long ones did not",
-     "Compare the MTU of all interfaces and switches on the path: ping -M do -s 1472 ADDRESS."},
+     "Compare the MTU of all interfaces and switches on the path: `ping -M do -s 1472 ADDRESS`."},
     {"multicast-lost", "the network stopped passing multicast",
      "Check multicast on the switches, such as IGMP snooping without a querier."},
     {"key-differs", "the nodes have different keys", "Copy the cluster's key to that node, and restart Motet there."},
     {"file-differs", "the nodes have different configurations",
-     "Compare the files. To spread the right one, run motetctl apply on a node that has it."},
+     "Compare the files. To spread the right one, run `motetctl apply` on a node that has it."},
     {"fenced-as-member", "Pacemaker fenced the node while it was in the ring",
-     "journalctl -u pacemaker -p warning on the other nodes says when and why the fencing was ordered."},
-    {"orderly-stop", "Motet was stopped in order", "If nobody meant to stop it, motetctl events there shows who asked."},
+     "Pacemaker's log says when and why the fencing was ordered."},
+    {"orderly-stop", "Motet was stopped in order", "If nobody meant to stop it, `motetctl events` there shows who asked."},
 }};
 static_assert(kCauses.size() == static_cast<std::size_t>(Cause::orderly_stop) + 1);
+
+inline Causes any_cause() {
+    Causes all;
+    for (std::size_t i = 0; i < kCauses.size(); ++i) all.insert(static_cast<Cause>(i));
+    return all;
+}
 
 inline const CauseText& about(Cause cause) { return kCauses.at(static_cast<std::size_t>(cause)); }
 

@@ -19,7 +19,7 @@ public:
         for (const auto& [node, account] : ring_.accounts) add(recorded_fault(node, account));
         const Nodes kept = surviving_part();
         for (const std::int64_t node : Nodes(running_))
-            if (!kept.contains(node)) add(inferred_fault(node, kept));
+            if (!kept.contains(node)) add(inferred_fault(node));
         Nodes lost = running_;
         std::erase_if(lost, [&](std::int64_t node) { return kept.contains(node); });
         // Where nobody has missed anybody, a member without a record may have run on.
@@ -81,15 +81,18 @@ private:
             return std::nullopt;
         if (account.outrun_ms > kStarvedWakeMs && account.stay->with_evidence)
             return finding(node, {engine_hung}, "recorded the end of its quorum while its membership process stood still");
-        const bool later_trouble = account.awake_ms > ring_.timeout_ms / 4 && !account.troubled().empty();
-        if (account.paused_ms >= ring_.timeout_ms * 3 / 4 && !later_trouble)
-            return finding(node, account.outrun_ms > kWakeMs ? Causes{machine_paused, engine_hung} : Causes{machine_paused},
-                           stood);
         if (account.end == End::killed) {
             // Membership ends itself with this code when it has found a hang under a program that would fence the others.
-            const bool gave_up = number_of(account.event(), "exit_code") == 4;
-            return finding(node, gave_up ? Causes{engine_killed, engine_hung} : Causes{engine_killed}, said);
+            Causes causes{engine_killed};
+            if (number_of(account.event(), "exit_code") == 4) causes.insert(engine_hung);
+            if (account.paused_ms >= ring_.timeout_ms * 3 / 4) causes.insert(machine_paused);
+            return finding(node, causes, said);
         }
+        // A pause that the node has not seen cost its ring may have cost nothing.
+        const bool later_trouble = account.awake_ms > ring_.timeout_ms / 4 && !account.troubled().empty();
+        if (account.end == End::lost_peers && account.paused_ms >= ring_.timeout_ms * 3 / 4 && !later_trouble)
+            return finding(node, account.outrun_ms > kWakeMs ? Causes{machine_paused, engine_hung} : Causes{machine_paused},
+                           stood);
         // A hypervisor can stop the clocks with the machine.
         const bool alone = account.end == End::lost_peers && account.left.size() + 1 == ring_.members.size();
         if (alone && account.stay->with_evidence && account.troubled().empty() && seen_as(node, Contact::silent))
@@ -114,18 +117,17 @@ private:
         return {};
     }
 
-    // Whether it saw the others fall silent as they saw it, so that it ran then.
-    bool was_cut_off(std::int64_t node, const Account& account, const Nodes& kept) const {
-        if (account.is_unsure() && account.end == End::broken_off) return true;
-        const bool unaware = any_account([&](const Account& one) {
-            return kept.contains(one.record->node()) && one.contact_with(node) == Contact::silent &&
-                   account.contact_with(one.record->node()) == Contact::answering;
-        });
-        return !unaware && std::ranges::any_of(account.troubled(), [&](std::int64_t peer) {
-            const auto other = ring_.accounts.find(peer);
-            if (!kept.empty()) return kept.contains(peer);
-            return other == ring_.accounts.end() || other->second.troubled().contains(node);
-        });
+    // What it saw last may have passed, and a disk that takes no write hides any fault. So this excludes nothing.
+    Finding break_of(std::int64_t node, const Account& account) const {
+        std::string words = "recorded no stop and no trouble with the network";
+        if (account.trouble != nullptr) {
+            const std::int64_t later = account.time_of(*account.trouble) - ring_.time_ms;
+            words = "recorded no stop. Its last trouble, " + seconds_of(std::abs(later)) +
+                    (later > 0 ? " later: " : " before: ") + text_of(*account.trouble, "text");
+        }
+        Finding found = finding(node, any_cause(), words);
+        found.broken_off = {node};
+        return found;
     }
 
     Finding stop_of(std::int64_t node, const char* words) const {
@@ -134,7 +136,7 @@ private:
         return finding(node, {orderly_stop}, words);
     }
 
-    std::optional<Finding> inferred_fault(std::int64_t node, const Nodes& kept) const {
+    std::optional<Finding> inferred_fault(std::int64_t node) const {
         if (const Json* aside = reason_of(node)) {
             const std::string name = text_of(*aside, "reason_name"), words = "stepped aside: " + text_of(*aside, "reason");
             if (name == "stalled" || name == "late-worker") return finding(node, {engine_hung}, words);
@@ -143,22 +145,20 @@ private:
         }
         const auto entry = ring_.accounts.find(node);
         const Account* account = entry == ring_.accounts.end() ? nullptr : &entry->second;
-        if (account != nullptr && (account->end == End::lost_peers || was_cut_off(node, *account, kept)))
-            return std::nullopt;
-        if (account != nullptr && account->end == End::stopped) return stop_of(node, "recorded its stop");
-        const bool heard = seen_as(node, Contact::lossy) || seen_as(node, Contact::unanswering);
-        const bool announced = any_account([&](const Account& one) { return one.announced && one.left.contains(node); });
-        const bool said_so =
-            any_account([&](const Account& one) { return one.stopped.contains(node) && one.left.contains(node); });
-        if (said_so || (announced && !heard && !seen_as(node, Contact::silent)))
-            return stop_of(node, "announced its leave");
-        if (account == nullptr || !account->stay->with_evidence) return std::nullopt;
-        if (account->same_boot)
+        if (account != nullptr && account->end == End::lost_peers) return std::nullopt;
+        const bool announced = any_account([&](const Account& one) {
+            return one.left.contains(node) &&
+                   (one.stopped.contains(node) || (one.announced && one.contact_with(node) <= Contact::answering));
+        });
+        if (account == nullptr || account->end != End::stopped) {
+            if (announced) return stop_of(node, "announced its leave");
+            if (account == nullptr) return std::nullopt;
+            if (!account->same_boot) return break_of(node, *account);
             return finding(node, {engine_killed},
                            "recorded no stop, and Motet started again without a boot of the machine");
-        if (heard) return std::nullopt;
-        return finding(node, {machine_down, machine_paused, engine_killed},
-                       "recorded no stop and no trouble with the network, so Motet no longer ran there");
+        }
+        // It may have been cut off before its stop.
+        return announced || account->troubled().empty() ? std::optional(stop_of(node, "recorded its stop")) : std::nullopt;
     }
 
     const BrokenRing& ring_;

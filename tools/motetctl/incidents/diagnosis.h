@@ -10,6 +10,7 @@ struct Finding {
     Causes causes = {};
     std::vector<std::string> evidence = {};  // sentences
     Nodes unheard = {};                      // their events would tell more
+    Nodes broken_off = {};                   // their records end without a word
     bool secondary = false;                  // nothing was wrong between these nodes; another loss may have parted them
 };
 
@@ -17,6 +18,8 @@ struct BrokenRing {
     Nodes members;
     std::int64_t timeout_ms = 0;
     std::map<std::int64_t, Account> accounts = {};  // of the members whose record covers it
+    std::int64_t time_ms = 0;                       // when it broke, by the clock of the first node
+    bool seen = false;                              // otherwise no node ran to see it, and that is the last event
 };
 
 // No node is in two of them.

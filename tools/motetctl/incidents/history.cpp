@@ -1,63 +1,10 @@
 #include "tools/motetctl/incidents/history.h"
 
 #include <algorithm>
-#include <ctime>
-#include <optional>
 
-#include "tools/motetctl/incidents/old_events.h"
-#include "tools/motetctl/pacemaker_xml.h"
+#include "libs/base/ids.h"
 
-namespace motet::ctl {
-namespace {
-
-// "2000-01-31 10:00:00.123456 +01:00". Older releases of Pacemaker have no fraction, and UTC is "Z".
-std::optional<std::int64_t> pacemaker_time(const std::string& text) {
-    std::tm parts{}, zone{};
-    const char* rest = strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &parts);
-    if (rest == nullptr) return std::nullopt;
-    std::int64_t ms = 0;
-    if (*rest == '.')
-        for (std::int64_t unit = 100; *++rest >= '0' && *rest <= '9'; unit /= 10) ms += (*rest - '0') * unit;
-    if (strptime(rest, " %z", &zone) == nullptr) return std::nullopt;
-    return (std::int64_t{timegm(&parts)} - zone.tm_gmtoff) * 1000 + ms;
-}
-
-}  // namespace
-
-std::vector<Json> events_of(const std::string& text) {
-    std::vector<Json> out;
-    const Json whole = Json::parse(text, nullptr, false);
-    if (whole.is_object() && whole.contains("events")) {
-        for (const Json& event : list_of(whole, "events"))
-            if (event.is_object()) out.push_back(event);
-    } else {
-        // A line that cannot be read was damaged in its file; the others are what they are.
-        for (std::size_t from = 0, end = 0; (end = text.find('\n', from)) != text.npos; from = end + 1)
-            if (Json event = Json::parse(text.substr(from, end - from), nullptr, false); event.is_object())
-                out.push_back(std::move(event));
-    }
-    for (Json& event : out) add_fields(event);
-    return out;
-}
-
-std::vector<Json> fencings_of(std::string_view xml) {
-    std::vector<Json> out;
-    const auto events = pacemaker::read_fence_events(xml);
-    if (!events) return out;
-    for (const pacemaker::FenceEvent& event : *events) {
-        const std::optional<std::int64_t> time = pacemaker_time(event.completed);
-        if (!time || event.action == "on") continue;
-        const bool done = event.status == "success";
-        out.push_back({{"time_ms", *time},
-                       {"target", printable(event.target)},
-                       {"done", done},
-                       {"text", printable((done ? "has fenced " : "has failed to fence ") + event.target + " (" +
-                                          event.action + "), for " + event.client + " on " + event.origin)}});
-    }
-    return out;
-}
-
-namespace incidents {
+namespace motet::ctl::incidents {
 namespace {
 
 constexpr std::int64_t kTimeMax = std::int64_t{1} << 44, kUsualTimeoutMs = 8000;
@@ -110,7 +57,7 @@ void align(Record& record, std::span<const Record> aligned) {
 Nodes nodes_in(const Json& event, const char* field) {
     Nodes out;
     for (const Json& one : list_of(event, field))
-        if (one.is_number_integer()) out.insert(one.get<std::int64_t>());
+        if (one.is_number_integer() && out.size() < kNodesMax) out.insert(one.get<std::int64_t>());
     return out;
 }
 
@@ -164,5 +111,4 @@ std::vector<Record> records_of(std::span<const History> histories) {
     return records;
 }
 
-}  // namespace incidents
-}  // namespace motet::ctl
+}  // namespace motet::ctl::incidents

@@ -18,13 +18,11 @@ struct History {
     bool down = false;    // Motet did not run when this was read
     // Pacemaker's history as this node knows it: time_ms, target, done and text.
     std::vector<Json> fencings = {};
+    // Lines of its journal, as view/journal.h describes them.
+    std::vector<Json> warnings = {};
+    bool has_pacemaker = false, has_journal = false;  // whether those two could be asked
 };
 using Names = std::map<std::int64_t, std::string>;  // of all nodes of the list; empty if that is not known
-
-// The events of `motetctl events`, as text of the daemon or as JSON of another motetctl.
-std::vector<Json> events_of(const std::string& text);
-// Of what `stonith_admin --history` prints as XML.
-std::vector<Json> fencings_of(std::string_view xml);
 
 namespace incidents {
 

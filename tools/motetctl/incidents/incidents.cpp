@@ -7,12 +7,6 @@ namespace {
 
 constexpr std::int64_t kRelapseMs = 60'000;  // a node that is lost again so soon after its return has the same incident
 
-struct Break {
-    BrokenRing ring;
-    std::int64_t time_ms = 0;
-    bool seen = false;
-};
-
 // The members need not agree on the ring that has broken: some may have entered one more than the others.
 Account account_near(const Record& record, const Account& first) {
     const std::int64_t formed = first.record->times[first.stay->begin], near = 3 * first.stay->timeout_ms;
@@ -29,9 +23,9 @@ Account account_near(const Record& record, const Account& first) {
 }
 
 // Those who have lost a peer know the time best, and among them the earliest, as a paused node learns of it late.
-void date(Break& broken) {
+void date(BrokenRing& broken) {
     std::vector<std::int64_t> missed, ended, last;
-    for (const auto& [node, account] : broken.ring.accounts) {
+    for (const auto& [node, account] : broken.accounts) {
         const bool mute = account.end == Account::End::broken_off && account.troubled().empty();
         (account.end == Account::End::lost_peers ? missed : mute ? last : ended).push_back(account.time_ms());
     }
@@ -39,27 +33,27 @@ void date(Break& broken) {
     broken.time_ms = broken.seen ? std::ranges::min(missed.empty() ? ended : missed) : std::ranges::max(last);
 }
 
-std::vector<Break> breaks_in(std::span<const Record> records) {
-    std::vector<Break> breaks;
+std::vector<BrokenRing> breaks_in(std::span<const Record> records) {
+    std::vector<BrokenRing> breaks;
     std::set<const Stay*> used;
     for (const Record& record : records) {
         for (const Stay& stay : record.stays) {
             if (stay.members.size() < 2 || used.contains(&stay)) continue;
             const Account first = account_of(record, stay);
             if (first.end == Account::End::none) continue;
-            Break& broken = breaks.emplace_back(Break{{stay.members, stay.timeout_ms, {{record.node(), first}}}});
+            BrokenRing& broken = breaks.emplace_back(BrokenRing{stay.members, stay.timeout_ms, {{record.node(), first}}});
             for (const Record& other : records) {
                 if (&other == &record || !stay.members.contains(other.node())) continue;
                 if (Account account = account_near(other, first); account.end != Account::End::none) {
                     if (account.stay->members == stay.members) used.insert(account.stay);
-                    if (account.network != nullptr) broken.ring.timeout_ms = account.stay->timeout_ms;
-                    broken.ring.accounts.emplace(other.node(), std::move(account));
+                    if (account.network != nullptr) broken.timeout_ms = account.stay->timeout_ms;
+                    broken.accounts.emplace(other.node(), std::move(account));
                 }
             }
             date(broken);
         }
     }
-    std::ranges::stable_sort(breaks, {}, &Break::time_ms);
+    std::ranges::stable_sort(breaks, {}, &BrokenRing::time_ms);
     return breaks;
 }
 
@@ -141,6 +135,7 @@ bool absorb(Incident& earlier, const Incident& later) {
     if (!known) earlier.evidence.insert(earlier.evidence.end(), later.evidence.begin(), later.evidence.end());
     earlier.nodes.insert(later.nodes.begin(), later.nodes.end());
     if (same) earlier.unheard.insert(later.unheard.begin(), later.unheard.end());
+    if (same) earlier.broken_off.insert(later.broken_off.begin(), later.broken_off.end());
     earlier.until_ms = std::min(earlier.until_ms, later.until_ms) < 0 ? -1 : std::max(earlier.until_ms, later.until_ms);
     earlier.last_ms = later.time_ms;
     earlier.times += relapse ? 1 : 0;
@@ -158,7 +153,7 @@ bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing>
     const std::int64_t back_ms = later.time_ms - earlier.until_ms;
     const bool mute = later.causes.contains(Cause::machine_down);
     if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
-        earlier.causes.contains(Cause::orderly_stop) || !std::ranges::includes(earlier.nodes, later.nodes))
+        earlier.causes == Causes{Cause::orderly_stop} || !std::ranges::includes(earlier.nodes, later.nodes))
         return false;
     if (was_fenced(later.nodes, fencings, earlier.time_ms, earlier.until_ms)) return false;
     const std::string who = called(later.nodes, names);
@@ -180,29 +175,21 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
     const std::vector<Record> records = records_of(histories);
     const std::vector<Fencing> fencings = fencings_in(records, names);
     std::vector<Incident> all;
-    for (const Break& broken : breaks_in(records)) {
-        for (Finding& finding : diagnose(broken.ring, names)) {
-            // Pacemaker tells only when a fencing has ended, and learns that through the next ring. So it may have come
-            // first.
-            if (finding.causes.contains(Cause::machine_down) &&
-                was_fenced(finding.nodes, fencings, broken.time_ms - broken.ring.timeout_ms, broken.time_ms + kRelapseMs))
-                finding.causes.insert(Cause::fenced_as_member);
-            const std::int64_t back = return_of(finding.nodes, broken.ring);
-            Incident incident{finding,
-                              broken.time_ms,
-                              back < 0 ? back : std::max(back, broken.time_ms),
-                              broken.time_ms,
-                              broken.ring.timeout_ms,
-                              broken.seen,
-                              broken.ring.members};
-            if (incident.nodes.size() == 1 && !incident.causes.contains(Cause::file_differs) &&
-                !incident.causes.contains(Cause::key_differs))
-                add_failed_return(incident, broken.ring, names);
+    for (const BrokenRing& broken : breaks_in(records)) {
+        for (Finding& finding : diagnose(broken, names)) {
+            const std::int64_t back = return_of(finding.nodes, broken);
+            Incident incident{finding,        broken.time_ms,    back < 0 ? back : std::max(back, broken.time_ms),
+                              broken.time_ms, broken.timeout_ms, broken.seen,
+                              broken.members};
+            if (incident.nodes.size() == 1 && incident.causes != Causes{Cause::file_differs} &&
+                incident.causes != Causes{Cause::key_differs})
+                add_failed_return(incident, broken, names);
             if (!all.empty() && absorb_fencing(all.back(), incident, fencings, names)) continue;
             if (std::none_of(all.rbegin(), all.rend(), [&](Incident& earlier) { return absorb(earlier, incident); }))
                 all.push_back(std::move(incident));
         }
     }
+    add_quotes(all, records, names);
     // A listed node that is still away is of interest however long ago it went.
     std::erase_if(all, [&](const Incident& one) {
         const bool listed = std::ranges::all_of(one.nodes, [&](std::int64_t node) { return names.contains(node); });

@@ -10,14 +10,22 @@ struct Moment {
     std::string text;
 };
 
+// A line of a journal. It is shown as it is, and excludes no cause.
+struct Quote {
+    enum class Source : std::uint8_t { pacemaker, kernel } source = Source::pacemaker;
+    std::int64_t time_ms = 0, node = 0;  // whose journal has it
+    std::string text;
+};
+
 struct Incident : Finding {
     // Times are by the clock of the first node.
     std::int64_t time_ms = 0, until_ms = -1;  // -1: not all of the nodes are known to be back
     std::int64_t last_ms = 0;                 // of the last ring that has broken
     std::int64_t timeout_ms = 0;
-    bool seen = false;   // otherwise no node ran to see it, and `time_ms` is the last event before it
-    Nodes members = {};  // before it
-    int times = 1;       // that a node went missing, each soon after its return
+    bool seen = false;               // otherwise no node ran to see it, and `time_ms` is the last event before it
+    Nodes members = {};              // before it
+    int times = 1;                   // that a node went missing, each soon after its return
+    std::vector<Quote> quotes = {};  // Pacemaker's first
     std::vector<Moment> timeline = {};
 };
 
@@ -25,6 +33,9 @@ inline constexpr std::size_t kTimelineMax = 12, kEvidenceMax = 4;
 
 // Oldest first, without those that had ended before `since_ms`.
 std::vector<Incident> incidents_in(std::span<const History> histories, const Names& names, std::int64_t since_ms = 0);
+
+// `all`: oldest first.
+void add_quotes(std::span<Incident> all, std::span<const Record> records, const Names& names);
 
 struct Fencing {
     std::int64_t time_ms = 0, node = 0;  // 0: Pacemaker has another name for it

@@ -22,6 +22,7 @@ public:
     Finding finding() {
         if (!by_interfaces() && !by_settings() && !by_sending()) by_heartbeats();
         for (const auto& [node, account] : ring_.accounts) {
+            if (found_.nodes.contains(node) && account.end == Account::End::stopped) found_.causes.insert(orderly_stop);
             if (!running_.contains(node) || account.paused_ms < ring_.timeout_ms / 3) continue;
             found_.causes.insert(machine_paused);
             say({node}, "was not scheduled for " + seconds_of(account.paused_ms));
@@ -88,7 +89,8 @@ private:
             pair && those_who_saw([](const Json& saw) { return flag_of(saw, "no_witness", false); }).size() < 2;
         if (no_carrier.size() == 1 || (no_carrier.size() == 2 && own_cable)) found_.causes.insert(carrier_lost);
         if (no_carrier.size() > 1 || (no_carrier.size() == 1 && observers_.size() == 1)) found_.causes.insert(switch_down);
-        if (no_carrier.size() == 1 && observers_.size() == 1 && pair) found_.causes.insert(machine_down);
+        if (no_carrier.size() == 1 && observers_.size() == 1 && pair)
+            found_.causes.insert({machine_down, fenced_as_member});
         if (no_carrier.size() > 1) say(no_carrier, "lost their carriers at the same time");
         return explained_by(cut_off);
     }
@@ -123,24 +125,12 @@ private:
 
     // What fits the two ends of one path; nothing if it worked. `first` comes first among the values of Contact.
     static Causes fitting(Contact first, Contact second) {
-        if (first == Contact::unknown) {
-            if (second <= Contact::answering) return {};
-            if (second == Contact::lossy) return {machine_paused, link_lossy, long_packets_lost};
-            if (second == Contact::unanswering)
-                return {machine_paused, engine_hung,       firewall,    one_way_link,
-                        link_lossy,     long_packets_lost, key_differs, file_differs};
-            return anything();
-        }
+        if (first == Contact::unknown) return second <= Contact::answering ? Causes{} : any_cause();
         if (first == Contact::lossy || second == Contact::lossy) return {link_lossy};
         if (first == Contact::unanswering)
             return second == Contact::silent ? Causes{one_way_link} : Causes{link_lossy, long_packets_lost};
         if (first == Contact::silent) return {switch_down, firewall};
         return second == Contact::answering ? Causes{} : Causes{switch_down, firewall, one_way_link, link_lossy};
-    }
-
-    static Causes anything() {
-        return {machine_down, machine_paused, engine_killed, engine_hung,       carrier_lost, address_lost, switch_down,
-                firewall,     one_way_link,   link_lossy,    long_packets_lost, key_differs,  file_differs};
     }
 
     // The paths to one node have one fault. One that passes few packets can look dead, and never the reverse.
@@ -162,16 +152,15 @@ private:
         if (causes.empty() && stepped_aside_for("missing-message")) {
             causes = {long_packets_lost};
         } else if (causes.empty() && !found_.unheard.empty()) {
-            causes = anything();
-            causes.insert(orderly_stop);  // a leave is not always seen
+            causes = any_cause();
         } else if (causes.empty()) {
             causes = {link_lossy, long_packets_lost};
             found_.secondary = true;
-            if (!those_with("unwatched").empty()) causes = anything();
+            if (!those_with("unwatched").empty()) causes = any_cause();
         }
         // A node that has given its reason was running.
-        if (found_.nodes.size() == 1 && stepped_aside_for("bad-links"))
-            for (const Cause cause : {machine_down, engine_killed, engine_hung}) causes.erase(cause);
+        if (found_.nodes.size() == 1 && stepped_aside_for("bad-links") && causes == any_cause())
+            causes = {machine_paused, one_way_link, link_lossy, long_packets_lost};
         const bool multicast = std::ranges::any_of(ring_.accounts, [](const auto& each) {
             const Account& account = each.second;
             return flag_of((*account.record)[account.stay->begin], "multicast", !account.stay->with_evidence);
@@ -191,8 +180,6 @@ private:
             if (!running_.contains(node)) continue;
             if (account.network != nullptr || !account.left.empty())
                 seen[{kept, text_of(account.network != nullptr ? *account.network : account.event(), "text")}].insert(node);
-            else if (account.end == Account::End::broken_off)
-                say({node}, "recorded no stop: Motet was killed or the machine went down, at that time or later");
         }
         for (const auto& [what, nodes] : seen) say(nodes, "recorded: " + what.second);
     }

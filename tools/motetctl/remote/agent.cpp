@@ -25,6 +25,7 @@
 #include "tools/motetctl/remote/pacemaker.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/remote/units.h"
+#include "tools/motetctl/view/journal.h"
 #include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
@@ -413,7 +414,8 @@ Status Agent::run(const act::CollectReport&, Reply& reply) {
 Status Agent::run(const act::CollectEvents&, Reply& reply) const {
     const Outcome events = run_one({{"/proc/self/exe", "--runtime-dir", invocation_.runtime_dir, "--json", "events"}},
                                    std::chrono::seconds(10));
-    reply.files = {{"events", events.output}, {"fencing", fencing_history(invocation_)}};
+    reply.files = {
+        {"events", events.output}, {"fencing", fencing_history(invocation_)}, {"warnings", journal_warnings(invocation_)}};
     return events.status == 0 ? Status(Done{}) : Error{events.complaint()};
 }
 

@@ -58,6 +58,7 @@ struct Fields {
         in.plain("instances", managed.instances);
         in.plain("disabled", managed.disabled);
         in.plain("failed", managed.failed);
+        in.plain("stopped", managed.stopped);
         in.plain("starting", managed.starting);
     }
     void operator()(const char* name, Unit& unit) {

@@ -90,6 +90,7 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         if (one.target_role == "Stopped" || one.target_role == "stopped") out.disabled.insert({name, primary});
         for (const auto& [resource, action] : status.failures)
             if (resource == id && !out.disabled.contains(name)) out.failed.insert(action == "promote" ? primary : name);
+        out.stopped.insert(name);
         if (!one.active || one.failed || (managed_only && !one.managed) || out.unclean.contains(one.node_name)) continue;
         const NodeId node = member_id(one.node_id);
         out.instances[name].push_back(node);
@@ -97,6 +98,7 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         out.instances[primary].push_back(node);
         out.primaries.insert(node);
     }
+    for (const auto& running : out.instances) out.stopped.erase(running.first);
     return out;
 }
 

@@ -1,11 +1,13 @@
-// motetctl cluster status: one table of all nodes.
+// motetctl cluster status: one table of all nodes, where the resources run, and the last fencing.
 #include <array>
 
 #include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/incidents/reading.h"
 #include "tools/motetctl/remote/sessions.h"
+#include "tools/motetctl/view/layout.h"
 
 namespace motet::ctl {
 namespace {
@@ -61,7 +63,7 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
 
 Words cells_of(const Json& row) {
     if (!row.contains("release"))
-        return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-", "-"};
+        return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-"};
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
     const Words boot = row.value("at_boot", Words{"-"});
     const std::string key = text_of(row, "key_fingerprint");
@@ -69,12 +71,59 @@ Words cells_of(const Json& row) {
     return {text_of(row, "name"),
             text_of(row, "id"),
             text_of(row, "release"),
-            "version " + text_of(row, "config_version") + changed("file_changed"),
+            "v" + text_of(row, "config_version") + changed("file_changed"),
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
-            row["restart_needed_for"].empty() ? "-" : "needed",
             boot.empty() ? "nothing" : change::joined(boot, ",")};
+}
+
+// By the word of a quorate node, if there is one. Empty where no Pacemaker answers.
+Json of_pacemaker(const change::Survey& survey, Sessions& sessions) {
+    const Machine* best = nullptr;
+    for (const Machine& one : survey.machines)
+        if (one.usable() && one.seen.managed && one.seen.managed->activity > change::Managed::Activity::electing &&
+            (best == nullptr || (one.seen.quorate && !best->seen.quorate)))
+            best = &one;
+    if (best == nullptr) return Json::object();
+    const change::Managed& managed = *best->seen.managed;
+    Json out{{"resources", Json::array()}};
+    for (const auto& [name, nodes] : managed.instances) out["resources"].push_back({{"name", name}, {"nodes", nodes}});
+    for (const std::string& name : managed.stopped) out["resources"].push_back({{"name", name}, {"nodes", Json::array()}});
+    change::Reply reply = sessions.ask({{best->host.value_or(""), change::act::CollectEvents{}}}, "Asking Pacemaker").at(0);
+    if (const Result<std::vector<Json>> fencings = fencings_of(reply.files["fencing"])) {
+        const auto last =
+            std::ranges::max_element(*fencings, {}, [](const Json& one) { return number_of(one, "time_ms"); });
+        out["last_fencing"] = last == fencings->end() ? Json() : *last;
+    }
+    return out;
+}
+
+std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
+    if (!all.contains("resources")) return "";
+    std::map<std::int64_t, Words> on_node;  // -1: nowhere
+    for (const Json& resource : all["resources"]) {
+        incidents::Nodes nodes = incidents::nodes_in(resource, "nodes");
+        if (nodes.empty()) nodes.insert(-1);
+        for (const std::int64_t node : nodes) on_node[node].push_back(text_of(resource, "name"));
+    }
+    std::string out;
+    for (const auto& [id, names] : on_node) {
+        const std::string name = survey.settings().node(static_cast<NodeId>(id)).value_or(change::Node()).name;
+        const std::string where = id < 0    ? "run nowhere"
+                                  : id == 0 ? "on remote nodes"
+                                            : "on " + (name.empty() ? "node " + std::to_string(id) : printable(name));
+        out += hanging(padded(out.empty() ? "Resources" : "", 13), where + ": " + change::joined(names));
+    }
+    if (out.empty()) out = padded("Resources", 13) + "none\n";
+    if (all.contains("last_fencing")) {
+        const Json& last = all["last_fencing"];
+        out += hanging(padded("Last fencing", 13),
+                       last.is_null() ? "none that Pacemaker remembers"
+                                      : when(number_of(last, "time_ms")).substr(0, sizeof "2000-01-01 00:00:00" - 1) +
+                                            ", Pacemaker " + text_of(last, "text"));
+    }
+    return out;
 }
 
 }  // namespace
@@ -90,23 +139,18 @@ int run_cluster_status(const Invocation& invocation) {
     }
     survey->examine(sessions, {});
     Json rows = Json::array();
-    std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "RESTART", "BOOT"}};
+    std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "BOOT"}};
     std::string below;
     for (const change::Node& node : survey->settings().nodes()) {
         rows.push_back(row_of(node, *survey));
         table.push_back(cells_of(rows.back()));
         for (const Trouble& trouble : health::troubles_in(rows.back()))
-            below += table.back()[0] + ": " + trouble.line() + "\n";
+            below += hanging(table.back()[0] + ": ", trouble.line());
     }
-    std::string out;
-    for (const Words& cells : table) {
-        for (std::size_t column = 0; column + 1 < cells.size(); ++column) {
-            const auto width = [column](const Words& other) { return other[column].size(); };
-            out += padded(cells[column], width(*std::ranges::max_element(table, {}, width)) + 1);
-        }
-        out += cells.back() + "\n";
-    }
-    out = invocation.json ? dumped({{"schema", kSchema}, {"nodes", rows}}) + "\n" : out + below;
+    Json all{{"schema", kSchema}, {"nodes", rows}};
+    all.update(of_pacemaker(*survey, sessions));
+    const std::string out =
+        invocation.json ? dumped(all) + "\n" : table_of(table, 1) + pacemaker_lines(all, *survey) + below;
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "libs/base/trouble.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/view/layout.h"
 
 namespace motet::ctl {
 namespace {
@@ -19,6 +20,17 @@ std::string without_markup(std::string text) {
         text.replace(at, link.size() + 2, " (" + where).erase(text.rfind('[', at), 1);
     }
     return text;
+}
+
+// An item of a list goes on below its first word.
+std::string for_terminal(std::string_view text) {
+    std::string out;
+    for (std::size_t end = 0; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1)) {
+        const std::size_t mark = text.find_first_not_of("0123456789.-");
+        const std::size_t label = mark > 0 && text[mark] == ' ' && !std::isdigit(text[mark - 1]) ? mark + 1 : 0;
+        out += hanging(std::string(text.substr(0, label)), text.substr(label, end - label));
+    }
+    return out;
 }
 
 int print_explained(const std::string& text) {
@@ -47,7 +59,7 @@ int run_explain(const Invocation& invocation) {
     const std::string text = explanation(name);
     if (!text.empty())
         return print_explained(invocation.json ? dumped({{"schema", kSchema}, {"name", name}, {"text", text}}) + "\n"
-                                               : text);
+                                               : for_terminal(text));
     std::fprintf(
         stderr,
         "motetctl explain: no message has the name %s; motetctl explain lists the names, and motetctl config explain "

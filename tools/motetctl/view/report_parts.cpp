@@ -12,6 +12,7 @@
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
+#include "tools/motetctl/view/journal.h"
 #include "tools/motetctl/view/why.h"
 
 namespace motet::ctl {
@@ -78,6 +79,8 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
     programs.emplace_back("journal", Program{{"journalctl", "--no-pager", "-o", "short-iso-precise", "-n", "10000", "-u",
                                               "corosync", "-u", "motet"}});
     if (std::string fencing = fencing_history(invocation); !fencing.empty()) parts["fencing.xml"] = std::move(fencing);
+    if (std::string warnings = journal_warnings(invocation); !warnings.empty())
+        parts["warnings.json"] = std::move(warnings);
     programs.emplace_back("addresses", Program{{"ip", "address"}});
     programs.emplace_back("kernel", Program{{"uname", "-a"}});
     for (const auto& [name, program] : programs) {

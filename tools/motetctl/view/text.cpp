@@ -8,6 +8,7 @@
 
 #include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/view/layout.h"
 
 namespace motet::ctl {
 namespace {
@@ -80,6 +81,27 @@ std::string reach_of_udps(const Json& membership) {
         if (text_of(link, "transport") == "udps") reached.insert(number_of(link, "node"));
     }
     return all.empty() ? "" : "; udps reaches " + std::to_string(reached.size()) + " of " + counted(std::ssize(all), "other node");
+}
+
+// A table, and below it what is wrong with each link. RDMA measures neither latency nor loss.
+std::string link_lines(const Json& links, bool rdma) {
+    std::vector<Row> rows{{"NODE", "LINK", "ADDRESS", "STATE", "FOR", "LATENCY", "LOSS", "MTU"}};
+    const bool both = std::ranges::any_of(links, [](const Json& link) { return link.contains("transport"); });
+    if (both) rows[0].emplace_back("OVER");
+    std::string below;
+    for (const Json& link : links) {
+        const bool up = flag_of(link, "connected", false);
+        const std::int64_t loss = number_of(link, "loss_permille"), errors = number_of(link, "send_errors");
+        rows.push_back({text_of(link, "node", "?"), text_of(link, "link", "?"), text_of(link, "address", "-"), up ? "up" : "DOWN",
+                        duration(number_of(link, "changed_ms_ago")), up && !rdma ? text_of(link, "latency_ave", "0") + " us" : "-",
+                        up && !rdma ? std::to_string(loss / 10) + "." + std::to_string(loss % 10) + " %" : "-", up ? text_of(link, "mtu", "-") : "-"});
+        if (both) rows.back().push_back(up ? text_of(link, "transport", "-") : "-");
+        const std::string label = "node " + rows.back()[0] + ", link " + rows.back()[1] + ": ";
+        if (!up) below += hanging(label, text_of(link, "cause"));
+        if (link.contains("knet_down")) below += hanging(label, "knet is DOWN: " + text_of(link, "knet_down"));
+        if (errors > 0) below += hanging(label, counted(errors, "failed send"));
+    }
+    return table_of(rows, 2) + below;
 }
 
 }  // namespace
@@ -164,31 +186,12 @@ Printed print_links(const Answer& answer, bool json) {
     std::string out = silence("membership", membership);
     if (list_of(membership, "members").size() == 1) return {out + "no links: this node is the only one\n", true};
     if (links.empty()) return {out + "transport " + text_of(membership, "transport", "unknown") + " does not watch links; udps, knet and rdma do\n", true};
-    for (const Json& link : links) {
-        const bool up = flag_of(link, "connected", false);
-        out += "node " + padded(text_of(link, "node", "?"), 5) + "link " + text_of(link, "link", "?") + "  " + padded(text_of(link, "address", "-"), 16) +
-               padded(up ? "up" : "DOWN", 5) + "for " + padded(duration(number_of(link, "changed_ms_ago")), 6);
-        if (up && text_of(membership, "transport").starts_with("rdma")) {
-            out += "MTU " + text_of(link, "mtu");       // it measures neither latency nor loss
-        } else if (up) {
-            char figures[128];
-            std::snprintf(figures, sizeof figures, "latency %lld us, loss %lld.%lld %%, MTU %lld", static_cast<long long>(number_of(link, "latency_ave")),
-                          static_cast<long long>(number_of(link, "loss_permille") / 10), static_cast<long long>(number_of(link, "loss_permille") % 10),
-                          static_cast<long long>(number_of(link, "mtu")));
-            out += figures;
-        } else {
-            out += text_of(link, "cause");
-        }
-        if (number_of(link, "send_errors") > 0) out += "; " + counted(number_of(link, "send_errors"), "failed send");
-        if (up && link.contains("transport")) out += ", over " + text_of(link, "transport");
-        if (link.contains("knet_down")) out += "\n" + padded("", 10) + "knet is DOWN: " + text_of(link, "knet_down");
-        out += "\n";
-    }
+    out += link_lines(links, text_of(membership, "transport").starts_with("rdma"));
     std::string refused;
     const Json rejected = membership.value("rejected", Json::object());
     for (const auto& [reason, count] : rejected.items())
         if (count.is_number_integer() && count.get<std::int64_t>() > 0) refused += (refused.empty() ? "" : ", ") + printable(reason) + " " + count.dump();
-    if (!refused.empty()) out += "packets refused: " + refused + "\n";
+    if (!refused.empty()) out += hanging("packets refused: ", refused);
     return {out, true};
 }
 

@@ -6,7 +6,7 @@
 #include "libs/config/keys.h"
 #include "libs/config/snapshot.h"
 #include "libs/health/health.h"
-#include "tools/motetctl/incidents/history.h"
+#include "tools/motetctl/incidents/reading.h"
 
 namespace motet::ctl {
 namespace {

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <span>
 
-#include "tools/motetctl/incidents/incidents.h"
+#include "tools/motetctl/view/layout.h"
+#include "tools/motetctl/view/why_incidents.h"
 
 namespace motet::ctl {
 namespace {
@@ -12,21 +13,21 @@ using incidents::Incident;
 using incidents::ms_of;
 
 constexpr std::int64_t kSameChangeMs = 10'000;  // a ring and a decision
-constexpr std::size_t kListedMax = 20, kTimelinesMax = 3, kOwnMax = 5;
-constexpr std::size_t kAdvisedMax = 4;  // where more causes fit, the advice is to get more evidence
-constexpr std::size_t kWhyWidth = 120;
+constexpr std::size_t kOwnMax = 5;
 
 const Json* last_ring(const std::vector<Json>& events) {
     const auto found = std::find_if(events.rbegin(), events.rend(), [](const Json& e) { return e.contains("ring"); });
     return found == events.rend() ? nullptr : &*found;
 }
 
-// Further lines begin below the first word of the text.
-std::string hanging(std::string label, std::string_view text) {
-    const std::size_t indent = label.size(), room = kWhyWidth - std::min(indent, kWhyWidth / 2);
-    for (std::size_t end = 0; text.size() > room && (end = text.rfind(' ', room)) != text.npos; text.remove_prefix(end + 1))
-        label.append(text.substr(0, end)).append("\n").append(indent, ' ');
-    return label.append(text).append("\n");
+// Each line of the text is a paragraph, which keeps its indentation.
+std::string wrapped_lines(std::string_view text) {
+    std::string out;
+    for (std::size_t end = 0; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1)) {
+        const std::size_t indent = text.find_first_not_of(' ');
+        out += hanging(std::string(indent, ' '), text.substr(indent, end - indent));
+    }
+    return out;
 }
 
 std::string explain_ring(const History& here, const Names& names) {
@@ -143,100 +144,16 @@ std::string explain_own_gaps(const History& here, std::int64_t since) {
     return out;
 }
 
-// `names` has all nodes of the list, or none if that is not known.
-bool is_removed(std::int64_t node, const Names& names) { return !names.empty() && !names.contains(node); }
-
-std::vector<std::string> advice_for(const Incident& incident, const std::vector<History>& all, const Names& names) {
-    std::map<std::string, incidents::Nodes> unheard;
-    for (const std::int64_t node : incident.unheard) {
-        const auto there = std::ranges::find(all, node, &History::node);
-        unheard[there != all.end() && there->silent
-                    ? "cannot be fetched now. When that works again, run motetctl why --all."
-                : there != all.end()      ? "say nothing more of that time. Read the journal there: journalctl -b -1 -e."
-                : is_removed(node, names) ? "are no longer asked for. Run motetctl why there."
-                                          : "would tell more. motetctl why --all fetches them over ssh."]
-            .insert(node);
-    }
-    std::vector<std::string> out;
-    out.reserve(unheard.size() + kAdvisedMax);
-    for (const auto& [words, nodes] : unheard)
-        out.push_back("The events of " + incidents::called(nodes, names) + " " + words);
-    if (incident.causes.size() <= kAdvisedMax)
-        for (const incidents::Cause cause : incident.causes) out.emplace_back(about(cause).advice);
-    if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
-    return out;
-}
-
-std::string headline(const Incident& one, const Names& names) {
-    const std::string start = (one.seen ? "" : "After ") + when(one.time_ms) + "  ";
-    const std::string who = one.nodes == one.members ? "the ring of all nodes" : incidents::called(one.nodes, names);
-    if (one.nodes.size() == 1 && one.until_ms < 0 && is_removed(*one.nodes.begin(), names))
-        return start + who + " left, and is no longer in the nodelist.\n";
-    const std::string span = one.times > 1 ? " within " : one.seen ? " for " : " for at most ";
-    return start + who +
-           (one.nodes.size() == 1      ? " was away"
-            : one.nodes == one.members ? " was broken"
-                                       : " were away") +
-           (one.times > 1 ? " " + counted(one.times, "time") : "") +
-           (one.until_ms < 0 ? ", with no end recorded" : span + duration(one.until_ms - one.time_ms)) + ".\n";
-}
-
-std::string cause_lines(const incidents::Causes& causes) {
-    std::string out = causes.size() == 1 ? "" : "  Cause     The evidence fits each of these:\n", many;
-    for (const incidents::Cause cause : causes) {
-        many += (many.empty() ? "" : ", ") + std::string(about(cause).name);
-        if (causes.size() <= kAdvisedMax)
-            out += hanging(padded(out.empty() ? "  Cause" : "", 11),
-                           std::string(about(cause).name) + ": " + about(cause).meaning + ".");
-    }
-    return causes.size() <= kAdvisedMax ? out : out + hanging(padded("", 11), many + ".");
-}
-
-std::string labelled_lines(const char* label, const std::vector<std::string>& lines) {
-    std::string out;
-    for (const std::string& line : lines) out += hanging(padded(out.empty() ? label : "", 11), line);
-    return out;
-}
-
-std::string timeline_lines(const Incident& incident) {
-    constexpr std::size_t kDay = sizeof "2000-01-01", kNodesShown = 3;
-    std::string out, day = when(incident.time_ms).substr(0, kDay);
-    for (const incidents::Moment& moment : incident.timeline) {
-        std::string who = moment.nodes.empty() ? "Pacemaker" : moment.nodes.size() == 1 ? "node" : "nodes";
-        for (const std::int64_t node : moment.nodes) who += " " + std::to_string(node);
-        if (moment.nodes.size() > kNodesShown) who = std::to_string(moment.nodes.size()) + " nodes";
-        const std::string time = when(moment.time_ms);
-        if (!time.starts_with(day)) day = time.substr(0, kDay), out += "    " + day.substr(0, kDay - 1) + "\n";
-        out += hanging("    " + time.substr(kDay) + "  " + padded(who, 12), moment.text);
-    }
-    return out;
-}
-
-// The newest come last, where a terminal shows them. Orderly stops push no other incident out.
 std::string explain_incidents(const std::vector<History>& all, const Names& names, const Present& present) {
     const std::vector<Json>& events = all.front().events;
     const std::int64_t since = since_of(all, present);
     const std::vector<Incident> found = incidents::incidents_in(all, names, since);
     if (events.empty() && found.empty()) return {};
-    std::string out;
-    std::size_t faults = 0, stops = 0, omitted = 0;
-    for (auto one = found.rbegin(); one != found.rend(); ++one) {
-        const bool orderly = one->causes == incidents::Causes{incidents::Cause::orderly_stop};
-        if (++(orderly ? stops : faults) > kListedMax) {
-            ++omitted;
-            continue;
-        }
-        std::string text = "\n" + headline(*one, names) + cause_lines(one->causes);
-        if (!orderly)
-            text += labelled_lines("  Evidence", one->evidence) + labelled_lines("  To do", advice_for(*one, all, names));
-        if (!orderly && faults <= kTimelinesMax) text += timeline_lines(*one);
-        out.insert(0, text);
-    }
-    if (omitted > 0) out.insert(0, "  " + std::to_string(omitted) + " earlier ones are in motetctl why --json.\n");
-    return (!events.empty() && ms_of(events.front()) > since
-                ? "Since " + when(ms_of(events.front())) + ", where the record begins"
-                : "In the last " + counted(present.hours, "hour")) +
-           (found.empty() ? ": no member went missing.\n" : ":\n") + out;
+    const std::string span = !events.empty() && ms_of(events.front()) > since
+                                 ? "Since the record began at " + when(ms_of(events.front()))
+                                 : "In the last " + counted(present.hours, "hour");
+    return incident_lines(found, all, names) +
+           hanging("", span + (found.empty() ? ": no member went missing." : ": no other incident.")) + "\n";
 }
 
 std::string explain_client(const std::vector<History>& all) {
@@ -250,8 +167,10 @@ std::string explain_client(const std::vector<History>& all) {
 
 std::string explain(const std::vector<History>& histories, const Names& names, const Present& present) {
     if (histories.empty()) return {};
-    return explain_ring(histories.front(), names) + explain_quorum(histories, present) + explain_client(histories) +
-           explain_own_gaps(histories.front(), since_of(histories, present)) + explain_incidents(histories, names, present);
+    return explain_incidents(histories, names, present) +
+           wrapped_lines(explain_ring(histories.front(), names) + explain_quorum(histories, present) +
+                         explain_client(histories)) +
+           explain_own_gaps(histories.front(), since_of(histories, present));
 }
 
 Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present) {
@@ -260,21 +179,8 @@ Json explain_as_json(const std::vector<History>& histories, const Names& names, 
     for (const History& one : histories)
         if (!one.events.empty()) read.insert(one.node);
     for (const Incident& one :
-         incidents::incidents_in(histories, names, histories.empty() ? 0 : since_of(histories, present))) {
-        Json causes = Json::array(), timeline = Json::array();
-        for (const incidents::Cause cause : one.causes) causes.push_back(about(cause).name);
-        for (const incidents::Moment& moment : one.timeline)
-            timeline.push_back({{"time_ms", moment.time_ms}, {"nodes", moment.nodes}, {"text", moment.text}});
-        list.push_back({{"time_ms", one.time_ms},
-                        {"time_known", one.seen},
-                        {"until_ms", one.until_ms < 0 ? Json() : Json(one.until_ms)},
-                        {"times", one.times},
-                        {"nodes", one.nodes},
-                        {"causes", causes},
-                        {"evidence", one.evidence},
-                        {"advice", advice_for(one, histories, names)},
-                        {"timeline", timeline}});
-    }
+         incidents::incidents_in(histories, names, histories.empty() ? 0 : since_of(histories, present)))
+        list.push_back(incident_as_json(one, histories, names));
     return {{"schema", kSchema}, {"nodes", read}, {"incidents", list}};
 }
 

@@ -1,4 +1,5 @@
-// motetctl why: the incidents with their causes, and the last change of the ring, of quorum and of clients, in sentences.
+// motetctl why: the incidents with their causes, and then the last change of the ring, of quorum and of clients, in
+// sentences.
 #pragma once
 #include <string>
 #include <vector>

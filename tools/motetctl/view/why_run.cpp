@@ -3,9 +3,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "libs/base/event_files.h"
 #include "libs/config/totem_settings.h"
@@ -15,94 +12,23 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/sessions.h"
+#include "tools/motetctl/view/journal.h"
 #include "tools/motetctl/view/why.h"
+#include "tools/motetctl/view/why_files.h"
 
 namespace motet::ctl {
 namespace {
 
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
-constexpr std::chrono::seconds kFencerLimit{3}, kUnpackLimit{60};
-constexpr std::size_t kEventFileMax = std::size_t{16} << 20;
-
-// Every start of motet says as which node, and so does every ring.
-std::int64_t node_of(const std::vector<Json>& events) {
-    std::int64_t node = 0;
-    for (const Json& event : events) node = number_of(event, "node", node);
-    return node;
-}
-
-History& add(std::vector<History>& histories, const std::string& place, const std::string& text, std::int64_t node) {
-    std::vector<Json> events = events_of(text);
-    if (node == 0) node = node_of(events);
-    if (events.empty() || node == 0)
-        std::fprintf(stderr, "motetctl: %s: %s\n", printable(place).c_str(),
-                     events.empty() ? "no events in it" : "these events do not say whose they are; use motetctl why --all");
-    const bool down = !flag_of(Json::parse(text, nullptr, false), "running", true);
-    return histories.emplace_back(History{.node = node, .place = place, .events = std::move(events), .down = down});
-}
-
-void add_names(Names& names, const Json& membership) {
-    for (const Json& member : list_of(membership, "members")) names[number_of(member, "id")] = text_of(member, "name");
-}
-
-// It may be a pipe.
-Status read_events(const std::string& path, std::vector<History>& histories) {
-    std::string text(kEventFileMax, '\0');
-    text.resize(static_cast<std::size_t>(std::ifstream(path).read(text.data(), std::ssize(text)).gcount()));
-    if (text.empty()) return Error{path + ": cannot be read"};
-    add(histories, path, text, 0);
-    return Done{};
-}
-
-bool is_report(const std::string& path) {
-    std::error_code ignored;
-    return std::filesystem::is_directory(path, ignored) || path.ends_with("gz") || path.ends_with(".tar");
-}
-
-// An archive comes from another machine, so nothing of it is unpacked to the disk.
-Status read_report(const std::string& path, std::vector<History>& histories, Names& names) {
-    namespace fs = std::filesystem;
-    std::error_code failure;
-    const bool packed = !fs::is_directory(path, failure);
-    std::set<fs::path> files;
-    if (packed) {
-        const Outcome listed = run_one({{"tar", "--force-local", "-tf", path}}, kUnpackLimit);
-        if (listed.status != 0) return Error{path + ": cannot be read as an archive: " + listed.complaint()};
-        std::istringstream lines(listed.output);
-        for (std::string line; std::getline(lines, line);) files.insert(line);
-    } else {
-        for (fs::recursive_directory_iterator at(path, failure), end; at != end; at.increment(failure)) {
-            if (at.depth() == 2) at.disable_recursion_pending();
-            if (at->is_regular_file(failure)) files.insert(at->path());
-        }
-    }
-    const auto read = [&](const fs::path& file) -> std::string {
-        if (!files.contains(file)) return "";
-        if (packed)
-            return run_one({{"tar", "--force-local", "--occurrence", "-xOf", path, "--", file}}, kUnpackLimit).output;
-        const Result<std::string> text = read_file(file, kEventFileMax);
-        return text ? *text : "";
-    };
-    const std::size_t before = histories.size();
-    for (const fs::path& file : files) {
-        if (file.filename() != "events.json" || histories.size() >= kNodesMax) continue;
-        const Json status = Json::parse(read(file.parent_path() / "status.json"), nullptr, false);
-        const Json membership = status.is_object() ? status.value("membership", Json()) : Json();
-        add_names(names, membership);
-        add(histories, file, read(file), number_of(membership, "node")).fencings =
-            fencings_of(read(file.parent_path() / "fencing.xml"));
-    }
-    if (histories.size() == before) return Error{path + ": has no events.json; give the archive of motetctl report"};
-    return Done{};
-}
+constexpr std::chrono::seconds kFencerLimit{3};
 
 // An older release has no such order, but the command.
-void ask_members(std::vector<History>& histories, const Invocation& invocation) {
+void ask_members(Reader& reader, const Invocation& invocation) {
     Sessions sessions(invocation, false);
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey) return;
     std::vector<change::Reply> replies = survey->ask_each(sessions, change::act::CollectEvents{}, "Asking the nodes");
-    for (std::size_t i = histories.size(); i < replies.size(); ++i) {
+    for (std::size_t i = reader.histories.size(); i < replies.size(); ++i) {
         const change::Machine& one = (*survey)[survey->all()[i]];
         const std::string host = i == 0 ? "this node" : one.host.value_or(one.node.first_address());
         if (replies[i].failure == change::Reply::Failure::older && is_host(host)) {
@@ -110,19 +36,48 @@ void ask_members(std::vector<History>& histories, const Invocation& invocation) 
             replies[i] = {.error = said.status == 0 ? "" : said.complaint(), .files = {{"events", said.output}}};
         }
         if (replies[i].error.empty()) {
-            add(histories, host, replies[i].files["events"], one.seen.running ? one.seen.id : one.node.id).fencings =
-                fencings_of(replies[i].files["fencing"]);
+            change::Files& files = replies[i].files;
+            reader.add(
+                {.place = host, .events = files["events"], .fencing = files["fencing"], .warnings = files["warnings"]},
+                one.seen.running ? one.seen.id : one.node.id);
             continue;
         }
         std::fprintf(stderr, "motetctl: node %u (%s) was not asked: %s\n", one.node.id, one.called().c_str(),
                      printable(replies[i].error).c_str());
-        histories.push_back({.node = one.node.id, .place = host, .events = {}, .silent = true});
+        reader.histories.push_back({.node = one.node.id, .place = host, .events = {}, .silent = true});
     }
 }
 
-// The nodes of the file, in the shape in which membership tells them.
+void complain_of(const std::string& text) { std::fprintf(stderr, "motetctl: %s\n", printable(text).c_str()); }
+
+// This node, and with --all the others. Returns whether any has answered.
+bool ask_nodes(Reader& reader, Present& present, const Invocation& invocation) {
+    const bool all = invocation.given.has("all");
+    const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
+    const Result<Answer> events = status || invocation.given.operands.empty() ? events_here(invocation) : status;
+    if (!events && (!all || geteuid() == 0)) return complain_of(events.error().text), false;
+    if (events) {
+        const Json membership = status ? section(*status, "membership") : members_at_rest();
+        present.down = !status;
+        if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
+        reader.add_names(membership);
+        const std::string body = events->contains("events") ? events->at("events").body : "";
+        const std::string fencing = fencing_history(invocation), warnings = all ? journal_warnings(invocation) : "";
+        reader
+            .add({.place = "this node", .events = body, .fencing = fencing, .warnings = warnings},
+                 number_of(membership, "node"))
+            .down = events->contains("down");
+        // A power cut may have left half a line in the node's own file, which is no fault.
+        if (!reader.histories.front().events.empty()) reader.faults.clear();
+    }
+    if (all) ask_members(reader, invocation);  // the agents use sudo, here too
+    present.time_ms = std::int64_t{std::time(nullptr)} * 1000;
+    return !std::ranges::all_of(reader.histories, &History::silent);
+}
+
 }  // namespace
 
+// The nodes of the file, in the shape in which membership tells them.
 Json members_at_rest() {
     Json members = Json::array();
     const Result<std::string> text = read_file(config_at_rest());
@@ -160,41 +115,29 @@ int run_why(const Invocation& invocation) {
     const std::string hours = given.value("hours", "24");
     const bool number = !hours.empty() && hours.size() <= 5 && hours.find_first_not_of("0123456789") == std::string::npos;
     if (!number) return bad_usage(invocation, "--hours " + hours + ": a whole number up to 99999 is needed");
-    const std::vector<std::string>& files = given.operands;
-    std::vector<History> histories;
-    Names names;
-    const bool report = std::ranges::any_of(files, is_report);
-    Result<Answer> status = report ? Error{} : ask(invocation.runtime_dir, "status", invocation.limit_ms);
-    const Result<Answer> events = status || files.empty() ? events_here(invocation) : status;
-    Present present{.time_ms = std::int64_t{std::time(nullptr)} * 1000, .hours = std::stoi(hours)};
-    if (events) {
-        const Json membership = status ? section(*status, "membership") : members_at_rest();
-        present.down = !status;
-        if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
-        add_names(names, membership);
-        const auto body = events->find("events");
-        History& here =
-            add(histories, "this node", body == events->end() ? "" : body->second.body, number_of(membership, "node"));
-        here.down = events->contains("down");
-        here.fencings = fencings_of(fencing_history(invocation));
-        if (given.has("all")) ask_members(histories, invocation);
-    } else if (report) {
-        present.time_ms = 0;
-    } else if (given.has("all") && geteuid() != 0) {
-        ask_members(histories, invocation);  // the agents use sudo, here too
-        if (files.empty() && std::ranges::all_of(histories, &History::silent)) return kNothing;
-    } else {
-        std::fprintf(stderr, "motetctl: %s\n", events.error().text.c_str());
-        if (files.empty()) return kNothing;  // otherwise the first file takes this node's place
-        present.time_ms = 0;
+    Reader files, nodes;
+    bool report = false;
+    for (const std::string& name : given.operands) {
+        const Result<bool> read = read_operand(name, files);
+        if (!read) return complain_of(read.error().text), kUsage;
+        report |= *read;
     }
-    for (const std::string& name : files) {
-        if (const Status read = is_report(name) ? read_report(name, histories, names) : read_events(name, histories); !read)
-            return std::fprintf(stderr, "motetctl: %s\n", printable(read.error().text).c_str()), kUsage;
-    }
-    const std::string out =
-        invocation.json ? dumped(explain_as_json(histories, names, present)) + "\n" : explain(histories, names, present);
-    return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? kNothing : kOk;
+    // A report, or without an answer the first file, takes this node's place.
+    Present present{.hours = std::stoi(hours)};
+    if (!report && !ask_nodes(nodes, present, invocation) && given.operands.empty()) return kNothing;
+    std::ranges::move(files.histories, std::back_inserter(nodes.histories));
+    std::ranges::move(files.faults, std::back_inserter(nodes.faults));
+    nodes.names.merge(files.names);
+    std::ranges::for_each(nodes.faults, complain_of);
+    if (std::ranges::all_of(nodes.histories, [](const History& one) { return one.events.empty(); })) return kNothing;
+    for (const History& one : nodes.histories)
+        if (one.node == 0 && !one.events.empty())
+            complain_of(one.place + ": these events do not say whose they are; use motetctl why --all");
+    // The first one gives the clock, and the present state.
+    if (report) std::ranges::stable_partition(nodes.histories, [](const History& one) { return !one.events.empty(); });
+    const std::string out = invocation.json ? dumped(explain_as_json(nodes.histories, nodes.names, present)) + "\n"
+                                            : explain(nodes.histories, nodes.names, present);
+    return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 || !nodes.faults.empty() ? kNothing : kOk;
 }
 
 }  // namespace motet::ctl

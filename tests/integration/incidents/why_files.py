@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""`motetctl why` on files as people send them, and on made-up ones: it tells the incident, or says what it could not read and fails."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+sys.path[0] += "/.."
+from harness import Checks, binary
+from harness.build import TOP
+
+CABLE, FAILED_STOP = (Path(TOP, "tests/vectors/reports", name) for name in ("cable-0.7", "failed-stop"))
+EVENTS = sorted(CABLE.glob("*/events.json"))
+checks = Checks()
+
+
+def why(*words, given=None, path=""):
+    env = dict(os.environ, PATH=path + os.environ["PATH"])
+    command = ["prlimit", "--as=1073741824", binary("motetctl"), "--runtime-dir", "nowhere", "why", *words]
+    done = subprocess.run(command, input=given, capture_output=True, timeout=120, check=False, env=env)
+    return done.returncode, done.stdout.decode(), done.stderr.decode()
+
+
+def pack(name, folder, mode="w:gz"):
+    with tarfile.open(name, mode) as archive:
+        archive.add(folder, "motet-report")
+    return name
+
+
+def with_part(name, text):
+    """The report, in which the last node has this part."""
+    shutil.rmtree("changed", ignore_errors=True)
+    shutil.copytree(CABLE, "changed")
+    Path("changed", EVENTS[-1].parent.name, name).write_text(text)
+    return pack("changed.tgz", "changed")
+
+
+def reads():
+    status, answer, _ = why(CABLE)
+    checks.that("a report of 0.7 begins with its incident", status == 0 and "Cause     carrier-lost" in answer.splitlines()[1], answer)
+    for name, mode in (("ticket-4711", "w:gz"), ("a:b.json", "w"), ("report.tar.gz", "w:xz")):
+        checks.that(f"the archive {name} is known by its content", why(pack(name, CABLE, mode)) == (0, answer, ""), why(name))
+    checks.that("also in a pipe", why("/dev/stdin", given=Path("ticket-4711").read_bytes()) == (0, answer, ""))
+    os.mkdir("programs")
+    Path("programs/tar").write_text(f'#!/bin/sh\necho >>runs\nexec {shutil.which("tar")} "$@"\n')
+    os.chmod("programs/tar", 0o755)
+    checks.that("it is unpacked once", why("ticket-4711", path="programs:")[0] == 0 and Path("runs").read_text() == "\n")
+    for number, file in enumerate(EVENTS):
+        Path(f"{number}.gz").write_bytes(b"\xef\xbb\xbf" + file.read_bytes().replace(b"\n", b"\r\n"))
+    said = why(*(f"{number}.gz" for number in range(len(EVENTS))))
+    checks.that("events are read as Windows saves them, whatever their name", said[0] == 0 and "carrier-lost" in said[1], said)
+    status, answer, _ = why(FAILED_STOP)
+    checks.that("Pacemaker's reason is quoted", status == 0 and "will be fenced: db failed there" in "".join(answer.splitlines()[:8]), answer)
+    incident = json.loads(why("--json", FAILED_STOP)[1])["incidents"][0]
+    checks.that("and excludes nothing", {"fenced-as-member", "carrier-lost"} < set(incident["causes"]) and incident["quotes"], incident)
+
+
+def writes_nothing():
+    with tarfile.open(pack("odd.tar", CABLE, "w"), "a") as archive:
+        for name, kind in (("made", tarfile.DIRTYPE), ("link", tarfile.SYMTYPE), ("$(touch made)/status.json", tarfile.REGTYPE)):
+            member = tarfile.TarInfo(name)
+            member.type, member.linkname = kind, "odd.tar"
+            archive.addfile(member)
+    before = os.listdir()
+    checks.that("no member of an archive reaches the disk or a shell", why("odd.tar")[0] == 0 and os.listdir() == before, os.listdir())
+
+
+def refuses():
+    whole, event = EVENTS[-1].read_text(), '{"kind":"log","node":1%s}'
+    for text, words in (
+        (whole[:-50], "its end is missing"),
+        ('{"events":[]}', "has no events"),
+        (whole + " " * (4 << 20), "longer than 4 MiB"),
+        ('{"events":[' + event % (',"x":' + "[" * 100000 + "]" * 100000) + "]}", "16 levels"),
+        ('{"events":[' + event % "".join(f',"{n}":0' for n in range(100000)) + "]}", "1024 fields"),
+        ('{"events":[' + event % "" + ",{}" * 1000000 + "]}", "16384 events"),
+    ):
+        Path("events").write_text(text)
+        status, answer, complaint = why("events")
+        checks.that(f"a file is refused: {words}", (status, answer) == (1, "") and words in complaint, (status, answer, complaint))
+        status, answer, complaint = why(with_part("events.json", text))
+        checks.that("in a report, the rest is told", status == 1 and "was away" in answer and words in complaint, (status, answer, complaint))
+    Path("lines").write_text("\n".join(map(json.dumps, json.loads(whole)["events"])) + '\n{"time_ms":17')
+    said = why("lines")
+    checks.that("a damaged line is told", said[0] == 1 and said[1] and "damaged in 1 place" in said[2], said)
+    attributes = "".join(f' a{n}=""' for n in range(50000))
+    for name, text in (("fencing.xml", f"<pacemaker-result{attributes}/>"), ("fencing.xml", "<pacemaker-result>"), ("warnings.json", "{")):
+        status, answer, complaint = why(with_part(name, text))
+        checks.that(f"so is a damaged {name}", status == 1 and "carrier-lost" in answer and complaint.count("\n") == 1, complaint)
+    Path("cut").write_bytes(Path("ticket-4711").read_bytes()[:-200])
+    for name, words in (("cut", "cut short"), (pack("other", "programs"), "no events.json"), ("missing", "No such file")):
+        said = why(name)
+        checks.that(f"nothing is told of what cannot be opened: {words}", said[:2] == (2, "") and words in said[2], said)
+
+
+with tempfile.TemporaryDirectory() as scratch:
+    os.chdir(scratch)
+    reads()
+    writes_nothing()
+    refuses()
+checks.end()

@@ -1,0 +1,64 @@
+#include "tools/motetctl/view/journal.h"
+
+#include <sstream>
+
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::ctl {
+namespace {
+
+constexpr std::chrono::seconds kJournalLimit{10};
+constexpr std::size_t kQuotedBytesMax = 300;
+// As in "warning: Cluster node gamma will be fenced: db failed there", of Pacemaker 2 and 3.
+constexpr std::string_view kFenced = " will be fenced", kLevel = "warning: ";
+
+Program journal_query(std::vector<std::string> words) {
+    words.insert(words.begin(), {"journalctl", "--quiet", "--no-pager", "--priority=warning", "--output=json",
+                                 "--output-fields=MESSAGE,PRIORITY"});
+    return {std::move(words)};
+}
+
+// The journal gives its numbers as text.
+std::int64_t figure_of(const Json& entry, const char* field) {
+    return std::strtoll(text_of(entry, field).c_str(), nullptr, 10);
+}
+
+void add_entry(Json& warnings, const Json& entry, bool of_kernel) {
+    if (!entry.contains("MESSAGE") || !entry["MESSAGE"].is_string()) return;
+    std::string text = printable(text_of(entry, "MESSAGE").substr(0, kQuotedBytesMax));
+    const std::int64_t time_ms = figure_of(entry, "__REALTIME_TIMESTAMP") / 1000;
+    if (of_kernel) {
+        warnings.push_back({{"time_ms", time_ms},
+                            {"text", text},
+                            {"priority", figure_of(entry, "PRIORITY")},
+                            {"boot_ms", time_ms - figure_of(entry, "__MONOTONIC_TIMESTAMP") / 1000}});
+        return;
+    }
+    if (const std::size_t level = text.find(kLevel); level != std::string::npos) text.erase(0, level + kLevel.size());
+    if (const std::size_t end = text.find(kFenced); end != std::string::npos) {
+        const std::string before = text.substr(0, end);
+        warnings.push_back({{"time_ms", time_ms}, {"text", text}, {"target", before.substr(before.rfind(' ') + 1)}});
+    }
+}
+
+}  // namespace
+
+std::string journal_warnings(const Invocation& invocation) {
+    // The journal is about the node in the usual directory.
+    if (invocation.runtime_dir != MOTET_RUNDIR) return "";
+    std::vector<Program> queries{journal_query({"--identifier=pacemaker-schedulerd", "--lines=2000"})};
+    for (const char* boot : {"--boot=-2", "--boot=-1", "--boot=0"})
+        queries.push_back(journal_query({"--dmesg", boot, "--lines=300"}));
+    const std::vector<Outcome> answers = run_all(queries, kJournalLimit);
+    if (answers.front().status != 0) return "";
+    Json warnings = Json::array();
+    for (const Outcome& answer : answers) {
+        std::istringstream lines(answer.output);
+        for (std::string line; std::getline(lines, line);)
+            add_entry(warnings, Json::parse(line, nullptr, false), &answer != answers.data());
+    }
+    return dumped({{"schema", kSchema}, {"warnings", warnings}}) + "\n";
+}
+
+}  // namespace motet::ctl
