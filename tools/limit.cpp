@@ -9,6 +9,7 @@
 #include <cstdlib>
 
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::tools {
 

@@ -66,8 +66,8 @@ def long_pause(cluster):
     expect_fencing(cluster)
 
 
-# An upgrade in place leaves the first of these warnings, and an emulated machine often has the others.
-WELL = r"motetctl status >/run/said; ! grep '^  ! ' /run/said | grep -Ev '\[(restart-needed|node-paused|token-late)]'"
+# An upgrade in place leaves the first of these warnings, and a fault the second. An emulated machine often has the others.
+WELL = r"motetctl status >/run/said; ! grep '^  ! ' /run/said | grep -Ev '\[(restart-needed|node-lost|node-paused|token-late)]'"
 
 
 def workers(cluster):

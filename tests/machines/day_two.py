@@ -66,7 +66,8 @@ def define_work(checks: Checks) -> None:
 
 def works(checks: Checks, *nodes: str) -> None:
     """These are the cluster: one ring, one file, one key, all well, Pacemaker has them, and the resource runs."""
-    checks.soon("all are healthy", lambda: all(succeeds(node, "motetctl health") for node in nodes), 60, evidence(FIRST))
+    healthy = r"motetctl health | grep -E '^OK|^WARNING.*\[node-lost\]$'"  # some steps switch a node off
+    checks.soon("all are healthy", lambda: all(succeeds(node, healthy) for node in nodes), 60, evidence(FIRST))
     files = {run(node, f"cat {FILE} /etc/motet/authkey | sha256sum") for node in nodes}
     checks.that(f"{len(nodes)} nodes have the same files", len(files) == 1 and members(FIRST) == len(nodes), files)
     checks.soon("Pacemaker has them", lambda: all(online(FIRST, node) for node in nodes), 60, evidence(FIRST))

@@ -19,9 +19,10 @@
 #include "tools/motetctl/rsm/command.h"
 #include "tools/motetctl/sam/sam.h"
 #include "tools/motetctl/view/explain.h"
+#include "tools/motetctl/view/text.h"
 #include "tools/motetctl/view/timing.h"
 #include "tools/motetctl/view/top.h"
-#include "tools/motetctl/view/why.h"
+#include "tools/motetctl/view/why_run.h"
 
 namespace motet::ctl {
 namespace {

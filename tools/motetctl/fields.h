@@ -7,9 +7,10 @@
 #include <string>
 
 #include "libs/health/fields.h"
-#include "tools/motetctl/view/text.h"
 
 namespace motet::ctl {
+
+inline constexpr int kSchema = 1;  // of motetctl-json(5)
 
 using health::counted;
 using health::duration;

@@ -9,7 +9,7 @@
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/view/layout.h"
-#include "tools/motetctl/view/why.h"
+#include "tools/motetctl/view/why_run.h"
 
 namespace motet::ctl {
 namespace {
@@ -142,7 +142,7 @@ Words completions(Invocation typed) {
 // One screen, which begins with what somebody on call needs.
 std::string first_page() {
     const Words first{"status", "cluster status", "why", "explain", "report"};
-    std::string out = "Usage: motetctl [OPTION]... COMMAND\n\nWhen something is wrong:\n";
+    std::string out = "Usage: motetctl [OPTION]... COMMAND\nWhen something is wrong:\n";
     for (const std::string& name : first) {
         const Command& command = *std::ranges::find(commands(), name, &Command::name);
         out += entry(usage_of(command), command.about);
@@ -154,7 +154,7 @@ std::string first_page() {
     return out + "\nMore commands; `motetctl help COMMAND` describes each:\n" +
            entry("to look closer", groups[Group::viewing]) + entry("to change a cluster", groups[Group::changing]) +
            entry("for applications", groups[Group::services]) + "\nOptions:\n" + option_entries(common_options()) +
-           "\nExit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
+           "Exit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ tools_libpacemakerxml_la_LIBADD = $(XML_LIBS)
 tools_libmotetctl_la_LIBADD = libs/health/libhealth.la tools/libpacemakerxml.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
-	tools/motetctl/view/why_run.cpp tools/motetctl/view/why_files.cpp tools/motetctl/view/why_files.h \
+	tools/motetctl/view/why_run.cpp tools/motetctl/view/why_run.h tools/motetctl/view/why_files.cpp tools/motetctl/view/why_files.h \
 	tools/motetctl/view/journal.cpp tools/motetctl/view/journal.h tools/motetctl/view/screen.cpp
 motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.h \
 	tools/motetctl/lock/contender.cpp tools/motetctl/lock/contender.h \

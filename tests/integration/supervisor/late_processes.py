@@ -100,7 +100,7 @@ def strike(cluster, history):
 
 
 def is_whole(node):
-    names = set(node.report("health")["health"]["trouble_names"]) - {"node-paused", "token-late"}  # These tell of the past.
+    names = set(node.report("health")["health"]["trouble_names"]) - {"node-lost", "node-paused", "token-late"}  # These tell of the past.
     return not names and node.members() == 3 and node.ctl("sam", "list").returncode == 0
 
 

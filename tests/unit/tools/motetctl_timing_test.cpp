@@ -44,7 +44,7 @@ TEST(Timing, APauseThatBrokeTheRingCountsAndAnOutageDoesNot) {
     Measured m = measured(2'000, 3650);
     m.token.count = 1;
     m.coefficient_ms = 650;
-    add_silences(m, {{"events", {"{\"lasted_ms\":6000}\n{\"lasted_ms\":600000}\n", 0}}}, 1000);
+    add_silences(m, {{"events", {"{\"time_ms\":0,\"lasted_ms\":6000}\n{\"time_ms\":0,\"lasted_ms\":600000}\n", 0}}}, 1000);
     const std::string text = print_timing(m, false).text;
     for (const char* what :
          {"silent for 6.0 s", "10 min is not counted", "totem.token to 7850", "SBD_DELAY_START above 18.7 s"})

@@ -9,6 +9,7 @@
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 namespace {

@@ -16,6 +16,7 @@
 #include "tools/motetctl/migrate/steps.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/units.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 namespace {

@@ -26,7 +26,7 @@
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/remote/units.h"
 #include "tools/motetctl/view/journal.h"
-#include "tools/motetctl/view/why.h"
+#include "tools/motetctl/view/why_run.h"
 
 namespace motet::ctl {
 namespace {

@@ -16,6 +16,7 @@
 #include "tools/motetctl/remote/pacemaker.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/units.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 namespace {

@@ -13,7 +13,7 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/view/journal.h"
-#include "tools/motetctl/view/why.h"
+#include "tools/motetctl/view/why_run.h"
 
 namespace motet::ctl {
 namespace {

@@ -3,11 +3,11 @@
 #pragma once
 #include <string>
 
+#include "tools/motetctl/fields.h"
 #include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 
-inline constexpr int kSchema = 1;
 using health::kHangNoticeMs;
 
 struct Printed {

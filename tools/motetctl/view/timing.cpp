@@ -7,6 +7,7 @@
 #include "libs/config/snapshot.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/incidents/reading.h"
+#include "tools/motetctl/view/text.h"
 
 namespace motet::ctl {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/request.h"
 #include "tools/motetctl/view/values.h"
 
 namespace motet::ctl {

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "tools/motetctl/config/config.h"
 #include "tools/motetctl/incidents/history.h"
 
 namespace motet::ctl {
@@ -20,15 +19,5 @@ struct Present {
 // `histories`: this node first.
 std::string explain(const std::vector<History>& histories, const Names& names = {}, const Present& present = {});
 Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present);
-
-// The section "membership" of the status, as far as the configuration file tells it.
-Json members_at_rest();
-// The answer to "events", from the state directory while motet is down.
-Result<Answer> events_here(const Invocation& invocation);
-
-// As XML; empty where Pacemaker cannot be asked.
-std::string fencing_history(const Invocation& invocation);
-
-int run_why(const Invocation& invocation);
 
 }  // namespace motet::ctl

@@ -1,4 +1,5 @@
-// Where motetctl why gets its events: the daemon here, files, and the other nodes over ssh.
+#include "tools/motetctl/view/why_run.h"
+
 #include <unistd.h>
 
 #include <algorithm>
