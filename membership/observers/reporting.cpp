@@ -89,6 +89,13 @@ void Reporting::tell_departure(NodeId node, wire::Departure departure, const std
                          .text("reason_name", name_of(departure)));
 }
 
+// A leave does not say whose it is, so it is not taken for that of a node whose heartbeats have long failed.
+bool Reporting::is_silent(NodeId node, Instant now) const {
+    const auto peer = node_.heartbeats().peers().find(node);
+    return peer != node_.heartbeats().peers().end() && peer->second.heartbeats &&
+           now - peer->second.answered_at > settings_.token + settings_.consensus / 2;
+}
+
 // The heartbeat with a node's reason can come after the ring that has formed without it.
 void Reporting::tell_departures(Instant now) {
     const detector::Peers& peers = node_.heartbeats().peers();
@@ -138,7 +145,7 @@ void Reporting::log_events(const node::Node::Departed& departed, const std::vect
                     warnings_.near_misses.on_member_left();
                     announced_ = heard_.leave_recent(now);
                     for (const NodeId node : e.left)
-                        if (!announced_) warnings_.near_misses.on_lost(node, now);
+                        if (!announced_ || is_silent(node, now)) warnings_.near_misses.on_lost(node, now);
                     evidence_.on_departure(announced_, now);
                     unexplained_ = e.left;
                     explain_until_ = now + kReasonMax;

@@ -46,6 +46,7 @@ public:
 
 private:
     void tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now);
+    bool is_silent(NodeId node, Instant now) const;
     void tell_departures(Instant now);
     void tell_of_wait(Instant now);
     void write_pages(Instant now);

@@ -46,6 +46,9 @@ def reads():
     for name, mode in (("ticket-4711", "w:gz"), ("a:b.json", "w"), ("report.tar.gz", "w:xz")):
         checks.that(f"the archive {name} is known by its content", why(pack(name, CABLE, mode)) == (0, answer, ""), why(name))
     checks.that("also in a pipe", why("/dev/stdin", given=Path("ticket-4711").read_bytes()) == (0, answer, ""))
+    with open("ticket-4711", "rb") as file:
+        done = subprocess.run([binary("motetctl"), "why", "/dev/stdin"], stdin=file, capture_output=True, text=True, timeout=60, check=False)
+    checks.that("and as standard input", done.stdout == answer, done)
     os.mkdir("programs")
     Path("programs/tar").write_text(f'#!/bin/sh\necho >>runs\nexec {shutil.which("tar")} "$@"\n')
     os.chmod("programs/tar", 0o755)
@@ -62,7 +65,7 @@ def reads():
 
 def writes_nothing():
     with tarfile.open(pack("odd.tar", CABLE, "w"), "a") as archive:
-        for name, kind in (("made", tarfile.DIRTYPE), ("link", tarfile.SYMTYPE), ("$(touch made)/status.json", tarfile.REGTYPE)):
+        for name, kind in (("made", tarfile.DIRTYPE), ("link", tarfile.SYMTYPE), ("$(touch made)/status", tarfile.REGTYPE)):
             member = tarfile.TarInfo(name)
             member.type, member.linkname = kind, "odd.tar"
             archive.addfile(member)
@@ -89,7 +92,7 @@ def refuses():
     said = why("lines")
     checks.that("a damaged line is told", said[0] == 1 and said[1] and "damaged in 1 place" in said[2], said)
     attributes = "".join(f' a{n}=""' for n in range(50000))
-    for name, text in (("fencing.xml", f"<pacemaker-result{attributes}/>"), ("fencing.xml", "<pacemaker-result>"), ("warnings.json", "{")):
+    for name, text in (("fencing.xml", f"<pacemaker-result{attributes}/>"), ("fencing.xml", "<pacemaker-result>"), ("warnings.json", "{"), ("status.json", "{")):
         status, answer, complaint = why(with_part(name, text))
         checks.that(f"so is a damaged {name}", status == 1 and "carrier-lost" in answer and complaint.count("\n") == 1, complaint)
     Path("cut").write_bytes(Path("ticket-4711").read_bytes()[:-200])

@@ -96,6 +96,7 @@ TEST_F(Incidents, TheJournalsAreQuotedForTheirOwnIncidentByEachNodesClock) {
     kernel(1280, 1281, 3, "of the next boot");
     for (const auto& [second, target, text] : {std::tuple(970, "gamma", "db failed there"),
                                                {971, "gamma", "db failed there"},
+                                               {969, "guest", "a node in no ring"},
                                                {972, "beta", "another node"},
                                                {1400, "gamma", "a later time"}})
         all[1].warnings.push_back({{"time_ms", second * 1000}, {"target", target}, {"text", text}});
@@ -146,6 +147,32 @@ TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
     EXPECT_EQ(incidents_in(all, {}).size(), 2U);
     all[0].fencings = {{{"time_ms", 1'004'000}, {"target", "gamma"}, {"done", true}}};
     EXPECT_EQ(only().causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, ANodeThatWakesBlamesNoPeerWhoseAnswerIsLate) {
+    others_miss_the_third();
+    add({3}, 1001, "evidence", R"("saw":"pause","lasted_ms":9000)");
+    saw({3}, 1001, R"("unanswering":[1])");
+    add({3}, 1001, "view", R"("left":[1,2])");
+    ring({1, 2, 3}, 1001);
+    EXPECT_EQ(only().nodes, Nodes{3});
+    EXPECT_EQ(only().causes, Causes{machine_paused});
+}
+
+TEST_F(Incidents, TheWinnerOfAPairHasNotComeBackWhenItIsFencedSoonAfter) {
+    all = {{.node = 1, .place = "", .events = {}}, {.node = 2, .place = "", .events = {}}};
+    ring({1, 2}, 100);
+    saw({1}, 995, R"("silent":[2])");
+    saw({2}, 995, R"("silent":[1],"no_carrier":[0])");
+    for (const std::int64_t node : {1, 2}) add({node}, 1000, "view", R"("left":[)" + std::to_string(3 - node) + "]");
+    ring({1, 2}, 1020);
+    add({2}, 1050, "view", R"("left":[1])");
+    add({1}, 1070, "start", "", "motet");
+    all[1].fencings = {{{"time_ms", 1'004'000}, {"target", "beta"}, {"done", true}},
+                       {{"time_ms", 1'051'000}, {"target", "alpha"}, {"done", true}}};
+    const std::vector<Incident> found = incidents_in(all, {{1, "alpha"}, {2, "beta"}});
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_TRUE(found[1].causes.contains(fenced_as_member));
 }
 
 TEST_F(Incidents, ThePauseOfAnotherNodeHidesNoPowerCut) {

@@ -101,13 +101,14 @@ void look_ahead(Account& account) {
 // When a node fails while a ring is being entered, sound nodes can see each other leave and join.
 void set_parted_aside(Account& account) {
     if (account.stay == &account.record->stays.back()) return;
+    if (std::ranges::includes((account.stay + 1)->members, account.left)) return;  // this node was the one away
     Nodes gone, parted;
     for (const std::int64_t node : account.left) {
         const bool back =
             (account.stay + 1)->members.contains(node) && account.contact_with(node) == Account::Contact::answering;
         (back ? parted : gone).insert(node);
     }
-    if (!gone.empty()) account.left = gone, account.parted = parted;
+    account.left = gone, account.parted = parted;
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ struct History {
     std::vector<Json> fencings = {};
     // Lines of its journal, as view/journal.h describes them.
     std::vector<Json> warnings = {};
-    bool has_pacemaker = false, has_journal = false;  // whether those two could be asked
+    bool has_pacemaker = false;  // it has answered for the fencing history
 };
 using Names = std::map<std::int64_t, std::string>;  // of all nodes of the list; empty if that is not known
 

@@ -155,7 +155,7 @@ bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing>
     if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
         earlier.causes == Causes{Cause::orderly_stop} || !std::ranges::includes(earlier.nodes, later.nodes))
         return false;
-    if (was_fenced(later.nodes, fencings, earlier.time_ms, earlier.until_ms)) return false;
+    if (was_fenced(earlier.nodes, fencings, earlier.time_ms, earlier.until_ms)) return false;
     const std::string who = called(later.nodes, names);
     if (!was_fenced(later.nodes, fencings, earlier.until_ms, later.time_ms + kRelapseMs)) {
         later.evidence.push_back(sentence(who + " had just been away, so this may be the fencing for that"));

@@ -60,10 +60,13 @@ void add_quotes(std::span<Incident> all, std::span<const Record> records, const 
     std::map<std::int64_t, std::int64_t> back;  // when each node has last returned
     for (Incident& incident : all) {
         const std::int64_t until = incident.until_ms < 0 ? INT64_MAX : incident.until_ms + kAfterMs;
+        // Pacemaker calls a node without a name by its host name. It also has nodes that are in no ring.
+        const bool nameless = std::ranges::any_of(
+            incident.nodes, [&](std::int64_t node) { return !names.contains(node) || names.at(node).empty(); });
         std::vector<const Line*> reasons, warnings;
         for (const Line& line : lines) {
             const std::int64_t time_ms = line.quote.time_ms;
-            if (line.node != 0 && !incident.nodes.contains(line.node)) continue;
+            if (line.node == 0 ? !nameless : !incident.nodes.contains(line.node)) continue;
             if (time_ms < incident.time_ms - kBeforeMs || time_ms > std::min(until, incident.last_ms + kBeforeMs) ||
                 time_ms <= back[line.node])
                 continue;

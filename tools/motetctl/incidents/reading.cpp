@@ -113,6 +113,8 @@ Status Reader::read_events(std::string_view text, History& history) {
 Json Reader::read_object(const std::string& place, std::string_view text) {
     Result<Json> read = parse(text);
     if (!read) faults.push_back(place + ": " + read.error().text);
+    // While Motet is down, a report has a complaint in the place of the status.
+    if (read && !read->is_object() && text.starts_with('{')) faults.push_back(place + ": it is cut short or damaged");
     return read && read->is_object() ? std::move(*read) : Json::object();
 }
 
@@ -125,7 +127,6 @@ History& Reader::add(const Parts& parts, std::int64_t node) {
     History& history = histories.emplace_back(History{.node = node, .place = parts.place, .events = {}});
     if (const Status read = read_events(parts.events, history); !read)
         faults.push_back(parts.place + ": " + read.error().text);
-    // While Motet is down, a report has a complaint in the place of the status.
     const Json membership = read_object(parts.place + ", the status", parts.status).value("membership", Json());
     add_names(membership);
     if (node == 0) {
@@ -139,8 +140,6 @@ History& Reader::add(const Parts& parts, std::int64_t node) {
     else if (history.has_pacemaker)
         faults.push_back(parts.place + ", the fencing history: " + fencings.error().text);
     const Json journal = read_object(parts.place + ", the journal", parts.warnings);
-    history.has_journal = journal.contains("warnings");
-    if (!history.has_journal && !parts.warnings.empty()) faults.push_back(parts.place + ", the journal: it cannot be read");
     for (Json& warning : list_of(journal, "warnings"))
         if (history.warnings.size() < kEventsMax) history.warnings.push_back(std::move(warning));
     return history;
@@ -148,18 +147,23 @@ History& Reader::add(const Parts& parts, std::int64_t node) {
 
 bool Reader::add_report(const std::map<std::string, std::string_view>& files) {
     const std::size_t before = histories.size();
-    for (const auto& file : files) {
-        const std::string folder = file.first.substr(0, file.first.rfind('/') + 1);
-        if (file.first.substr(folder.size()) != kPartNames[0]) continue;
+    std::set<std::string> folders;
+    for (const auto& file : files) folders.insert(file.first.substr(0, file.first.rfind('/') + 1));
+    for (const std::string& folder : folders) {
+        const std::string place = folder + std::string(kPartNames[0]);
+        if (!files.contains(place)) {
+            faults.push_back(place + ": it is missing");
+            continue;
+        }
         if (histories.size() >= kNodesMax) {
-            faults.push_back(file.first + ": there are more than " + std::to_string(kNodesMax) + " nodes");
+            faults.push_back(place + ": there are more than " + std::to_string(kNodesMax) + " nodes");
             return true;
         }
         const auto part = [&](std::string_view name) {
             const auto found = files.find(folder + std::string(name));
             return found == files.end() ? ""sv : found->second;
         };
-        add({file.first, file.second, part(kPartNames[1]), part(kPartNames[2]), part(kPartNames[3])});
+        add({place, part(kPartNames[0]), part(kPartNames[1]), part(kPartNames[2]), part(kPartNames[3])});
     }
     return histories.size() > before;
 }

@@ -61,16 +61,23 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     return row;
 }
 
+// Between two releases a version has the time, the count and the name of its commit, and the name suffices.
+std::string short_release(std::string release) {
+    const std::size_t plus = release.find('+'), commit = release.rfind(".g");
+    return plus < commit && commit != std::string::npos ? release.erase(plus + 1, commit - plus) : release;
+}
+
 Words cells_of(const Json& row) {
     if (!row.contains("release"))
         return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-"};
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
     const Words boot = row.value("at_boot", Words{"-"});
-    const std::string key = text_of(row, "key_fingerprint");
+    constexpr std::size_t kKeyShown = 8;
+    const std::string key = text_of(row, "key_fingerprint").substr(0, kKeyShown);
     const char* const running = flag_of(row, "standby", false) ? "standby" : "runs";
     return {text_of(row, "name"),
             text_of(row, "id"),
-            text_of(row, "release"),
+            short_release(text_of(row, "release")),
             "v" + text_of(row, "config_version") + changed("file_changed"),
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",

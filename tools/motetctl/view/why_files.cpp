@@ -56,12 +56,13 @@ std::string printing_command() {
 
 // `bytes`: all of it, if it has come through a pipe.
 Status read_archive(const std::string& path, std::string bytes, Reader& reader) {
-    Program tar{{"tar", "--force-local", "--to-command=" + printing_command(), "-xf", bytes.empty() ? path : "/dev/stdin"},
-                std::move(bytes),
-                kReportBytesMax};
+    std::error_code ignored;  // tar has another /dev/stdin than this process
+    const std::string file = bytes.empty() ? fs::weakly_canonical(path, ignored).string() : "/dev/stdin";
+    Program tar{
+        {"tar", "--force-local", "--to-command=" + printing_command(), "-xf", file}, std::move(bytes), kReportBytesMax};
     const Outcome done = run_one(std::move(tar), kUnpackLimit);
     if (done.status != 0)
-        return Error{path + ": the archive is cut short, damaged or too large (" + done.complaint() + ")"};
+        return Error{path + ": is no archive of tar, or is cut short or too large (" + done.complaint() + ")"};
     return reader.add_report(files_in(done.output)) ? Status(Done{}) : Error{path + kNoReport};
 }
 

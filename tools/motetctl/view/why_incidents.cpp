@@ -41,14 +41,16 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
             out.emplace_back("If Pacemaker's reason is not the loss of the node, begin there.");
         else if (has_pacemaker(all))
             out.emplace_back(
-                "One of the nodes has Pacemaker's reason for a fencing: `journalctl -u pacemaker -g 'will be fenced'`");
+                "If Pacemaker has decided on a fencing, the journal of one node says why: `journalctl -u pacemaker -g "
+                "'will be fenced'`");
     }
     of_events(unreached, " cannot be fetched now. When that works again, run `motetctl why --all`.");
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
     if (!mute.empty())
-        out.push_back("See how the last boot of " + incidents::called(mute, names) +
-                      " ended, with `journalctl -b -1 -e` there. If that just stops too, the log of the hardware or the "
-                      "hypervisor tells a power cut from a pause.");
+        out.push_back(
+            "Read the journal of " + incidents::called(mute, names) +
+            " for that time, after a boot with `journalctl -b -1 -e`. If it just stops too, the log of the hardware "
+            "or the hypervisor tells a power cut from a pause.");
     if (incident.causes.size() <= kNamedMax)
         for (const Cause cause : incident.causes) out.emplace_back(about(cause).advice);
     if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
@@ -121,7 +123,11 @@ std::string timeline_lines(const Incident& incident) {
 std::string incident_lines(std::span<const Incident> found, std::span<const History> all, const Names& names) {
     std::string out;
     std::size_t faults = 0, stops = 0, omitted = 0;
-    for (auto one = found.rbegin(); one != found.rend(); ++one) {
+    std::vector<const Incident*> newest_first;
+    for (const Incident& one : found) newest_first.push_back(&one);
+    std::ranges::reverse(newest_first);
+    std::ranges::stable_sort(newest_first, std::greater(), &Incident::last_ms);
+    for (const Incident* one : newest_first) {
         const bool orderly = one->causes == incidents::Causes{Cause::orderly_stop};
         if (++(orderly ? stops : faults) > kListedMax) {
             ++omitted;
