@@ -86,7 +86,8 @@ def pages(checks: Checks) -> None:
     checks.that("motetctl(8) has the synopsis of the table", synopsis + ".SH DESCRIPTION" in (TOP / "docs/man/motetctl.8").read_text())
     checks.that("help is --help", motetctl("help").stdout == motetctl("--help").stdout != "")
     first = motetctl("help").stdout
-    checks.that("it fits a terminal, and names each command", first.count("\n") < 24 and set(offers()) <= set(re.findall(r"[\w-]+", first)), first)
+    named = set(offers()) <= set(re.findall(r"[\w-]+", first))
+    checks.that("it fits a terminal, and names each command", first.count("\n") < 24 and named, first)
     texts = [first, *(motetctl("explain", name).stdout for name in motetctl("explain").stdout.split())]
     wide = [line for page in texts for line in page.splitlines() if len(line) > 80]
     checks.that("so does each explanation", len(texts) > 50 and not wide, wide)

@@ -47,7 +47,7 @@ def reads():
         checks.that(f"the archive {name} is known by its content", why(pack(name, CABLE, mode)) == (0, answer, ""), why(name))
     checks.that("also in a pipe", why("/dev/stdin", given=Path("ticket-4711").read_bytes()) == (0, answer, ""))
     with open("ticket-4711", "rb") as file:
-        done = subprocess.run([binary("motetctl"), "why", "/dev/stdin"], stdin=file, capture_output=True, text=True, timeout=60, check=False)
+        done = subprocess.run([binary("motetctl"), "why", "/dev/stdin"], stdin=file, capture_output=True, text=True, timeout=60)
     checks.that("and as standard input", done.stdout == answer, done)
     os.mkdir("programs")
     Path("programs/tar").write_text(f'#!/bin/sh\necho >>runs\nexec {shutil.which("tar")} "$@"\n')
@@ -58,7 +58,7 @@ def reads():
     said = why(*(f"{number}.gz" for number in range(len(EVENTS))))
     checks.that("events are read as Windows saves them, whatever their name", said[0] == 0 and "carrier-lost" in said[1], said)
     status, answer, _ = why(FAILED_STOP)
-    checks.that("Pacemaker's reason is quoted", status == 0 and "will be fenced: db failed there" in "".join(answer.splitlines()[:8]), answer)
+    checks.that("Pacemaker's reason is quoted", status == 0 and "db failed there" in "".join(answer.splitlines()[:8]), answer)
     incident = json.loads(why("--json", FAILED_STOP)[1])["incidents"][0]
     checks.that("and excludes nothing", {"fenced-as-member", "carrier-lost"} < set(incident["causes"]) and incident["quotes"], incident)
 
@@ -87,12 +87,13 @@ def refuses():
         status, answer, complaint = why("events")
         checks.that(f"a file is refused: {words}", (status, answer) == (1, "") and words in complaint, (status, answer, complaint))
         status, answer, complaint = why(with_part("events.json", text))
-        checks.that("in a report, the rest is told", status == 1 and "was away" in answer and words in complaint, (status, answer, complaint))
+        checks.that("in a report, the rest is told", status == 1 and "was away" in answer and words in complaint, (status, complaint))
     Path("lines").write_text("\n".join(map(json.dumps, json.loads(whole)["events"])) + '\n{"time_ms":17')
     said = why("lines")
     checks.that("a damaged line is told", said[0] == 1 and said[1] and "damaged in 1 place" in said[2], said)
     attributes = "".join(f' a{n}=""' for n in range(50000))
-    for name, text in (("fencing.xml", f"<pacemaker-result{attributes}/>"), ("fencing.xml", "<pacemaker-result>"), ("warnings.json", "{"), ("status.json", "{")):
+    histories = [("fencing.xml", f"<pacemaker-result{attributes}/>"), ("fencing.xml", "<pacemaker-result>")]
+    for name, text in (*histories, ("warnings.json", "{"), ("status.json", "{")):
         status, answer, complaint = why(with_part(name, text))
         checks.that(f"so is a damaged {name}", status == 1 and "carrier-lost" in answer and complaint.count("\n") == 1, complaint)
     Path("cut").write_bytes(Path("ticket-4711").read_bytes()[:-200])

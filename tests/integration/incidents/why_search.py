@@ -4,8 +4,8 @@
 Half of the seeds have two faults: a trouble that the ring survives comes first, or a second fault strikes the same node or another one.
 Half run under Pacemaker, whose device cuts the power while the fault lasts. No answer may exclude a true cause, whether it is made from
 the events of all nodes or of one. Of two faults that would each have cost the same node, either one will do. The first screen has to tell
-the cause in 90 % of the cases in which a record or a journal has it. The nodes share one wall clock, so other clocks and a long time without
-power are put into their events afterwards."""
+the cause in 90 % of the cases in which a record or a journal has it. The nodes share one wall clock, so other clocks and a long time
+without power are put into their events afterwards."""
 
 import argparse
 import json
