@@ -116,6 +116,13 @@ struct rsm final : core::Host {
         return CS_ERR_FAILED_OPERATION;
     }
 
+    // An exception has left the replica in the middle of a step. The descriptor tells an application that goes on polling.
+    void stop_after_exception(const char* what) {
+        dispatching = false;
+        wake_at({});
+        stop(std::string("a callback has thrown an exception: ") + what);
+    }
+
     // Only ever earlier: a timer that goes off too soon is set again.
     void wake_at(Instant due) {
         if (due >= armed) return;
@@ -125,7 +132,7 @@ struct rsm final : core::Host {
         timerfd_settime(timer.get(), TFD_TIMER_ABSTIME, &when, nullptr);
     }
 
-    bool restore() {
+    bool restore() override {
         rsm_in stream = store.state();
         return callbacks.restore(context, &stream) == 0;
     }
@@ -141,6 +148,9 @@ struct rsm final : core::Host {
     }
     bool save(const core::Checkpoint& checkpoint) override {
         return store.save(checkpoint, [this](rsm_out& to) { return callbacks.save(context, &to) == 0; });
+    }
+    bool keep_copy(const core::Checkpoint& checkpoint) override {
+        return store.keep_copy(checkpoint, [this](rsm_out& to) { return callbacks.save(context, &to) == 0; });
     }
     std::uint64_t snapshot_size() const override { return store.snapshot_size(); }
     bool read_snapshot(std::uint64_t offset, Bytes& piece) override { return store.read_snapshot(offset, piece); }
@@ -217,6 +227,12 @@ cs_error_t rsm_dispatch(rsm* handle) try {
     return handle != nullptr ? handle->dispatch() : CS_ERR_INVALID_PARAM;
 } catch (const std::bad_alloc&) {
     return handle->stop("out of memory");  // short enough to need none
+} catch (const std::exception& thrown) {
+    handle->stop_after_exception(thrown.what());
+    throw;
+} catch (...) {
+    handle->stop_after_exception("it is no std::exception");
+    throw;
 }
 
 namespace {
@@ -285,6 +301,6 @@ const char* rsm_error(const rsm* handle) try {
 }
 
 void rsm_close(rsm* handle) {
-    if (handle != nullptr && handle->replica) handle->replica->close();
-    delete handle;
+    const std::unique_ptr<rsm> owner(handle);  // also if done throws
+    if (owner && owner->replica) owner->replica->close();
 }

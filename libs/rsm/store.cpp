@@ -420,6 +420,17 @@ bool Store::save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&
     return keep_snapshot(std::move(file), "snapshot.new");
 }
 
+bool Store::keep_copy(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state) {
+    Store copy;
+    Stored before;
+    const Identity fresh = checkpoint.config.origin;  // is random, and no voter's identity
+    if (copy.open(path_ + "/before-founding", fresh, before) == Opened::ok && copy.save(checkpoint, state) &&
+        copy.rewrite({fresh, checkpoint.term, 0}, Log(checkpoint), checkpoint.index))
+        return true;
+    error_ = copy.error();
+    return false;
+}
+
 // The pieces are summed up as they go, so the check costs no read of its own. What cannot be read fails it as zeros.
 bool Store::read_snapshot(std::uint64_t offset, Bytes& piece) {
     if (!read_at(snapshot_.get(), offset, piece)) std::ranges::fill(piece, 0);

@@ -57,6 +57,8 @@ public:
     bool sync();
     bool rewrite(const Promise& promise, const Log& log, Index snapshot);
     bool save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state);
+    // Makes the folder `before-founding` a directory of its own with that state, as a backup is.
+    bool keep_copy(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state);
     std::uint64_t snapshot_size() const { return snapshot_size_; }
     bool read_snapshot(std::uint64_t offset, Bytes& piece);
     void drop_snapshot();

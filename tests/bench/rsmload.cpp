@@ -2,11 +2,13 @@
 // remembers the last one; --state MIB adds so much to the first write's state.
 //
 //   rsmload --nodes N [--directory DIR] [--clients C] [--size BYTES] [--pause-us US] [--log-bytes B] [--state MIB]
-//   [--history FILE] [--voters N] [--timeout-ms MS] [--reasons FILE]
+//   [--history FILE] [--voters N] [--timeout-ms MS] [--reasons FILE] [--file FILE]
 //
 // --voters names the nodes 1 to N as voters once it can. --reasons writes what rsm_error() says at each call of status.
+// --file keeps the state in that file, where it outlives the process.
 // With --history every other request is a read, and FILE gets a line when one begins and when it ends. Each second it
 // prints "STATE WRITES DONE MEDIAN_US LONGEST_US VOTERS_HEARD". SIGUSR1 stops the clients, SIGTERM ends it.
+#include <fcntl.h>
 #include <getopt.h>
 #include <poll.h>
 #include <unistd.h>
@@ -35,6 +37,7 @@ struct Request {
 };
 
 Counter g_counter;
+int g_file = -1;
 std::vector<char> g_ballast;
 std::map<std::uint64_t, Request> g_requests;
 std::vector<std::int64_t> g_times;
@@ -49,11 +52,16 @@ std::int64_t now_us() {
     return now.tv_sec * 1'000'000 + now.tv_nsec / 1000;
 }
 
+void write_file() {
+    if (g_file >= 0 && pwrite(g_file, &g_counter, sizeof g_counter, 0) != sizeof g_counter) std::abort();
+}
+
 void apply(void*, std::uint64_t, const void* command, std::size_t size, rsm_out* result) {
     std::uint64_t words[2] = {};  // id, ballast
     std::memcpy(words, command, std::min(size, sizeof words));
     g_counter = {g_counter.writes + 1, words[0], std::max(g_counter.ballast, words[1])};
     g_ballast.resize(g_counter.ballast, 'b');
+    write_file();
     rsm_write(result, &g_counter, sizeof g_counter);
 }
 
@@ -63,6 +71,7 @@ int save(void*, rsm_out* to) {
 
 int restore(void*, rsm_in* from) {
     if (rsm_read(from, &g_counter, sizeof g_counter) != 0) return -1;
+    write_file();
     g_ballast.resize(g_counter.ballast);
     return rsm_read(from, g_ballast.data(), g_ballast.size()) | (g_ballast.empty() || g_ballast.back() == 'b' ? 0 : -1);
 }
@@ -107,16 +116,29 @@ void report() {
 int main(int argc, char** argv) {
     std::map<int, const char*> given{{'n', "3"}, {'c', "0"}, {'s', "100"}, {'p', "0"},
                                      {'l', "0"}, {'m', "0"}, {'v', "0"},   {'t', "0"}};
-    const option known[] = {{"nodes", 1, nullptr, 'n'},      {"directory", 1, nullptr, 'd'}, {"clients", 1, nullptr, 'c'},
-                            {"size", 1, nullptr, 's'},       {"pause-us", 1, nullptr, 'p'},  {"log-bytes", 1, nullptr, 'l'},
-                            {"state", 1, nullptr, 'm'},      {"history", 1, nullptr, 'h'},   {"voters", 1, nullptr, 'v'},
-                            {"timeout-ms", 1, nullptr, 't'}, {"reasons", 1, nullptr, 'r'},   {}};
+    const option known[] = {{"nodes", 1, nullptr, 'n'},
+                            {"directory", 1, nullptr, 'd'},
+                            {"clients", 1, nullptr, 'c'},
+                            {"size", 1, nullptr, 's'},
+                            {"pause-us", 1, nullptr, 'p'},
+                            {"log-bytes", 1, nullptr, 'l'},
+                            {"state", 1, nullptr, 'm'},
+                            {"history", 1, nullptr, 'h'},
+                            {"voters", 1, nullptr, 'v'},
+                            {"timeout-ms", 1, nullptr, 't'},
+                            {"reasons", 1, nullptr, 'r'},
+                            {"file", 1, nullptr, 'f'},
+                            {}};
     for (int c = 0; (c = getopt_long(argc, argv, "", known, nullptr)) != -1;) given[c] = optarg;
     if (given.contains('?')) return 2;
     const auto number = [&](int name) { return std::strtoull(given[name], nullptr, 10); };
     if (given['h'] != nullptr && (g_history = std::fopen(given['h'], "ae")) != nullptr)
         setvbuf(g_history, nullptr, _IOLBF, 0);
     if (given['r'] != nullptr) g_reasons = std::fopen(given['r'], "we");
+    if (given['f'] != nullptr) {
+        g_file = open(given['f'], O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+        if (pread(g_file, &g_counter, sizeof g_counter, 0) < 0) return 2;
+    }
     for (const int each : {SIGUSR1, SIGTERM}) std::signal(each, [](int got) { g_signal = got; });
 
     const std::vector<std::uint32_t> nodes = nodes_up_to(number('n'));

@@ -196,6 +196,7 @@ check_PROGRAMS += \
 	tests/integration/clients/quorum_watch \
 	tests/integration/clients/quorum_witness \
 	tests/integration/clients/many_groups \
+	tests/integration/clients/rsm_throws \
 	tests/integration/clients/sam_app \
 	tests/integration/clients/service_load \
 	tests/integration/clients/silent \
@@ -225,6 +226,8 @@ tests_integration_clients_quorum_api_LDADD = libs/client/libquorum.la libs/clien
 tests_integration_clients_quorum_watch_LDADD = libs/client/libquorum.la libs/client/libvotequorum.la $(cpg_client_libs)
 tests_integration_clients_many_groups_LDADD = $(cpg_client_libs)
 tests_integration_clients_quorum_witness_LDADD = libs/client/libquorum.la $(cpg_client_libs)
+tests_integration_clients_rsm_throws_SOURCES = tests/integration/clients/rsm_throws.cpp
+tests_integration_clients_rsm_throws_LDADD = libs/client/libmotet-rsm.la libs/client/libcorosync_common.la
 tests_integration_clients_sam_app_LDADD = libs/client/libsam.la
 tests_integration_clients_service_load_LDADD = libs/client/libcmap.la libs/client/libcpg.la libs/client/libcfg.la libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcorosync_common.la
 tests_integration_clients_silent_LDADD = $(cpg_client_libs)

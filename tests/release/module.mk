@@ -20,6 +20,10 @@ check-earlier: tests-built
 	    *) $(PYTHON3) $(srcdir)/tests/integration/quorum/suspend.py || status=1; \
 	       $(PYTHON3) $(srcdir)/tests/integration/supervisor/memory.py || status=1 ;; \
 	esac; \
+	case $$($(PYTHON3) $(srcdir)/tests/releases.py "$$(git -C "$$MOTET_OTHER_BUILD" rev-parse HEAD)") in \
+	    0.[1-6]) ;; \
+	    *) $(PYTHON3) $(srcdir)/tests/integration/rsm/rsm_linearizable.py || status=1 ;; \
+	esac; \
 	exit $$status
 
 dist_check_SCRIPTS += tests/release/release_test.py

@@ -118,6 +118,16 @@ std::optional<Config> Replica::new_partner(const Test& test) const {
     return next;
 }
 
+// What the founder's application holds becomes the state of all. The log begins behind that snapshot, so every other
+// replica has to restore it, whatever its release. The snapshot has an earlier term, or it would pass for a commit of this
+// one.
+void Replica::found(const Config& config) {
+    for (const Voter& voter : config.voters) nodes_.push_back(voter.node);
+    applied_ = commit_ = match_ = 1;
+    log_ = Log({applied_, promise_.term - 1, config, nodes_});
+    if (save() && !host_.restore()) fail("the application's restore has failed");
+}
+
 // This replica becomes the only voter of a state of a new origin, with all that its log has. It listens first, since a
 // group that works must not get a rival.
 void Replica::recover() {
@@ -146,6 +156,10 @@ bool Replica::should_stand() const {
     if (!peers_.contains(self_) || (!majority(log_.config(), unled) && !new_voters(unled))) return false;
     // One that lists other nodes may be about to found the state, with a vote that this replica has given.
     if (empty() && node_where([](const Peer& peer) { return peer.report.role == Role::candidate; })) return false;
+    // All must be able to read the founder's snapshot, so a replica with the lowest version writes it.
+    const auto is_older = [this](const Peer& peer) { return peer.report.version < settings_.version; };
+    if (empty() && std::ranges::any_of(settings_.nodes, [&](NodeId node) { return find(node, is_older) != nullptr; }))
+        return false;
     const auto rank = [this](const Member& member, const Report& r) {
         return std::tuple(log_rank(r), has_node(log_.config(), member.node), -std::int64_t{member.node}, member.pid);
     };
@@ -190,6 +204,8 @@ void Replica::elect() {
 
 // Its first entry names the voters. When that is committed, so is everything that earlier leaders have left.
 void Replica::lead(const Config& config) {
+    if (empty()) found(config);
+    if (!failure_.empty()) return;
     role_ = Role::leader;
     leader_ = self_;
     since_ = beats_;

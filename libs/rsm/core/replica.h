@@ -66,6 +66,9 @@ public:
     virtual std::optional<Checkpoint> check_received() = 0;  // nothing if it is damaged
     virtual bool restore_received() = 0;                     // it becomes the stored snapshot and the application's state
     virtual bool recovered() = 0;                            // Settings::recover is done, and holds for no later start
+    // These two are for a host whose application can hold a state that came from no replica.
+    virtual bool restore() { return true; }                     // the stored snapshot becomes the application's state
+    virtual bool keep_copy(const Checkpoint&) { return true; }  // of the application's state, where nothing replaces it
 
     virtual Bytes apply(Index index, ByteView command) = 0;
     virtual std::uint32_t checksum() = 0;
@@ -177,6 +180,7 @@ private:
     bool may_found() const;
     std::optional<Config> new_voters(const Test& test) const;
     std::optional<Config> new_partner(const Test& test) const;
+    void found(const Config& config);
     void recover();
     bool should_stand() const;
     void elect();
@@ -217,6 +221,7 @@ private:
     void fetch_snapshot(Index at_least);
     void on(Member from, const Message& message, const FetchSnapshot& fetch);
     void on(Member from, const Message& message, const Piece& piece);
+    bool keep_own_state(const Config& founded);
     void install(const Checkpoint& checkpoint, std::uint32_t donor_version);
 
     // seats.cpp

@@ -41,6 +41,12 @@ void Replica::on(Member from, const Message& message, const Append& sent) {
         return;
     }
     if (sent.previous == 0 && end > 0 && sent.entries[0].kind != Kind::config) return;
+    // Releases up to 0.7 found a state without a snapshot. Their log would be applied to whatever the application holds, so
+    // a newcomer takes it only while no replica has a state to hand out.
+    if (empty() && (sent.commit != 0 || node_where([](const Peer& peer) { return peer.report.applied != 0; }))) {
+        needs_snapshot_ = std::max<Index>(needs_snapshot_, 1);
+        return;
+    }
     const Index before = match_;
     Index index = sent.previous;
     for (const Entry& entry : sent.entries) {
@@ -134,6 +140,8 @@ void Replica::apply() {
             case Kind::config:
                 for (std::size_t i = 0; applied_ == 1 && i < config.voters.size(); ++i)
                     nodes_.push_back(config.voters[i].node);
+                // Such a log has no snapshot to follow. It gets one, so that no later start applies a command again.
+                if (applied_ == 1 && settings_.durable && !save()) return;
                 tell_status();  // the version changes between the same two commands on every replica
                 break;
         }

@@ -47,11 +47,13 @@ void Replica::compact() {
     }
     // After a restart only the snapshot is known to be committed, and one of a pair needs to know that it is one.
     if (voters_changed_ && applied_ > snapshot_ && log_.config_at(applied_).voters.size() == 2 && !save()) return;
-    // A large state is saved less often. Replicas take turns, since each stands still meanwhile.
+    // A large state is saved less often. Replicas take turns, since each stands still meanwhile. All writes wait for the
+    // leader, so its turn comes last, and as late as the bound of the log allows.
     const std::vector<Voter>& voters = log_.config().voters;
-    const auto place = static_cast<std::uint64_t>(std::ranges::find(voters, self_.node, &Voter::node) - voters.begin());
+    const auto seat = static_cast<std::uint64_t>(std::ranges::find(voters, self_.node, &Voter::node) - voters.begin());
+    const std::uint64_t last = voters.size() + 1, place = role_ == Role::leader ? last : seat;
     const std::uint64_t bound = std::max<std::uint64_t>(settings_.log_bytes, host_.snapshot_size());
-    if (applied_ > snapshot_ && written_ > (donating ? kStretch * bound : bound + bound * place / kVotersMax)) save();
+    if (applied_ > snapshot_ && written_ > (donating ? kStretch * bound : bound + bound * place / last)) save();
 }
 
 void Replica::fetch_snapshot(Index at_least) {
@@ -137,6 +139,15 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
     repair_ = {from.node, repair_.failures + 1, beats_ + (1U << std::min(repair_.failures, kRetryDoublingsMax))};
 }
 
+// Only a replica that took part in the founding has a vote before it has a state. What its application holds may be the
+// only copy, so it is kept as a state of another origin, from which an administrator can recover.
+bool Replica::keep_own_state(const Config& founded) {
+    const Voter own{self_.node, promise_.identity};
+    if (!empty() || !settings_.durable || std::ranges::count(founded.voters, own) == 0) return true;
+    const Config alone{founded_origin(settings_.random), promise_.term, founded.version, true, {own}};
+    return host_.keep_copy({1, promise_.term, alone, {own.node}, settings_.version});
+}
+
 void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version) {
     if (checkpoint.index <= commit_) return;
     if (checkpoint.config.version > settings_.version)
@@ -151,6 +162,7 @@ void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version)
     if (const std::uint32_t layout = checkpoint.layout.value_or(donor_version); layout > settings_.version)
         return fail("the snapshot that is needed was written by version " + std::to_string(layout) +
                     "; upgrade this replica");
+    if (!keep_own_state(checkpoint.config)) return fail("no copy can be kept of the state from before the founding");
     // The term first: a snapshot on disk must not be of a later one.
     if (!host_.sync() || !host_.restore_received()) return fail("a snapshot cannot be restored");
     log_ = Log(checkpoint);

@@ -148,10 +148,18 @@ def refusals(group: Group) -> None:
         group.replicas[1].kill()
 
 
+def exceptions(cluster: Cluster) -> None:
+    for callback in ("apply", "save", "restore", "done", "status"):
+        said = cluster.node(1).run("rsm_throws", callback, cluster.file(f"throws-in-{callback}")).stdout
+        stopped = f"CS_ERR_FAILED_OPERATION: a callback has thrown an exception: {callback}\n"
+        checks.that(f"an exception from {callback} reaches the caller, and stops the replica", said == f"caught\n{stopped}", said)
+
+
 checks = Checks()
 with Cluster(len(NODES), extra=f"uidgid:\n  - {{uid: {MEMBER}, role: member, cpg_groups: another}}\n") as nodes:
     replicas = Group(nodes)
     refusals(replicas)
+    exceptions(nodes)
     written = grows(replicas)
     founder_is_wiped(replicas, written)
     donors_are_damaged(replicas, written)

@@ -2,6 +2,9 @@
 """Five replicas of libmotet-rsm, one of them on Corosync where that is installed, with concurrent writers and readers under partitions,
 kills of applications, workers and nodes, a lost directory, and a restart of all. What the clients saw is linearizable.
 
+The replicas keep their state in a file, which outlives them and their directories. With MOTET_OTHER_BUILD two nodes run that release and
+its library; their replicas keep the state in memory, and one of them may be the founder.
+
 rsm_linearizable.py [ROUNDS]: each has every fault once, in an order by chance.
 """
 # Runs first: it waits for many changes of the ring
@@ -42,7 +45,10 @@ class Run:
     def start(self, number):
         self.lives += 1
         files = ["--directory", self.cluster.file(f"state{number}.rsm"), "--history", self.cluster.file(f"history{self.lives}")]
-        options = ["--nodes", len(NODES), "--clients", 3, "--pause-us", 40000, "--log-bytes", 20000]
+        if self.cluster.kinds[number - 1] != "o":
+            files += ["--file", self.cluster.file(f"counter{number}")]
+        log_bytes = 20000 if number <= 3 else 64 << 20  # these save often, and the others never by themselves
+        options = ["--nodes", len(NODES), "--clients", 3, "--pause-us", 40000, "--log-bytes", log_bytes]
         self.replicas[number] = Replica(self.cluster.node(number), *options, *files)
 
     def writes_go_on(self, on=NODES):
@@ -94,8 +100,10 @@ check_the_checker(checks)
 chance = random.Random(verdict.seed())
 if not (has_corosync() and has_knet()):
     print("skip - a replica on Corosync: needs corosync and libknet")
-with Cluster("mmmmc" if has_corosync() and has_knet() else "mmmmm", token=1000, token_coefficient=0, rr="no") as cluster:
+kinds = chance.choice(("momo", "omom")) if os.environ.get("MOTET_OTHER_BUILD") else "mmmm"
+with Cluster(kinds + ("c" if has_corosync() and has_knet() else "m"), token=1000, token_coefficient=0, rr="no") as cluster:
     run = Run(cluster, chance)
+    print(f"# nodes {cluster.kinds}")
     run.writes_go_on()
     for _ in range(int(sys.argv[1]) if sys.argv[1:] else 1):
         for fault in chance.sample([run.partition, run.applications, run.workers, run.node, run.everything], 5):

@@ -4,7 +4,7 @@
  * example.
  *
  * All calls for one handle come from one thread at a time. Callbacks run inside rsm_dispatch(), restore also inside
- * rsm_open(), and done also inside rsm_close().
+ * rsm_open(), and done also inside rsm_close(). An exception from a callback reaches the caller, and stops the replica.
  */
 #ifndef MOTET_RSM_H
 #define MOTET_RSM_H
@@ -62,7 +62,10 @@ typedef struct {
 typedef struct {
     /* Changes the state; must give the same state on every replica. What it writes to `result` goes to done. */
     void (*apply)(void* context, uint64_t index, const void* command, size_t size, rsm_out* result);
-    /* Writes the whole state, or replaces it. 0 for success; anything else stops this replica. */
+    /*
+     * Writes the whole state, or replaces it. 0 for success; anything else stops this replica. restore comes before the
+     * first apply, so what the application holds at rsm_open() counts only at the founding, when save is called for it.
+     */
     int (*save)(void* context, rsm_out* to);
     int (*restore)(void* context, rsm_in* from);
     /* Optional. Once for each request of this handle, in their order. */

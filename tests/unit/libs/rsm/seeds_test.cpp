@@ -25,6 +25,7 @@ void run_seed(std::uint64_t seed) {
     w.settings.log_bytes = seed % 5 == 0 ? 1 << 20 : 2000;
     w.settings.request_timeout = seconds(seed % 7 == 0 ? 1 : 30);
     w.reuse_pids = seed % 4 == 0;
+    w.states_outlive = true;
     if (seed % 11 == 0) w.older_release = {2};
     w.start_all();
     const auto load = [&] {

@@ -24,7 +24,8 @@ void write_file(const std::filesystem::path& path, const std::string& text) {
     std::ofstream(path, std::ios::binary) << text;
 }
 
-Process::Process(World& world, Member member, Settings settings, Disk& disk) : self(member), world_(world), disk_(disk) {
+Process::Process(World& world, Member member, Settings settings, Disk& disk)
+    : self(member), state(world.held[member.node]), world_(world), disk_(disk) {
     if (disk.promise.identity == 0) disk.promise.identity = world.random() | 1U;
     Stored stored{disk.promise, {}, {}};
     if (!disk.snapshot.empty()) stored.log = Log(stored.snapshot = load(disk.snapshot));
@@ -52,6 +53,7 @@ Stored Process::open_directory(Settings& settings) {
 bool Process::restore_stored() {
     rsm_in in = store_->state();
     state.clear();
+    restored_ = true;
     for (Bytes number(sizeof(std::uint64_t)); in.read(number);) state.push_back(Reader(number).u64());
     return true;
 }
@@ -130,12 +132,24 @@ bool Process::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     return true;
 }
 
+bool Process::write_state(rsm_out& to) const {
+    EXPECT_TRUE(!world_.saves_agreed_layout || to.set_layout(to.agreed));
+    return to.write({reinterpret_cast<const std::uint8_t*>(state.data()), state.size() * sizeof state[0]});
+}
+
+bool Process::keep_copy(const Checkpoint& checkpoint) {
+    return !store_ || store_->keep_copy(checkpoint, [this](rsm_out& to) { return write_state(to); });
+}
+
+bool Process::restore() {
+    if (store_) return restore_stored();
+    load(disk_.snapshot);
+    return true;
+}
+
 bool Process::save(const Checkpoint& checkpoint) {
-    if (store_)
-        return store_->save(checkpoint, [this](rsm_out& to) {
-            EXPECT_TRUE(!world_.saves_agreed_layout || to.set_layout(to.agreed));
-            return to.write({reinterpret_cast<const std::uint8_t*>(state.data()), state.size() * sizeof state[0]});
-        });
+    ++saves;
+    if (store_) return store_->save(checkpoint, [this](rsm_out& to) { return write_state(to); });
     for (const auto& write : std::exchange(unsynced_, {})) write();
     disk_.snapshot = encoded(checkpoint);
     Writer out(disk_.snapshot);
@@ -149,6 +163,7 @@ Checkpoint Process::load(const Bytes& snapshot) {
     Reader in(snapshot);
     Checkpoint checkpoint;
     EXPECT_TRUE(get(in, checkpoint));
+    restored_ = true;
     state.resize(in.u64());
     for (std::uint64_t& command : state) command = in.u64();
     EXPECT_EQ(in.remaining(), world_.padding);
@@ -185,6 +200,7 @@ bool Process::restore_received() {
 
 Bytes Process::apply(Index index, ByteView bytes) {
     const std::uint64_t command = Reader(bytes).u64();
+    EXPECT_TRUE(restored_ || world_.founded_without_snapshot) << "apply comes before restore on node " << self.node;
     if (apart) return state.push_back(command), Bytes(bytes.begin(), bytes.end());
     const auto [known, fresh] = world_.order.emplace(index, command);
     EXPECT_EQ(known->second, command) << "two commands at index " << index;
@@ -263,6 +279,7 @@ void World::start_all() {
 
 void World::kill(NodeId node, bool stays_in_view) {
     if (stays_in_view) ghosts_.insert(processes.at(node)->self);
+    if (states_outlive) held[node] = processes.at(node)->state;
     processes.erase(node);
     views_.erase(node);
     tell_views();

@@ -42,7 +42,7 @@ public:
     bool hung = false, dies_in_sync = false, odd = false;  // the last: it applies differently
     bool spoils_received = false;                          // its directory does not keep a snapshot as it has come
     bool apart = false;  // it has a state of its own, which is not checked against the group's
-    unsigned restores = 0, reads = 0;
+    unsigned restores = 0, reads = 0, saves = 0;
     std::string reason, reasons;  // why it waits, as the application was told last, and all that it was told
 
 private:
@@ -59,6 +59,9 @@ private:
     std::optional<Checkpoint> check_received() override;
     bool restore_received() override;
     bool recovered() override { return store_->recovered(); }
+    bool restore() override;
+    bool keep_copy(const Checkpoint& checkpoint) override;
+    bool write_state(rsm_out& to) const;
     Bytes apply(Index index, ByteView command) override;
     std::uint32_t checksum() override;
     void done(std::uint64_t request, Outcome outcome, ByteView result) override;
@@ -73,6 +76,7 @@ private:
     std::optional<Store> store_;  // in the place of disk_
     std::vector<std::function<void()>> unsynced_;
     Bytes received_;
+    bool restored_ = false;
     std::uint64_t done_ = 0;                           // the last request
     std::map<std::uint64_t, std::uint64_t> commands_;  // by request
     std::map<std::uint64_t, std::size_t> barriers_;    // by request: how many commands were done when it was asked for
@@ -109,6 +113,9 @@ public:
     std::size_t bytes_sent = 0;
     unsigned syncs = 0;
     bool reuse_pids = false, saves_agreed_layout = false;
+    bool states_outlive = false;            // as in a database: what a process has when it is killed becomes `held`
+    std::map<NodeId, Commands> held;        // by the application when its process starts
+    bool founded_without_snapshot = false;  // then apply may come before restore
 
 private:
     friend class Process;

@@ -1,0 +1,51 @@
+// rsm_throws CALLBACK DIRECTORY: the only replica of a group, on node 1, throws from that callback and catches around
+// rsm_dispatch(). It prints what the next dispatch says, once the descriptor has asked for it.
+#include <poll.h>
+
+#include <cstdio>
+#include <stdexcept>
+#include <string>
+
+#include "libs/rsm/include/motet/rsm.h"
+
+namespace {
+
+constexpr int kRoundsMax = 10'000, kWaitMs = 30'000;
+
+int enter(const void* thrower, const std::string& callback) {
+    if (callback == static_cast<const char*>(thrower)) throw std::runtime_error(callback);
+    return 0;
+}
+
+bool readable(const rsm* replica) {
+    pollfd wait{rsm_fd(replica), POLLIN, 0};
+    return poll(&wait, 1, kWaitMs) == 1;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc != 3) return 2;
+    const rsm_callbacks callbacks{
+        [](void* thrower, std::uint64_t, const void*, std::size_t, rsm_out*) { enter(thrower, "apply"); },
+        [](void* thrower, rsm_out*) { return enter(thrower, "save"); },
+        [](void* thrower, rsm_in*) { return enter(thrower, "restore"); },
+        [](void* thrower, std::uint64_t, rsm_outcome, const void*, std::size_t) { enter(thrower, "done"); },
+        [](void* thrower, const rsm_status*) { enter(thrower, "status"); }};
+    const std::uint32_t node = 1;
+    const rsm_options options{argv[1], &node, 1, argv[2], 0, 200, 0, 0};
+    rsm* replica = nullptr;
+    if (rsm_open(&options, &callbacks, argv[1], &replica) != CS_OK) return 1;
+    try {
+        bool submitted = false;
+        for (int round = 0; round < kRoundsMax && readable(replica) && rsm_dispatch(replica) == CS_OK; ++round)
+            submitted = submitted || rsm_submit(replica, "x", 1, nullptr) == CS_OK;
+    } catch (const std::runtime_error&) {
+        std::puts("caught");
+    }
+    if (!readable(replica)) return 1;
+    const cs_error_t result = rsm_dispatch(replica);
+    std::printf("%s: %s\n", cs_strerror(result), rsm_error(replica));
+    rsm_close(replica);
+    return 0;
+}
