@@ -97,7 +97,8 @@ void Core::on_time(Instant now, Output& out) {
 void Core::watch(App& app, Instant now, Output& out) {
     if (app.parent == 0 && app.standby == 0) {
         out.note(app.name + ": nobody supervises application " + std::to_string(app.now.child) + " any more: supervisor " +
-                 std::to_string(pid_of(app.parent_pid)) + " and its standby are gone. End or restart the application by hand.");
+                 std::to_string(pid_of(app.parent_pid)) + " and its standby are gone. That is normal if all its processes were ended; "
+                 "if the application still runs, end or restart it.");
         ++counters_.lost;
         return end(app.id, Supervision::lost);
     }

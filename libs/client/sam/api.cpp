@@ -101,6 +101,7 @@ cs_error_t registration(unsigned* instance_id) {
 
 // What the thread of health.cpp may do.
 cs_error_t heartbeat() { return sam_hc_send(); }
+void report_failed_check() { tell(Command::check_failed); }
 
 }  // namespace motet::client::sam
 

@@ -17,6 +17,7 @@ enum class Command : std::uint32_t {
     mark_failed,
     store,         // a: size of all, b: offset of this piece; answered with the last piece, or with the first that fails
     answer,        // to the application; a: cs_error_t
+    check_failed,  // the health callback is not content
 };
 
 struct Packet {

@@ -11,5 +11,6 @@ bool health_started(int interval_ms);
 void health_stopped();
 
 cs_error_t heartbeat();
+void report_failed_check();
 
 }  // namespace motet::client::sam

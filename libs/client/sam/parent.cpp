@@ -227,6 +227,7 @@ void Parent::apply(const Packet& packet, const std::uint8_t* bytes, std::size_t 
         break;
     case Command::heartbeat: break;
     case Command::warn_signal: block_->warn_signal = static_cast<std::int32_t>(packet.a); break;
+    case Command::check_failed: watch.on_check_failed(); break;
     case Command::mark_failed: watch.on_mark_failed(); break;
     case Command::store: {
         const bool kept = block_.put(packet.a, packet.b, bytes, size);

@@ -7,7 +7,7 @@
 namespace motet::client::sam {
 
 void Watch::begin() {
-    warned_ = condemned_ = ordered_ = dead_ = false;
+    warned_ = sick_ = condemned_ = ordered_ = dead_ = false;
     state_ = State::stopped;
     cause_ = Cause::none;
     act_ = Act::none;
@@ -15,7 +15,9 @@ void Watch::begin() {
     kill_at_ = kNever;
 }
 
-void Watch::on_command(Instant now) { last_ = std::max(last_, now); }
+void Watch::on_command(Instant now) {
+    if (!sick_) last_ = std::max(last_, now);
+}
 
 bool Watch::on_start(Instant now) {
     on_command(now);

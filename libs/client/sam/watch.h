@@ -21,8 +21,9 @@ public:
     // A new instance: not started, not warned.
     void begin();
 
-    // What the application says. Every command counts as a heartbeat.
+    // What the application says. Every command counts as a heartbeat, until a health check of this instance has failed.
     void on_command(Instant now);
+    void on_check_failed() { sick_ = true; }
     // True: supervision runs, the request can be answered. False: it will once quorum is there.
     bool on_start(Instant now);
     void on_stop();
@@ -67,6 +68,7 @@ private:
     bool quorate_ = false;
     bool warned_ = false;      // once in the life of an instance
     bool condemned_ = false;   // heartbeats do not help any more
+    bool sick_ = false;        // its health check has failed, so it counts as silent
     bool ordered_ = false;
     bool dead_ = false;
     State state_ = State::stopped;

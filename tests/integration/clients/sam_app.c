@@ -268,6 +268,23 @@ static void callback(void) {
 	TRY(sam_stop());
 	exit(8);
 }
+/* It needs a large stack, as does every thread of a program with much thread-local data. */
+static int healthy_from_the_second_instance(void) {
+	volatile char scratch[256 * 1024];
+	for (size_t i = 0; i < sizeof scratch; i++) scratch[i] = instance == 1;
+	return scratch[0];
+}
+static void sick_but_busy(void) {
+	begin(interval_ms, SAM_RECOVERY_POLICY_RESTART);
+	listen_to(SIGTERM, on_warning);
+	MUST(sam_hc_callback_register(healthy_from_the_second_instance));
+	MUST(sam_start());
+	for (int round = 0; round < (instance == 1 ? 80 : 12); round++) {
+		MUST(sam_data_store(&round, sizeof round));
+		beat_for(1);
+	}
+	leave(0);
+}
 static void callback_keeps_alive(void) {
 	begin(interval_ms, SAM_RECOVERY_POLICY_RESTART);
 	listen_to(SIGTERM, on_warning);
@@ -394,6 +411,7 @@ int main(int argc, char **argv) {
 	else if (!strcmp(what, "dies_registered")) dies_registered();
 	else if (!strcmp(what, "callback")) callback();
 	else if (!strcmp(what, "callback_keeps_alive")) callback_keeps_alive();
+	else if (!strcmp(what, "sick_but_busy")) sick_but_busy();
 	else if (!strcmp(what, "leaks")) leaks();
 	else if (!strcmp(what, "parent_dies")) parent_dies();
 	else if (!strcmp(what, "big_data")) big_data();

@@ -36,7 +36,7 @@ typedef enum {
     SAM_RECOVERY_POLICY_CONFDB = 0x10 /**< older name of CMAP */
 } sam_recovery_policy_t;
 
-/** A health check: 0 is healthy. Runs in a thread of its own with a small stack (32 KiB). */
+/** A health check: 0 is healthy. Runs in a thread of its own. */
 typedef int (*sam_hc_callback_t)(void);
 
 /**
@@ -87,13 +87,16 @@ cs_error_t sam_warn_signal_set(int warn_signal);
 cs_error_t sam_register(unsigned int *instance_id);
 
 /**
- * One heartbeat. Never blocks. Safe in signal handlers and threads.
+ * One heartbeat. Never blocks. Safe in signal handlers and threads. sam_data_store() and sam_warn_signal_set() count as one too.
  */
 cs_error_t sam_hc_send(void);
 
 /**
  * Let the library send the heartbeats, as long as a callback asked once per time_interval returns 0. A later call replaces the
  * callback; NULL then ends the checks.
+ *
+ * Once the callback has returned anything else, no call of this instance counts as a heartbeat, so it is warned and recovered.
+ * A callback that does not return only ends the library's heartbeats.
  *
  * @retval CS_OK; CS_ERR_INVALID_PARAM if time_interval is 0 or the first callback is NULL; CS_ERR_BAD_HANDLE unless registered and not started
  */

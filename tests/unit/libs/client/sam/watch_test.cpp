@@ -40,6 +40,23 @@ TEST(SamWatch, ASilentApplicationIsWarnedAfterOneIntervalAndKilledAfterTwo) {
     EXPECT_EQ(w.cause(), Watch::Cause::no_heartbeat);
 }
 
+TEST(SamWatch, NoCommandCancelsAFailedCheckAndTheNextInstanceIsHealthy) {
+    Watched w;
+    w.start(0);
+    w.on_check_failed();
+    w.beat(90);
+    w.on_stop();
+    w.start(95);
+    EXPECT_EQ(w.at(100), Act::warn);
+    w.beat(190);
+    EXPECT_EQ(w.at(200), Act::kill);
+    EXPECT_EQ(w.dies(), Watch::End::restart);
+    w.begin();
+    w.start(300);
+    w.beat(390);
+    EXPECT_EQ(w.at(489), Act::none);
+}
+
 TEST(SamWatch, TimeInWhichTheParentDidNotRunIsNoSilence) {
     Watched w;
     w.start(0);
