@@ -42,7 +42,7 @@ const char kHelp[] =
     "  --log-level LEVEL   error, warning, notice, info or debug (default: info)\n"
     "  --hang-ms N         replace a child that has been silent for N ms (default: 10000);\n"
     "                      membership not before token + consensus\n"
-    "  --unprotected       for measurements only: children keep every right and are not confined\n"
+    "  --unprotected       for measurements and debugging: children keep every right, unconfined\n"
     "  --version           print the version and exit\n"
     "  --help              print this and exit\n"
     "Corosync's options are known too: -c FILE, -f (--foreground), -t (--check), -v (--version), -p (nothing is real-time),\n"

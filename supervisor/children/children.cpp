@@ -30,7 +30,7 @@ Status Children::prepare() {
         if (geteuid() == 0 && !may_inspect_others())
             node_.unenforced.emplace_back("the check that children are in their namespaces (no CAP_SYS_PTRACE)");
         if (node_.options.unprotected)
-            node_.unenforced.assign(1, "everything: started with --unprotected, which is for measurements only");
+            node_.unenforced.assign(1, "everything: started with --unprotected, which is for measurements and debugging");
     }
     for (std::size_t i = quarters_.size(); i < plan_.size(); ++i) {
         quarters_.push_back(node_.options.unprotected ? Quarters() : Quarters::prepare(plan_[i], is_worker(i)));

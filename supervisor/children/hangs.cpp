@@ -66,9 +66,12 @@ void Children::look_for_hang(std::size_t index, Duration limit) {
     if (!time) return;  // it is gone; its exit follows
     const std::optional<metrics::StatusText>& status = child.page.read();
     const WorkerState::Look look = child.state.look();
+    // A service that may be at a breakpoint has the whole of --hang-ms, also with work in hand.
+    const bool may_be_debugged = node_.options.unprotected && plan_[index].path != nullptr;
+    const bool has_work = state_.phase(index) == Phase::ready && (look.busy || child.link.waiting());
     const HangWatch::Look seen{.page_written = status ? static_cast<std::uint64_t>(status->written_ns) : 0,
                                .inputs = look.heartbeat,
-                               .has_work = state_.phase(index) == Phase::ready && (look.busy || child.link.waiting()),
+                               .has_work = has_work && !may_be_debugged,
                                .used = time->used,
                                .runnable = time->runnable,
                                .waits_for_disk = time->waits_for_disk};

@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 
 sys.path[0] += "/.."
 from harness import BUILD, Checks, Cluster, binary, wait_for
@@ -87,6 +88,16 @@ def main():
     with Cluster(1, extra="services:\n  - name: counter\n    program: /bin/false\n    id: 41\n") as area:
         node = area.nodes[0]
         checks.that("a service that never comes up is given up for a while, the node serves", node.wait_log("it is tried again every 30 s", 20) and node.members() == 1, node.log()[-800:])
+    with Cluster(1, extra=extra, options=("--unprotected", "--hang-ms", "600000")) as area:
+        node = area.nodes[0]
+        wait_for("counter", lambda: add(node, "a", 1), 30)
+        pid = child(node)["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        adder = node.client("etc/examples/counter/counter-client", "add", "a", 1)
+        time.sleep(6)  # twice as long as a service with work may stand still otherwise
+        os.kill(pid, signal.SIGCONT)
+        adder.wait(timeout=30)
+        checks.that("a service that is debugged may stand at a breakpoint", child(node)["pid"] == pid and read(node, "a") == 2, node.log()[-800:])
     checks.end()
 
 

@@ -3,7 +3,7 @@
 // shared memory, its peers on the other nodes through the ring, in one order everywhere. See motet-service(7).
 //
 // Everything runs in one thread; no call may block. After the start there are no files, sockets, threads or programs: a system call
-// that a worker does not need ends the process, which is then started anew.
+// that a worker does not need fails, and one that only an intruder would make ends the process, which is then started anew.
 #pragma once
 #include <cstdint>
 #include <functional>
