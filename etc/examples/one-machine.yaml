@@ -1,4 +1,4 @@
-# Three nodes on one machine, to try things out. Start each with its own directories:
+# Three nodes on one machine, to try settings; playground.py starts such nodes with one command. Start each with its own directories:
 #   motet --config one-machine.yaml --node alpha --runtime-dir /tmp/alpha/run --state-dir /tmp/alpha/state --foreground
 allow_unencrypted: yes
 totem:

@@ -7,7 +7,7 @@ tests_bench_cpgload_LDADD = libs/client/libcpg.la libs/client/libcorosync_common
 check_PROGRAMS += tests/bench/rsmload
 tests_bench_rsmload_SOURCES = tests/bench/rsmload.cpp
 tests_bench_rsmload_LDADD = libs/client/libmotet-rsm.la
-EXTRA_DIST += tests/bench/rsm.py tests/bench/raftload.cpp
+EXTRA_DIST += tests/bench/rsm.py tests/bench/pauses.py tests/bench/raftload.cpp
 
 # Networks with a rate, loss and delay, part of make bench.
 EXTRA_DIST += tests/bench/wires/cells.py tests/bench/wires/client.c tests/bench/wires/delay.c \

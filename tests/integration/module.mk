@@ -43,6 +43,7 @@ cluster_scripts = \
 	tests/integration/cpg/slow_reader.py \
 	tests/integration/libraries/foreign_service.py \
 	tests/integration/libraries/manual_examples.py \
+	tests/integration/libraries/programming_pages.py \
 	tests/integration/locks/lock.py \
 	tests/integration/locks/lock_faults.py \
 	tests/integration/locks/lock_holders.py \

@@ -5,7 +5,7 @@
 
 Machines are containers with systemd of their own (tests/machines/machines). Steps:
   tutorial  the commands of docs/guide/tutorial.md on three empty machines print what that page shows
-  tasks     the same for the tasks, troubleshooting and programming, each on a new cluster; TASKS=PATTERN chooses headings
+  tasks     the same for the tasks and troubleshooting, each on a new cluster; TASKS=PATTERN chooses headings
   migrate   three nodes of Debian's corosync with Pacemaker and a resource, Debian 12 and 13 mixed, become Motet one by one
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged

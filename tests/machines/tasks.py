@@ -19,12 +19,12 @@ from lab import HERE, Checks, run, tool
 from tutorial import WAIT_SECONDS, Step, fits, steps
 
 DOCS = HERE.parents[1] / "docs"
-PATTERNS = ("tasks/*.md", "guide/upgrading.md", "troubleshooting/README.md", "programming/*.md")
+PATTERNS = ("tasks/*.md", "guide/upgrading.md", "troubleshooting/README.md")
 PAGES = [page for pattern in PATTERNS for page in sorted(DOCS.glob(pattern))]
 FILE = "/etc/motet/motet.yaml"
 LOOKS = re.compile(
     r"motetctl (health|status|cluster status|quorum|links|why|members)|crm_mon|crm_resource .*--locate|stonith_admin --(list|history)|"
-    r"corosync-quorumtool -s|systemctl status|motetctl (lock --list|sam list)|cat |tail |grep |for .* grep "
+    r"corosync-quorumtool -s|systemctl status|cat |tail |grep |for .* grep "
 )
 FAILS = re.compile(r"Nothing was changed|The change is not finished|Not ready for Corosync")
 CLOSED = """nft add table inet filter

@@ -12,112 +12,51 @@ import argparse
 import os
 import queue
 import re
-import select
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 
-NODES = (1, 2, 3)
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.append(os.path.dirname(HERE))  # where a clone has playground.py; an installation has it beside this file
+sys.dont_write_bytecode = True
+from playground import NODES, Playground, kill_tree
+
 LIMIT_S = 120
 RATE = 800           # updates per second of each writer
 
 
-def free_port():
-    """A UDP port that is free on all addresses of the nodes and of the switch."""
-    for port in range(25405, 26405, 10):
-        try:
-            for node in NODES:
-                for network in (0, 1):
-                    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-                        s.bind((f"127.0.{network}.{node}", port))
-            return port
-        except OSError:
-            continue
-    sys.exit("demo: no free UDP port between 25405 and 26405 on 127.0.0.1-3")
-
-
-def tree(pid):
-    """pid and all its descendants, children last."""
-    pids = [pid]
-    try:
-        for task in os.listdir(f"/proc/{pid}/task"):
-            with open(f"/proc/{pid}/task/{task}/children") as f:
-                for child in f.read().split():
-                    pids += tree(int(child))
-    except OSError:
-        pass
-    return pids
-
-
-def find(build, *names):
-    for name in names:
-        path = os.path.join(build, name)
-        if os.access(path, os.X_OK):
-            return os.path.abspath(path)
-    sys.exit(f"demo: {names[0]} is not built; run `make` first")
-
-
-class Switch:
-    """Passes the nodes' datagrams on, so that one can be cut off without privileges. To the others node N is 127.0.1.N."""
-
-    def __init__(self, port):
-        self.port, self.cut = port, set()
-        self.sockets = {node: socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for node in NODES}
-        for node, s in self.sockets.items():
-            s.bind((f"127.0.1.{node}", port))
-            s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
-        threading.Thread(target=self.run, daemon=True).start()
-
-    def run(self):
-        targets = {s: node for node, s in self.sockets.items()}
-        while True:
-            for s in select.select(targets, [], [])[0]:
-                data, (address, _) = s.recvfrom(65536)
-                source = int(address.split(".")[3])
-                if source in NODES and not self.cut & {source, targets[s]}:
-                    self.sockets[source].sendto(data, (f"127.0.0.{targets[s]}", self.port))
+def kvstore_program(build, folder):
+    """A build tree has it. An installation has its source, which is compiled here."""
+    built = os.path.join(build, "etc/examples/kvstore/kvstore")
+    if os.access(built, os.X_OK):
+        return os.path.abspath(built)
+    program = os.path.join(folder, "kvstore")
+    command = 'cc "$1" -o "$2" $(pkg-config --cflags --libs motet-rsm) -Wl,-rpath,"$(pkg-config --variable=libdir motet-rsm)"'
+    if subprocess.run(["sh", "-c", command, "sh", os.path.join(HERE, "kvstore.c"), program]).returncode != 0:
+        raise RuntimeError("kvstore.c cannot be compiled; that needs a C compiler, pkg-config and the package libmotet-dev")
+    return program
 
 
 class Demo:
-    def __init__(self, args):
+    def __init__(self, args, folder):
+        self.kvstore = kvstore_program(args.build_dir, folder)
+        self.nodes = Playground(folder, args.build_dir)
         self.args, self.start, self.lines = args, time.monotonic(), queue.Queue()
-        self.dir = tempfile.mkdtemp(prefix="motet-demo-")
-        self.port = free_port()
-        self.motet = find(args.build_dir, "motet")
-        self.kvstore = find(args.build_dir, "etc/examples/kvstore/kvstore", "kvstore")
-        self.daemons, self.stores = {}, {}
+        self.daemons, self.switch, self.stores = self.nodes.daemons, self.nodes.switch, {}
         self.applied, self.written, self.done, self.views, self.voters = {}, {}, {}, {}, {}
         self.ended = []
-        self.switch = Switch(self.port)
-        self.write_config()
 
     def say(self, text):
         counts = "".join(f"{'down' if node in self.ended else self.applied.get(node, 0):>8}" for node in NODES)
         print(f"{time.monotonic() - self.start:4.1f} s{counts}   {text}", flush=True)
 
-    def write_config(self):
-        with open(os.open(os.path.join(self.dir, "authkey"), os.O_WRONLY | os.O_CREAT, 0o400), "wb") as f:
-            f.write(os.urandom(256))
-        for own in NODES:
-            with open(os.path.join(self.dir, f"node{own}.yaml"), "w") as f:
-                f.write("totem:\n  version: 2\n  cluster_name: demo\n  transport: udps\n  token: 1000\n  token_coefficient: 0\n"
-                        f"  interface:\n    - linknumber: 0\n      mcastport: {self.port}\nnodelist:\n")
-                for node in NODES:
-                    f.write(f"  - nodeid: {node}\n    name: node{node}\n    ring0_addr: 127.0.{int(node != own)}.{node}\n")
-
     def start_node(self, node):
-        run, state = os.path.join(self.dir, f"run{node}"), os.path.join(self.dir, f"state{node}")
-        os.makedirs(state, exist_ok=True)
-        with open(os.path.join(self.dir, f"node{node}.log"), "a") as log:
-            self.daemons[node] = subprocess.Popen(
-                [self.motet, "--foreground", "--config", os.path.join(self.dir, f"node{node}.yaml"), "--runtime-dir", run, "--state-dir", state,
-                 "--node", str(node)], stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
-        env = dict(os.environ, MOTET_RUNTIME_DIR=run)
+        self.nodes.start(node)
+        env = dict(os.environ, MOTET_RUNTIME_DIR=self.nodes.runtime_dir(node))
         store = subprocess.Popen([self.kvstore, "--node", str(node), "--updates", str(self.args.updates), "--rate", str(RATE)],
                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env, start_new_session=True)
         self.stores[node] = store
@@ -129,15 +68,7 @@ class Demo:
         self.lines.put((node, None))
 
     def kill_node(self, node):
-        victims = tree(self.daemons[node].pid) + tree(self.stores[node].pid)
-        for pid in victims:
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        self.daemons[node].wait()
-        self.stores[node].wait()
-        return len(victims)
+        return kill_tree(self.daemons[node]) + kill_tree(self.stores[node])
 
     def handle(self, node, line):
         if line is None:
@@ -217,46 +148,39 @@ class Demo:
     def stop(self):
         """Ends everything; True if all ended in order."""
         clean = True
-        for process in list(self.stores.values()) + list(self.daemons.values()):
-            if process.poll() is None:
-                process.send_signal(signal.SIGTERM)
-        for process in list(self.stores.values()) + list(self.daemons.values()):
+        for process in self.stores.values():
+            process.send_signal(signal.SIGTERM)
+        for process in self.stores.values():
             try:
                 clean &= process.wait(timeout=8) in (0, -signal.SIGKILL)
             except subprocess.TimeoutExpired:
                 clean = False
-                for pid in tree(process.pid):
-                    try:
-                        os.kill(pid, signal.SIGKILL)
-                    except ProcessLookupError:
-                        pass
-                process.wait()
-        return clean
+                kill_tree(process)
+        return self.nodes.stop() and clean
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--build-dir", default=".")
+    parser.add_argument("--build-dir", default=".", help="if it has no build, the installed Motet is used")
     parser.add_argument("--updates", type=int, default=6000, help="of each writer")
     parser.add_argument("--keep", action="store_true", help="keep logs and state")
-    demo = Demo(parser.parse_args())
-    status = 1
+    args, folder = parser.parse_args(), tempfile.mkdtemp(prefix="motet-demo-")
+    demo, status = None, 1
     try:
+        demo = Demo(args, folder)
         demo.run()
         status = 0
     except (TimeoutError, RuntimeError) as e:
         print(f"demo: {e}", file=sys.stderr)
-        for node in NODES:
-            path = os.path.join(demo.dir, f"node{node}.log")
-            if os.path.exists(path):
-                print(f"--- last lines of {path}", file=sys.stderr)
-                print("".join(open(path, errors="replace").readlines()[-12:]), file=sys.stderr)
+        for node in demo.daemons if demo else ():
+            print(demo.nodes.last_lines(node), file=sys.stderr)
     finally:
-        demo.stop()
-        if demo.args.keep:
-            print(f"The logs are in {demo.dir}.")
+        if demo:
+            demo.stop()
+        if args.keep:
+            print(f"The logs are in {folder}.")
         else:
-            shutil.rmtree(demo.dir, ignore_errors=True)
+            shutil.rmtree(folder, ignore_errors=True)
     sys.exit(status)
 
 
