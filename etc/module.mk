@@ -4,7 +4,7 @@ etc_examples_kvstore_kvstore_CPPFLAGS = $(rsm_CPPFLAGS)
 etc_examples_kvstore_kvstore_LDADD = libs/client/libmotet-rsm.la
 
 EXTRA_DIST += etc/examples/kvstore/demo.py
-dist_examples_DATA += etc/examples/announce.c etc/examples/elect.c etc/examples/playground.py \
+dist_examples_DATA += etc/examples/announce.c etc/examples/bulk.c etc/examples/elect.c etc/examples/playground.py \
 	etc/examples/shared-key.c etc/examples/test-announce.sh
 
 # A complete service of somebody else's, built like one: against the installed interface alone.

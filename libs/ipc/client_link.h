@@ -70,7 +70,10 @@ public:
     std::mutex& event_mutex() { return event_mutex_; }
     // The first event, which stays first until pop(). Its bytes are shared memory that may change while we look.
     ring::Pull peek(ring::Record& out);
-    void pop() { peeked_ = false; }
+    void pop() {
+        peeked_ = false;
+        own_.page()->events_taken.store(++events_taken_, std::memory_order_relaxed);
+    }
     bool queue_empty() { return !peeked_ && events_.empty(); }
     bool worth_releasing() const { return events_.worth_releasing(); }
     void release();                  // gives back the space of popped events
@@ -129,6 +132,7 @@ private:
     ring::Consumer events_;
     ring::Record peeked_record_;
     bool peeked_ = false;
+    std::uint64_t events_taken_ = 0;
 };
 
 }  // namespace motet::ipc

@@ -81,7 +81,8 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
         client.backlog->pop();
     client.backlog->settle();
     backlog_total_ += client.backlog->bytes();
-    client.lag_tail = client.peer.page()->tail.load(std::memory_order_relaxed);
+    client.local_excess = client.backlog->bytes();
+    client.lag_progress = client.progress();
 
     if (client.slot == slots_.size())
         slots_.push_back(&client);

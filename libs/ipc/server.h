@@ -83,11 +83,17 @@ struct Limits {
     Duration token_penalty = milliseconds(10);
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
     Duration hold_max = milliseconds(50);    // longest pause of deliveries for the sake of a laggard
-    Duration lag_moved = milliseconds(100);  // a laggard that took something within this time throttles senders
+    Duration pause_max = seconds(3);         // between two events, of a client that still counts as reading; see patience()
     Duration throttle_max = seconds(10);     // a limited client for no longer than this, until it has caught up
     Duration slow_after = seconds(3);        // then it is among the slow_readers()
 
     std::size_t paced() const { return std::min(backlog_paced, backlog_per_client); }
+    std::size_t bound() const { return std::min(backlog_per_client, backlog_total); }
+    // The more is at stake, the longer senders wait for a client's next event. They do not wait that long from the start: the
+    // laggard may hang, or be a sender that reads nothing until its send has succeeded.
+    Duration patience(std::size_t backlog) const {
+        return {pause_max.ns * static_cast<std::int64_t>(backlog) / static_cast<std::int64_t>(bound())};
+    }
 };
 
 // The service behind the server.
@@ -170,6 +176,8 @@ public:
 
     // Events of one client keep their order; causes never go back. An unknown or closing connection is ignored.
     void event(ConnId conn, std::uint16_t type, const Cause& cause, std::span<const ByteView> pieces);
+    // Whether the following events are caused by a message of another node, which no sender here is to blame for.
+    void set_from_other_node(bool other) { from_other_node_ = other; }
     // The answer to request `number`; the client sleeps on it or spins for it.
     void reply(ConnId conn, std::uint64_t number, std::span<const ByteView> pieces);
     // What clients keep of earlier replies is void: raises the epoch of all that got one since the last call, or may have got
@@ -245,6 +253,7 @@ private:
     bool limited_first_ = false;    // in the next round
     bool limited_served_ = false;   // since kFlowCritical was last found off
     bool ran_long_ = false;
+    bool from_other_node_ = false;
     const Client* serving_ = nullptr;   // whose request is with the service
     struct {
         Cause cause;

@@ -43,8 +43,15 @@ struct Server::Client {
     bool replied = false;             // it may keep a reply that is true until the next raise_epochs()
     std::uint64_t requests_taken = 0, replies = 0, events_given = 0, lags = 0;
 
-    std::uint64_t lag_tail = 0;  // the client's cursor when it was last seen to move
+    // Changes whenever it takes an event. The libraries of release 0.7 move only the cursor, after an eighth of the ring.
+    std::uint64_t progress() const {
+        return peer.page()->tail.load(std::memory_order_relaxed) + peer.page()->events_taken.load(std::memory_order_relaxed);
+    }
+    std::uint64_t lag_progress = 0;  // when it was last seen to move
     Instant lag_moved{};
+    bool reads = false;              // as watch_laggards() has judged last
+    std::size_t local_excess = 0;    // bytes that this node's senders have added to the backlog, beyond their share
+    bool overrun = false;            // by those
     Instant slow_since = kNever;
     std::set<std::uint32_t> fed_by;   // limited users, since its backlog was last empty
 };

@@ -1,6 +1,7 @@
 // What becomes of clients that read their events too slowly, and whom they may hold back.
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "libs/ipc/server_client.h"
 
@@ -9,21 +10,24 @@ namespace {
 
 constexpr Duration kFlowReview = milliseconds(20);  // while somebody is held back: clients join and leave groups
 
+constexpr std::size_t three_quarters(std::size_t bound) { return bound / 4 * 3; }
+
 }  // namespace
 
-// A laggard that takes its events, only slower than they come, holds back local senders of its group. A limited one holds
-// back only its like, and not for long. An admin's also slows deliveries, which alone reaches senders on other nodes: to
-// lose its connection may cost the node its life. One that takes nothing runs into its limit, but not by limited senders
-// here.
+// A laggard that takes its events, only slower than they come, holds back local senders of its group; admins only if they
+// are the cause, or they would wait for minutes behind a burst from another node. A limited one holds back only its like,
+// and not for long. Near a bound of the backlogs an admin's also slows the deliveries of all groups, which alone reaches
+// senders on other nodes: to lose its connection may cost the node its life. One that takes nothing runs into its limit,
+// but not by limited senders here.
 void Server::watch_laggards(Instant now) {
     Groups held;
-    bool far_behind = false;
+    std::size_t of_admins = 0, of_slowest_reader = 0;  // bytes of backlog; that reader is an admin's
     starving_ = false;
     enforce_backlog_shares();
     for (std::size_t i = 0; i < lagging_.size();) {
         Client& client = *lagging_[i];
         if (client.backlog->empty()) {
-            client.lagging = false;
+            client.lagging = client.overrun = false;
             client.fed_by.clear();
             client.slow_since = kNever;
             lagging_[i] = lagging_.back();
@@ -32,18 +36,24 @@ void Server::watch_laggards(Instant now) {
         }
         if (client.events->starved() && !client.closing) move_backlog(client);
         starving_ |= client.events->starved();
-        const std::uint64_t tail = client.peer.page()->tail.load(std::memory_order_relaxed);
-        if (tail != client.lag_tail) client.lag_tail = tail, client.lag_moved = now;
+        if (const std::uint64_t progress = client.progress(); std::exchange(client.lag_progress, progress) != progress)
+            client.lag_moved = now;
+        client.reads = now - client.lag_moved < limits_.patience(client.backlog->bytes());
         const bool slow = client.backlog->bytes() > limits_.paced() / (client.slow_since != kNever ? 8 : 4);
         client.slow_since = slow ? std::min(client.slow_since, now) : kNever;
-        const bool moves = slow && now - client.lag_moved < limits_.lag_moved;
+        const bool moves = slow && client.reads;
         const bool holds = client.conn.limited ? moves && now - client.slow_since < limits_.throttle_max : slow;
-        const bool holds_admins = moves && !client.conn.limited;
+        const bool is_reading_admin = moves && !client.conn.limited;
+        client.overrun = client.local_excess > limits_.paced() / (client.overrun ? 8 : 4);
+        const bool holds_admins = is_reading_admin && (client.overrun || far_behind());
         if (holds) held[std::string(service_.group_of(client.conn.id))] |= holds_admins;
-        far_behind |= holds_admins && client.backlog->bytes() > limits_.paced() / 2;
+        if (!client.conn.limited) of_admins += client.backlog->bytes();
+        if (is_reading_admin) of_slowest_reader = std::max(of_slowest_reader, client.backlog->bytes());
         ++i;
     }
-    if (!far_behind) {
+    const bool near_bound = of_slowest_reader > three_quarters(limits_.backlog_per_client) ||
+                            (of_slowest_reader != 0 && of_admins > three_quarters(limits_.backlog_total));
+    if (!near_bound) {
         pace_ = Pace::usual;
     } else if (pace_ == Pace::usual || (pace_ == Pace::held && held_since_ == Instant{})) {
         pace_ = Pace::held;

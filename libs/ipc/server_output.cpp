@@ -14,6 +14,7 @@ namespace motet::ipc {
 namespace {
 
 constexpr unsigned kSpaceTries = 4;
+constexpr std::size_t kLocalShare = 4;  // behind a burst from another node, senders here may add a quarter of what is read
 constexpr Duration kThrottledWatch = milliseconds(20);  // how often a sleeping worker looks at laggards
 
 std::size_t total(std::span<const ByteView> pieces) {
@@ -95,6 +96,7 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     if (client.backlog->empty()) publish_link(client);
     if (!client.backlog->append(type, client.last, pieces, length)) return give_up(client);
     backlog_total_ += cost;
+    if (!from_other_node_) client.local_excess += cost;
     if (serving_ != nullptr && serving_->conn.limited) client.fed_by.insert(serving_->conn.uid);
     if (!client.lagging) {
         client.lagging = true;
@@ -108,9 +110,10 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
 
 void Server::give_up(Client& client) {
     MOTET_EVENT(warning, cut_off_event(client.conn.pid),
-              "connection %llu of process %d is cut off: it does not read its events; %zu bytes are waiting (limit %zu), "
+              "connection %llu of process %d is cut off: %s; %zu bytes are waiting (limit %zu), "
               "%zu for all clients (limit %zu)",
-              static_cast<unsigned long long>(client.conn.id), client.conn.pid, client.backlog->bytes(),
+              static_cast<unsigned long long>(client.conn.id), client.conn.pid,
+              client.reads ? "its events come faster than it reads them" : "it does not read its events", client.backlog->bytes(),
               limits_.backlog_per_client, backlog_total_, limits_.backlog_total);
     cut(client, ring::CutReason::backlog);  // first: a successor must not take the rest for all
     backlog_total_ -= client.backlog->bytes();
@@ -129,7 +132,9 @@ void Server::move_backlog(Client& client) {
         client.backlog->pop();
         if (client.events->worth_publishing()) publish_link(client);
     }
-    backlog_total_ -= before - client.backlog->bytes();
+    const std::size_t moved = before - client.backlog->bytes();
+    backlog_total_ -= moved;
+    client.local_excess = std::min(client.local_excess - std::min(client.local_excess, moved / kLocalShare), client.backlog->bytes());
     touch(client);
 }
 
@@ -251,7 +256,9 @@ std::uint64_t Server::flow_of(const Client& client) const {
     if (limited_served_ && !client.conn.limited) flow &= ~static_cast<std::uint64_t>(ring::kFlowCritical);
     if (held_groups_.empty()) return flow;
     const auto held = held_groups_.find(service_.group_of(client.conn.id));
-    return held != held_groups_.end() && (held->second || client.conn.limited) ? flow | ring::kFlowLagging : flow;
+    if (held == held_groups_.end() || (!held->second && !client.conn.limited)) return flow;
+    flow |= ring::kFlowLagging;
+    return client.slow_since != kNever ? flow | ring::kFlowOwnLag : flow;
 }
 
 void Server::publish_flow() {

@@ -78,7 +78,9 @@ struct alignas(64) SegmentPage {
     Word fencers;
     // 0x258 membership, for the quorum worker: rings from this sequence on may not outlast a power cut yet; 0: it does not say
     Word unstored_from;
-    unsigned char rest[kPage - 0x260];
+    // 0x260 a client, for its worker: events that it has taken, long before `tail` shows them; 0: it does not say
+    Word events_taken;
+    unsigned char rest[kPage - 0x268];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);
@@ -97,7 +99,8 @@ static_assert(sizeof(RecordHeader) == 16);
 inline constexpr std::uint16_t kPad = 0xFFFF;
 constexpr std::uint64_t span_of(std::uint64_t length) { return (16 + length + 15) & ~std::uint64_t{15}; }
 
-enum FlowBits : std::uint64_t { kFlowCritical = 1, kFlowSync = 2, kFlowNoQuorum = 4, kFlowNotReady = 8, kFlowLagging = 16 };
+// kFlowOwnLag comes only with kFlowLagging: this client is one of the slow readers.
+enum FlowBits : std::uint64_t { kFlowCritical = 1, kFlowSync = 2, kFlowNoQuorum = 4, kFlowNotReady = 8, kFlowLagging = 16, kFlowOwnLag = 32 };
 
 // Why a link was cut (SegmentPage::reason).
 enum class CutReason : std::uint64_t {

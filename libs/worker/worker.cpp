@@ -23,9 +23,9 @@ constexpr Duration kHeartbeat =
     milliseconds(800);  // after that at the latest: the supervisor takes a long silence for a hang
 constexpr Duration kReadersMax = wire::Fencers::kDlmReadsWithin;   // of the wait for Engine::awaited_readers()
 constexpr Duration kRetry = milliseconds(10);  // the control socket was full, or a ring lacked memory
-// One batch beside a client that is far behind, between two pauses of ipc::Limits::hold_max: slower than any client that is at
-// work, fast enough that a full ring (with a synchronisation behind it) is through in two seconds.
-constexpr std::size_t kSparingDeliveries = 4096, kSparingBytes = 512 * 1024;
+// One batch beside a client that is far behind, between two pauses of ipc::Limits::hold_max: as little as lets a full ring
+// (with a synchronisation behind it) through in two seconds. A client that reads less than that still reaches its bound.
+constexpr std::size_t kSparingDeliveries = 4096, kSparingBytes = 400 * 1024;
 
 }  // namespace
 
@@ -159,7 +159,9 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
         case feed::Delivery::message:
             if (const auto message = feed::decode_message(payload)) {
                 traffic_.received(message->body, message->foreign_order);
-                return engine_->on_message(*message);
+                clients_.set_from_other_node(message->from != started_.settings.self);
+                engine_->on_message(*message);
+                return clients_.set_from_other_node(false);
             }
             broken();
             break;

@@ -39,6 +39,7 @@ cluster_scripts = \
 	tests/integration/confdb/cmap_types.py \
 	tests/integration/confdb/live_keys.py \
 	tests/integration/cpg/api_conformance.py \
+	tests/integration/cpg/bursts.py \
 	tests/integration/cpg/demo.sh \
 	tests/integration/cpg/slow_reader.py \
 	tests/integration/libraries/foreign_service.py \
@@ -182,6 +183,7 @@ EXTRA_DIST += \
 # The client programs. One without _SOURCES is built from NAME.c.
 check_PROGRAMS += \
 	tests/integration/clients/ask_as \
+	tests/integration/clients/burst \
 	tests/integration/clients/cfg_client \
 	tests/integration/clients/cmap_api \
 	tests/integration/clients/cmap_watch \
@@ -205,6 +207,8 @@ check_PROGRAMS += \
 cpg_client_libs = libs/client/libcpg.la libs/client/libcorosync_common.la
 tests_integration_clients_ask_as_SOURCES = tests/integration/clients/ask_as.cpp
 tests_integration_clients_ask_as_LDADD = libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
+tests_integration_clients_burst_SOURCES = tests/integration/clients/burst.cpp
+tests_integration_clients_burst_LDADD = $(cpg_client_libs)
 tests_integration_clients_cfg_client_LDADD = libs/client/libcfg.la libs/client/libcorosync_common.la
 tests_integration_clients_cmap_api_LDADD = libs/client/libcmap.la libs/client/libcorosync_common.la
 tests_integration_clients_cmap_watch_LDADD = libs/client/libcmap.la libs/client/libcorosync_common.la

@@ -105,6 +105,8 @@ extern Iterations iterations;
 // worker; looking here first keeps calls from waiting behind a queue that is not being served.
 inline constexpr std::uint64_t kNoChange = ring::kFlowSync | ring::kFlowCritical | ring::kFlowNotReady;
 inline constexpr std::uint64_t kNoSend = kNoChange | ring::kFlowLagging;
+// The link whose callbacks this thread is running.
+inline constinit thread_local const ipc::ClientLink* dispatching = nullptr;
 
 // One request and the `more` bytes behind its Reply; CS_ERR_LIBRARY unless all of them came (on CS_OK). The reply is
 // copied out of shared memory once and judged afterwards.

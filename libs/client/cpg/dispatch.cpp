@@ -3,6 +3,8 @@
 #include <corosync/cpg.h>
 #pragma GCC visibility pop
 
+#include <utility>
+
 #include "libs/client/cpg/events.h"
 
 namespace motet::client::cpg {
@@ -30,9 +32,18 @@ private:
     Connection& connection_;
 };
 
+struct Dispatching {
+    explicit Dispatching(const ipc::ClientLink& link) : outer(std::exchange(dispatching, &link)) {}
+    ~Dispatching() { dispatching = outer; }
+    Dispatching(const Dispatching&) = delete;
+    Dispatching& operator=(const Dispatching&) = delete;
+    const ipc::ClientLink* const outer;
+};
+
 cs_error_t dispatch(const Connections::Ref& ref, cpg_handle_t handle, cs_dispatch_flags_t flags) {
     Connection& connection = *ref;
     Lease lease(connection);
+    const Dispatching mark(*connection.link);
     TakenEvent event;
     const auto take = [&] {
         event = {};

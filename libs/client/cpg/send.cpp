@@ -26,7 +26,10 @@ constexpr std::size_t kOneRecordMax = wire::kAtomicMax;
 // queue for ever, so a refusal asks the kernel.
 cs_error_t admitted(ipc::ClientLink& link, std::uint64_t refusing) {
     if (const Outcome state = link.health(); state != Outcome::ok) return to_cs(state);
-    if ((link.flow() & refusing) == 0) return CS_OK;
+    std::uint64_t flow = link.flow();
+    // A slow reader cannot catch up inside its callback, so it would wait there for itself.
+    if ((flow & ring::kFlowOwnLag) != 0 && dispatching == &link) flow &= ~std::uint64_t{ring::kFlowLagging};
+    if ((flow & refusing) == 0) return CS_OK;
     const Outcome state = link.health_now();
     return state == Outcome::ok ? CS_ERR_TRY_AGAIN : to_cs(state);
 }

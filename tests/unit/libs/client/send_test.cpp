@@ -127,6 +127,18 @@ TEST_F(Send, LaggingMemberRefusesLongMessagesAtOnceButDoesNotStopOneUnderWay) {
     EXPECT_EQ(daemon->count(wire::Request::multicast_part), 2u);
 }
 
+TEST_F(Send, ASlowReaderIsNotHeldBackInsideItsOwnCallback) {
+    std::vector<cs_error_t> results;
+    during = [&](cpg_handle_t) { results.push_back(send("answer")); };
+    for (const std::uint64_t more : {std::uint64_t{0}, std::uint64_t{ring::kFlowOwnLag}}) {
+        daemon->set_flow(ring::kFlowLagging | more);
+        daemon->deliver("g", 1, 1, "question");
+        EXPECT_EQ(cpg_dispatch(handle, CS_DISPATCH_ALL), CS_OK);
+        EXPECT_EQ(send("later"), CS_ERR_TRY_AGAIN);
+    }
+    EXPECT_EQ(results, (std::vector{CS_ERR_TRY_AGAIN, CS_OK}));
+}
+
 TEST_F(Send, BrokenOffPartsAreInterruptAndUnjoinedIsNotExist) {
     for (const auto error : {CS_ERR_INTERRUPT, CS_ERR_NOT_EXIST}) {
         answer_parts([error](std::size_t n) { return n == 0 ? CS_OK : error; });

@@ -261,7 +261,7 @@ TEST_F(ServerTest, OnlyALaggardThatMovesThrottles) {
     lagging.read_events(1);
     round();
     EXPECT_TRUE(throttled());
-    now = now + milliseconds(150);
+    now = now + seconds(2);
     round();
     EXPECT_FALSE(throttled());
     lagging.read_events(1);

@@ -50,10 +50,93 @@ TEST_F(Shares, AnAdminThatReadsSlowlyHoldsBackItsGroupForAsLongAsItReads) {
         EXPECT_TRUE(has(admin, ring::kFlowLagging));
         EXPECT_FALSE(has(other, ring::kFlowLagging));
     }
-    now = now + seconds(1);
+    now = now + seconds(3);
     round();
     EXPECT_FALSE(has(admin, ring::kFlowLagging));
     EXPECT_TRUE(has(limited, ring::kFlowLagging));
+}
+
+class Laggards : public Shares {
+protected:
+    static constexpr std::size_t kBound = 4U << 20;
+
+    void fill(ConnId conn, std::size_t more) {
+        for (const std::size_t end = server->backlog_bytes() + more; server->backlog_bytes() < end && server->open(conn);)
+            event(conn, ++events_ * 16, 1000);
+    }
+    // As inside CS_DISPATCH_ALL, which moves the cursor only now and then.
+    void take_one_and_pause(ScriptedClient& client, Duration pause) {
+        ++client.page().events_taken;
+        for (const Duration step : {milliseconds(1), pause}) now = now + step, round();
+    }
+
+private:
+    std::uint64_t events_ = 0;
+};
+
+TEST_F(Laggards, AllGroupsAreHeldOnlyFromThreeQuartersOfTheBound) {
+    start({.backlog_per_client = kBound});
+    ScriptedClient &slow = add(false), &sender = add(false);
+    fill(1, kBound / 100 * 74);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_TRUE(has(sender, ring::kFlowLagging));
+    EXPECT_FALSE(server->far_behind());
+    fill(1, kBound / 50);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_TRUE(server->far_behind());
+}
+
+TEST_F(Laggards, AdminsThatShareTheBoundOfAllCountTogetherAndLimitedUsersDoNot) {
+    start({.backlog_per_client = kBound, .backlog_total = 2 * kBound});
+    ScriptedClient& slow = add(false);
+    add(false), add(true);
+    fill(1, kBound / 100 * 70);
+    fill(2, kBound / 100 * 70);
+    fill(3, kBound / 100 * 20);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_FALSE(server->far_behind());
+    fill(2, kBound / 100 * 20);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_TRUE(server->far_behind());
+}
+
+TEST_F(Laggards, SendersWaitLongerForTheNextEventAsTheBacklogGrows) {
+    start({.backlog_per_client = kBound});
+    ScriptedClient &slow = add(false), &sender = add(false);
+    fill(1, kBound / 3);
+    take_one_and_pause(slow, seconds(2));
+    EXPECT_FALSE(has(sender, ring::kFlowLagging));
+    fill(1, kBound / 100 * 40);
+    take_one_and_pause(slow, seconds(2));
+    EXPECT_TRUE(has(sender, ring::kFlowLagging));
+    take_one_and_pause(slow, seconds(3));
+    EXPECT_FALSE(has(sender, ring::kFlowLagging));
+}
+
+TEST_F(Laggards, AdminsAreNotHeldBackForABurstFromAnotherNodeUntilTheyAddTheirOwn) {
+    start({.backlog_per_client = kBound});
+    ScriptedClient &slow = add(false), &sender = add(false);
+    server->set_from_other_node(true);
+    fill(1, kBound / 100 * 40);
+    server->set_from_other_node(false);
+    fill(1, kBound / 100 * 20);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_FALSE(has(sender, ring::kFlowLagging));
+    fill(1, kBound / 100 * 10);
+    take_one_and_pause(slow, milliseconds(1));
+    EXPECT_TRUE(has(sender, ring::kFlowLagging));
+    EXPECT_FALSE(has(sender, ring::kFlowOwnLag));
+    EXPECT_TRUE(has(slow, ring::kFlowOwnLag));
+}
+
+TEST_F(Laggards, AReaderThatIsOutrunIsNotSaidToReadNothing) {
+    start({.backlog_per_client = kBound});
+    ScriptedClient& slow = add(false);
+    fill(1, kBound / 2);
+    take_one_and_pause(slow, milliseconds(1));
+    fill(1, kBound);
+    ASSERT_FALSE(lines.empty());
+    EXPECT_NE(lines.back().find("come faster than it reads"), std::string::npos) << lines.back();
 }
 
 TEST_F(Shares, ALimitedClientGivesWayThoughItHoldsLess) {
