@@ -32,9 +32,13 @@ private:
     void drop_snapshot() override { store.drop_snapshot(); }
     bool receive(std::uint64_t offset, ByteView piece) override { return store.receive(offset, piece); }
     std::optional<rsm::Checkpoint> check_received() override { return store.check_received(); }
-    bool restore_received() override {
+    bool restore_received() override { return store.keep_received() && restore(); }
+    bool keep_copy(const rsm::Checkpoint& checkpoint) override {
+        return store.keep_copy(checkpoint, [this](rsm_out& out) { return out.write(record(last_)); });
+    }
+    bool restore() override {
         std::array<std::uint8_t, sizeof last_> state{};
-        if (!store.keep_received() || !store.state().read(state)) return false;
+        if (!store.state().read(state)) return false;
         last_ = Reader(state).u64();
         return true;
     }

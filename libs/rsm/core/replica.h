@@ -63,12 +63,11 @@ public:
     virtual bool read_snapshot(std::uint64_t offset, Bytes& piece) = 0;
     virtual void drop_snapshot() = 0;  // only of a replica without a directory
     virtual bool receive(std::uint64_t offset, ByteView piece) = 0;
-    virtual std::optional<Checkpoint> check_received() = 0;  // nothing if it is damaged
-    virtual bool restore_received() = 0;                     // it becomes the stored snapshot and the application's state
-    virtual bool recovered() = 0;                            // Settings::recover is done, and holds for no later start
-    // These two are for a host whose application can hold a state that came from no replica.
-    virtual bool restore() { return true; }                     // the stored snapshot becomes the application's state
-    virtual bool keep_copy(const Checkpoint&) { return true; }  // of the application's state, where nothing replaces it
+    virtual std::optional<Checkpoint> check_received() = 0;    // nothing if it is damaged
+    virtual bool restore_received() = 0;                       // it becomes the stored snapshot and the application's state
+    virtual bool recovered() = 0;                              // Settings::recover is done, and holds for no later start
+    virtual bool restore() = 0;                                // the stored snapshot becomes the application's state
+    virtual bool keep_copy(const Checkpoint& checkpoint) = 0;  // of the application's state, where nothing replaces it
 
     virtual Bytes apply(Index index, ByteView command) = 0;
     virtual std::uint32_t checksum() = 0;

@@ -95,7 +95,7 @@ int list(const Invocation& line) {
     std::printf("%-5s %-16s %-8s %-10s %-19s %-17s %-9s %-8s %-9s %s\n", "ID", "NAME", "PID", "SUPERVISOR", "STATE", "POLICY", "INTERVAL", "INSTANCE", "RESTARTS", "UP");
     for (const Json& app : apps) {
         const std::string supervision = text_of(app, "supervision");
-        const std::string state = text_of(app, "state") + (supervision == "watched" ? "" : ", " + supervision);
+        const std::string state = (supervision == "lost" ? "unknown" : text_of(app, "state")) + (supervision == "watched" ? "" : ", " + supervision);
         std::printf("%-5s %-16s %-8s %-10s %-19s %-17s %-9s %-8s %-9s %s\n", text_of(app, "id").c_str(), text_of(app, "name").c_str(), text_of(app, "pid").c_str(),
                     text_of(app, "supervisor").c_str(), state.c_str(), text_of(app, "policy").c_str(), (text_of(app, "interval_ms") + " ms").c_str(),
                     text_of(app, "instance").c_str(), text_of(app, "restarts").c_str(), age_of(app, "started_ns").c_str());
