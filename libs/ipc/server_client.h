@@ -51,7 +51,7 @@ struct Server::Client {
     Instant lag_moved{};
     bool reads = false;              // as watch_laggards() has judged last
     std::size_t local_excess = 0;    // bytes that this node's senders have added to the backlog, beyond their share
-    bool overrun = false;            // by those
+    Instant overrun_since = kNever;  // by those
     Instant slow_since = kNever;
     std::set<std::uint32_t> fed_by;   // limited users, since its backlog was last empty
 };

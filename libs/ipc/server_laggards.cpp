@@ -27,9 +27,9 @@ void Server::watch_laggards(Instant now) {
     for (std::size_t i = 0; i < lagging_.size();) {
         Client& client = *lagging_[i];
         if (client.backlog->empty()) {
-            client.lagging = client.overrun = false;
+            client.lagging = false;
             client.fed_by.clear();
-            client.slow_since = kNever;
+            client.slow_since = client.overrun_since = kNever;
             lagging_[i] = lagging_.back();
             lagging_.pop_back();
             continue;
@@ -44,8 +44,12 @@ void Server::watch_laggards(Instant now) {
         const bool moves = slow && client.reads;
         const bool holds = client.conn.limited ? moves && now - client.slow_since < limits_.throttle_max : slow;
         const bool is_reading_admin = moves && !client.conn.limited;
-        client.overrun = client.local_excess > limits_.paced() / (client.overrun ? 8 : 4);
-        const bool holds_admins = is_reading_admin && (client.overrun || far_behind());
+        // Senders give up after some seconds of refusals, so a very slow reader gets more while the backlogs have room.
+        if (now - client.overrun_since > limits_.refusal_max && backlog_total_ < limits_.bound() / 2)
+            client.local_excess = 0;
+        const bool overrun = client.local_excess > limits_.paced() / (client.overrun_since != kNever ? 8 : 4);
+        client.overrun_since = overrun ? std::min(client.overrun_since, now) : kNever;
+        const bool holds_admins = is_reading_admin && (overrun || far_behind());
         if (holds) held[std::string(service_.group_of(client.conn.id))] |= holds_admins;
         if (!client.conn.limited) of_admins += client.backlog->bytes();
         if (is_reading_admin) of_slowest_reader = std::max(of_slowest_reader, client.backlog->bytes());
