@@ -164,14 +164,15 @@ bool Store::fail(const char* name, const char* why) {
     return false;
 }
 
-Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& stored) {
-    path_ = directory;
+Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& stored, const Store* parent) {
+    path_ = parent == nullptr ? directory : parent->path_ + "/" + directory;
+    const int at = parent == nullptr ? AT_FDCWD : parent->directory_.get();
     salt_ = static_cast<std::uint32_t>(fresh) | 1U;
     stored = {};
     stored.promise.identity = fresh;
     if (path_.empty()) return Opened::ok;
-    const bool made = mkdir(path_.c_str(), 0700) == 0;
-    directory_ = UniqueFd(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const bool made = mkdirat(at, directory.c_str(), 0700) == 0;
+    directory_ = UniqueFd(openat(at, directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (directory_) lock_ = UniqueFd(openat(directory_.get(), "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
     if (!lock_) return fail("lock"), Opened::failed;
     // A lock of the process: a child that it has forked does not keep its successor out.
@@ -424,7 +425,7 @@ bool Store::keep_copy(const Checkpoint& checkpoint, const std::function<bool(rsm
     Store copy;
     Stored before;
     const Identity fresh = checkpoint.config.origin;  // is random, and no voter's identity
-    if (copy.open(path_ + "/before-founding", fresh, before) == Opened::ok && copy.save(checkpoint, state) &&
+    if (copy.open("before-founding", fresh, before, this) == Opened::ok && copy.save(checkpoint, state) &&
         copy.rewrite({fresh, checkpoint.term, 0}, Log(checkpoint), checkpoint.index))
         return true;
     error_ = copy.error();

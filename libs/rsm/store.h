@@ -41,7 +41,8 @@ public:
     enum class Read : std::uint8_t { whole, damaged, failed };
 
     // What is damaged is set aside, and the replica begins without state under `fresh`, its new identity.
-    Opened open(const std::string& directory, Identity fresh, Stored& stored);
+    // With a `parent`, the directory lies in that one's, wherever the process has its working directory by now.
+    Opened open(const std::string& directory, Identity fresh, Stored& stored, const Store* parent = nullptr);
     // In the place of open(): changes nothing, and a replica may be using the directory. `stored` has all that was durable
     // before the call; of a damaged directory, what a recovery would go on from.
     Read inspect(const std::string& directory, Stored& stored);

@@ -69,6 +69,17 @@ TEST(RsmHeldState, AFoundingReplicaKeepsACopyThatCanBeRecoveredAndANewcomerKeeps
     expect_everywhere(w, {202, 203});
 }
 
+TEST(RsmHeldState, TheCopyGoesIntoTheOpenDirectoryWhateverItsPathHasBecome) {
+    World w(3, true);
+    w.use_directories();
+    for (const NodeId node : {1U, 2U, 3U}) w.start(node);
+    const std::filesystem::path moved = w.directory(2).string() + ".moved";
+    std::filesystem::rename(w.directory(2), moved);
+    w.run(seconds(10));
+    EXPECT_EQ(w[2].replica->failure(), "");
+    EXPECT_TRUE(std::filesystem::exists(moved / "before-founding/snapshot"));
+}
+
 TEST(RsmHeldState, AReplicaThatCannotKeepItsCopyStopsWithItsStateUntouched) {
     World w(3, true);
     w.use_directories();
