@@ -11,6 +11,7 @@ from pathlib import Path
 
 from harness import freeze, load, tree, wait_for
 from harness.namespaces import address
+from harness.processes import signal_all
 from scene import STATE
 
 BACKUP = """
@@ -76,7 +77,7 @@ def starved(scene):
         scene.victim.pause()
         time.sleep(scene.timeout * draw.uniform(0.3, 0.5) * turn)
         for pid in draw.sample(pids, len(pids)):
-            os.kill(pid, signal.SIGCONT)
+            signal_all([pid], signal.SIGCONT)
             time.sleep(draw.uniform(0, 0.01))
         scene.victim.resume()
         if scene.is_out():
