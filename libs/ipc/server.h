@@ -84,7 +84,7 @@ struct Limits {
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
     Duration hold_max = milliseconds(50);    // longest pause of deliveries for the sake of a laggard
     Duration pause_max = seconds(3);         // between two events, of a client that still counts as reading; see patience()
-    Duration refusal_max = seconds(2);       // of an admin's sends in one stretch, up to half of the bound
+    Duration refusal_max = seconds(2);       // of an admin's sends in one stretch, up to an eighth of the bound
     Duration throttle_max = seconds(10);     // a limited client for no longer than this, until it has caught up
     Duration slow_after = seconds(3);        // then it is among the slow_readers()
 

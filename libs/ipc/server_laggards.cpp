@@ -44,8 +44,9 @@ void Server::watch_laggards(Instant now) {
         const bool moves = slow && client.reads;
         const bool holds = client.conn.limited ? moves && now - client.slow_since < limits_.throttle_max : slow;
         const bool is_reading_admin = moves && !client.conn.limited;
-        // Senders give up after some seconds of refusals, so a very slow reader gets more while the backlogs have room.
-        if (now - client.overrun_since > limits_.refusal_max && backlog_total_ < limits_.bound() / 2)
+        // Senders give up after some seconds of refusals, so a very slow reader gets more while the backlogs are small.
+        // The rest of the room is kept for a burst from another node, which cannot be refused.
+        if (now - client.overrun_since > limits_.refusal_max && backlog_total_ < limits_.bound() / 8)
             client.local_excess = 0;
         const bool overrun = client.local_excess > limits_.paced() / (client.overrun_since != kNever ? 8 : 4);
         client.overrun_since = overrun ? std::min(client.overrun_since, now) : kNever;

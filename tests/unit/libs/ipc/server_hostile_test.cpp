@@ -252,7 +252,7 @@ TEST_F(ServerTest, OnlyALaggardThatMovesThrottles) {
     adopt(lagging);
     adopt(sender);
     const auto throttled = [&] { return (sender.worker_page().flow_control.load() & ring::kFlowLagging) != 0; };
-    for (std::uint64_t i = 1; i <= 800; ++i) event(1, i * 16, 1000);
+    for (std::uint64_t i = 1; i <= 600; ++i) event(1, i * 16, 1000);
     lagging.read_events(1);
     round();
     EXPECT_TRUE(throttled());
@@ -261,7 +261,7 @@ TEST_F(ServerTest, OnlyALaggardThatMovesThrottles) {
     lagging.read_events(1);
     round();
     EXPECT_TRUE(throttled());
-    now = now + seconds(3);
+    now = now + seconds(2);
     round();
     EXPECT_FALSE(throttled());
     lagging.read_events(1);

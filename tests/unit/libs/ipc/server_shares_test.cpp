@@ -43,7 +43,7 @@ TEST_F(Shares, AnAdminThatReadsSlowlyHoldsBackItsGroupForAsLongAsItReads) {
     start({.backlog_per_client = 1U << 20});
     ScriptedClient &slow = add(false), &admin = add(false), &limited = add(true), &other = add(false);
     service.groups[4] = "other";
-    for (std::uint64_t i = 1; i <= 1050; ++i) event(1, i * 16, 1000);
+    for (std::uint64_t i = 1; i <= 1000; ++i) event(1, i * 16, 1000);
     for (int i = 0; i < 240; ++i, now = now + milliseconds(50)) {
         slow.read_events(1);
         round();
@@ -129,11 +129,13 @@ TEST_F(Laggards, AdminsAreNotHeldBackForABurstFromAnotherNodeUntilTheyAddTheirOw
     EXPECT_TRUE(has(slow, ring::kFlowOwnLag));
 }
 
-TEST_F(Laggards, AnAdminIsRefusedForTwoSecondsAtATimeUpToHalfOfTheBound) {
-    start({.backlog_per_client = kBound});
+TEST_F(Laggards, AnAdminIsRefusedForTwoSecondsAtATimeUpToAnEighthOfTheBound) {
+    Limits limits{.backlog_per_client = kBound};
+    limits.backlog_paced = kBound / 8, limits.pause_max = seconds(60);
+    start(limits);
     ScriptedClient &slow = add(false), &sender = add(false);
     for (const bool has_room : {true, false}) {
-        fill(1, kBound / 100 * 30);
+        fill(1, kBound / 100 * 8);
         for (int step = 0; step < 6; ++step) {
             take_one_and_pause(slow, milliseconds(450));
             EXPECT_EQ(has(sender, ring::kFlowLagging), !has_room || step < 4) << has_room << step;
