@@ -72,16 +72,18 @@ def asleep(scene):
 def starved(scene):
     """Its processes get a processor for moments, one after the other, and ever more rarely."""
     draw = random.Random(scene.draw.random())
-    pids = tree(scene.victim.daemon())
+    # The nsenter around the node stands until the end. Each time that it went on, it would wake the supervisor.
+    scene.victim.pause()
     for turn in range(1, 20):
-        scene.victim.pause()
+        pids = tree(scene.victim.daemon())
+        signal_all(pids, signal.SIGSTOP)
         time.sleep(scene.timeout * draw.uniform(0.3, 0.5) * turn)
         for pid in draw.sample(pids, len(pids)):
             signal_all([pid], signal.SIGCONT)
             time.sleep(draw.uniform(0, 0.01))
-        scene.victim.resume()
         if scene.is_out():
-            return
+            break
+    scene.victim.resume()
 
 
 def carrier(scene):
