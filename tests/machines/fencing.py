@@ -16,7 +16,7 @@ from lab import Checks, evidence, install, numbers, online, root_of, run, succee
 NODES = FIRST, SECOND, VICTIM = ("f", "g", "h")
 WATCHDOG_SECONDS = 5
 FENCING_SECONDS = 2 * WATCHDOG_SECONDS
-# As docs/guide/fencing.md has it: above token + consensus + stonith-watchdog-timeout.
+# As docs/guide/times.md has it: above token + consensus + stonith-watchdog-timeout.
 DELAYS = ("20", "no")
 KILL = "kill -KILL $(systemctl show -p MainPID --value corosync)"
 FAULTS = {

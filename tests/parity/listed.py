@@ -8,7 +8,7 @@ from compare import LAPSE, LEFT, MEMBERS, QUORUM, SERVICE, Difference
 from history import IDLE_T, T, Both, Cut, Heal, Kill, Pause, Start, Step, Stop, World
 from seen import View
 
-BAD_SHARE = 0.35  # of round trips lost, from which docs/guide/fencing.md lets a node be put out
+BAD_SHARE = 0.35  # of round trips lost, from which docs/reference/promises.md lets a node be put out
 LEASE_SECONDS = IDLE_T - 0.08 * T  # of silence, from which it lets a node lose quorum for a moment
 
 

@@ -1,4 +1,4 @@
-"""Order on Motet alone: nobody reads "quorate" while a quorate ring stands without it, but as docs/guide/fencing.md allows. Pure."""
+"""Order on Motet alone: nobody reads "quorate" while a quorate ring stands without it, but as docs/reference/promises.md allows. Pure."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 // Timers that differ or change, quick boots beside nodes that are off, and a quorum device beside a sick node. Each story
-// of one failure names what it may cost the others; docs/guide/fencing.md has the same table.
+// of one failure names what it may cost the others; docs/reference/promises.md has the same table.
 #include <utility>
 
 #include "tests/sim/arbiter.h"

@@ -1,4 +1,4 @@
-// The promises on which fencing rests (docs/guide/fencing.md), judged by what one quorum client on each node can read.
+// The promises on which fencing rests (docs/reference/promises.md), judged by what one quorum client on each node can read.
 //
 //   Order         holds in every run; where files differ, from the moment that a plan names with `met`.
 //   Patience      holds for the nodes that a plan names with `keep`.

@@ -76,7 +76,7 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
     return true;
 }
 
-// The exceptions are those of docs/guide/fencing.md. A plan asks for more with `keep`.
+// The exceptions are those of docs/reference/promises.md. A plan asks for more with `keep`.
 bool World::is_owed_quorum(const std::vector<NodeId>& nodes) {
     const auto met = [&](NodeId id) {
         const File& file = at(id).in_force_;
