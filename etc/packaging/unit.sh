@@ -3,7 +3,7 @@
 
 engine=motet.service
 
-say() { echo "motet: $*" >&2; }
+say() { printf 'motet: %s\n' "$*" >&2; }
 property() { systemctl show --property="$1" --value $engine; }
 
 # A mask parts the two names, and an engine that runs then has only the unit's own.

@@ -1,6 +1,7 @@
 """What the packages do to a single machine. Each part starts from a fresh one."""
 import functools
 import os
+import re
 import subprocess
 import time
 from collections.abc import Callable
@@ -177,6 +178,23 @@ def tidying(checks: Checks, packages: Path, own_corosync: bool) -> None:
     checks.that("and removes the rest", not succeeds(NODE, "test -e /var/lib/motet || getent passwd motet-cpg"), said)
 
 
+def arrangements(checks: Checks, packages: Path) -> None:
+    """The check and apt name what a site has arranged for Corosync. Its log is kept as long as by Debian's rule."""
+    apt(NODE, "install corosync")
+    tool("copy", *packages.glob("motet_*.deb"), f"{NODE}:/root")
+    check = "dpkg -x motet_*.deb unpacked && unpacked/usr/bin/motetctl migrate --check"
+    said = said_by(check)
+    checks.that("Debian's own unit and rule get no note", "can be moved" in said and not re.search("logrotate|systemd", said), said)
+    unit, rule, log = "/etc/systemd/system/corosync.service", "/etc/logrotate.d/corosync", "/var/log/cluster/corosync.log"
+    run(NODE, f"cp /lib/systemd/system/corosync.service {unit}; sed -i 's/rotate 31/rotate 365/' {rule}; install -D /dev/null {log}")
+    run(NODE, f"mkdir {unit}.d; cat >{unit}.d/site.conf", text="[Service]\nExecStartPre=-/sbin/modprobe softdog\n")
+    wanted = (f"{unit} takes", f"{unit}.d/site.conf: ExecStartPre=-/sbin/modprobe softdog", f"{rule}: ", f"{log} has no rule")
+    for teller, said in (("the check", said_by(check)), ("apt", install(NODE, packages))):
+        checks.that(f"{teller} names the copy, the drop-in, the rule and the log without one", all(one in said for one in wanted), said)
+    run(NODE, f"for day in $(seq 33); do seq 1000 >>{log}; logrotate --force /etc/logrotate.conf; done")
+    checks.that("31 old logs are kept", len(said_by(f"ls {log}.*").split()) == 31, said_by(f"ls {log}*"))
+
+
 def other_installations(checks: Checks, packages: Path) -> None:
     """Programs from "make install", or the static witness, have taken the place of the packages."""
     tool("copy", packages / "witness", f"{NODE}:/root")
@@ -346,7 +364,7 @@ def without_systemd(checks: Checks, packages: Path) -> None:
 def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
-    parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks, take_overs, other_installations]
+    parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks, take_overs, arrangements, other_installations]
     parts += [functools.partial(tidying, own_corosync=own) for own in (False, True)]
     if before:
         parts.append(functools.partial(upgrade, before=before))

@@ -379,6 +379,7 @@ std::vector<Command> own_commands() {
         {"agent", run_agent, "[session]"},
         {"list-words", run_completion, "[WORD]..."},
         {"list-synopsis", run_synopsis},
+        {"list-site-notes", run_site_notes},
     };
 }
 

@@ -14,6 +14,7 @@
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/migrate/steps.h"
+#include "tools/motetctl/migrate/this_site.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/units.h"
 #include "tools/motetctl/request.h"
@@ -99,7 +100,21 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
                                   " could not be checked; install the libraries that dpkg -f motet_*.deb Depends names");
 }
 
+// For a node on which nothing is left to be refused.
+std::vector<std::string> remarks_on_site() {
+    migrate::Steps steps;
+    migrate::judge_site(migrate::this_site(), steps);
+    std::ranges::move(steps.obstacles, std::back_inserter(steps.notes));
+    return steps.notes;
+}
+
 }  // namespace
+
+int run_site_notes(const Invocation& /*invocation*/) {
+    for (const std::string& remark : remarks_on_site())
+        if (std::puts(printable(remark).c_str()) < 0) return 1;
+    return 0;
+}
 
 int run_migrate(const Invocation& invocation) {
     if (!invocation.given.has("check")) return bad_usage(invocation, "--check is missing");
@@ -110,8 +125,10 @@ int run_migrate(const Invocation& invocation) {
         const migrate::Machine machine = this_machine();
         steps = migrate::steps_for(machine);
         judge_files(machine, steps);
+        migrate::judge_site(migrate::this_site(), steps);
     } else {
         steps.notes.emplace_back("Motet runs on this node already");
+        std::ranges::move(remarks_on_site(), std::back_inserter(steps.notes));
     }
     if (!steps.obstacles.empty()) steps.commands.clear();
     if (!steps.condition.empty()) steps.obstacles.push_back(steps.condition);

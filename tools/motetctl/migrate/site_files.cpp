@@ -1,0 +1,136 @@
+#include "tools/motetctl/migrate/site_files.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <sstream>
+#include <string_view>
+
+namespace motet::migrate {
+namespace {
+
+std::string_view trimmed(std::string_view text) {
+    constexpr std::string_view kBlanks = " \t\r";
+    text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+    return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+// Without comments, and with continued lines joined. Both systemd and logrotate write them so.
+std::vector<std::string> lines_of(std::string_view text) {
+    constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+    std::istringstream lines(std::string(text.substr(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0)));
+    std::vector<std::string> out;
+    bool continued = false;
+    for (std::string whole; std::getline(lines, whole);) {
+        std::string_view line = trimmed(whole);
+        if (line.starts_with('#') || line.starts_with(';')) continue;
+        if (!continued) out.emplace_back();
+        continued = line.ends_with('\\');
+        if (continued) line.remove_suffix(1);
+        out.back() += line;
+    }
+    return out;
+}
+
+struct Setting {
+    std::string path, key, value;
+
+    std::string quoted() const { return path + ": " + key + "=" + value; }
+};
+
+// Those of the section [Service] that are still in force after the last file.
+std::vector<Setting> settings_of(const std::vector<SiteFile>& drop_ins) {
+    std::vector<Setting> settings;
+    for (const SiteFile& file : drop_ins) {
+        bool in_service = false;
+        for (const std::string_view line : lines_of(file.text)) {
+            if (line.starts_with('[')) in_service = line == "[Service]";
+            const std::size_t sign = line.find('=');
+            if (!in_service || sign == std::string_view::npos) continue;
+            const Setting setting{file.path, std::string(trimmed(line.substr(0, sign))),
+                                  std::string(trimmed(line.substr(sign + 1)))};
+            // Commands add up until an empty value clears them.
+            if (setting.value.empty() || !setting.key.starts_with("Exec"))
+                std::erase_if(settings, [&](const Setting& earlier) { return earlier.key == setting.key; });
+            settings.push_back(setting);
+        }
+    }
+    return settings;
+}
+
+// A "+" among the signs before a command lifts the restrictions of the unit. The engine itself is made for them.
+bool is_confined(const std::string& command) {
+    const std::size_t begin = std::min(command.find_first_not_of("@-:+!|"), command.size());
+    const std::string program = command.substr(begin, command.find_first_of(" \t", begin) - begin);
+    return command.find('+') >= begin && program != "corosync" && !program.ends_with("/sbin/corosync") &&
+           !program.ends_with("/sbin/motet");
+}
+
+void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
+    for (const SiteFile& file : drop_ins) steps.notes.push_back(file.path + " also applies to Motet's unit");
+    for (const Setting& one : settings_of(drop_ins)) {
+        const bool command = one.key.starts_with("Exec") && one.key != "ExecPaths" && one.key != "ExecSearchPath";
+        if (one.key == "Type" && one.value == "forking")
+            steps.obstacles.push_back(
+                one.quoted() + " lets the watchdog of Motet's unit kill the engine; remove that line and its ExecStart=");
+        else if (one.key == "Restart" && one.value != "no")
+            steps.notes.push_back(one.quoted() + " disarms sbd when the engine dies; remove that line if sbd runs here");
+        else if (command && !one.value.empty() && is_confined(one.value))
+            steps.notes.push_back(
+                one.quoted() +
+                " runs confined in Motet's unit, where it cannot load modules, ping, see /root and /home, "
+                "or write outside /var/log; a + before the command lifts that");
+        else if (command && one.value.empty() && one.key != "ExecStart" && one.key != "ExecStop" &&
+                 one.key != "ExecCondition")
+            steps.notes.push_back(one.quoted() + " also clears the commands that Motet's unit has there; remove that line");
+    }
+}
+
+std::vector<std::string> patterns_of(const SiteFile& rotation) {
+    std::vector<std::string> patterns;
+    for (std::string line : lines_of(rotation.text)) {
+        std::ranges::replace_if(
+            line, [](char c) { return c == '"' || c == '\'' || c == '{'; }, ' ');
+        std::istringstream words(line);
+        for (std::string word; words >> word && word.starts_with('/');) patterns.push_back(word);
+    }
+    return patterns;
+}
+
+void judge_rotations(const Site& site, Steps& steps) {
+    const std::string own = "Motet's " + std::string(kOwnRotation) + ", which comes with 31 days";
+    std::vector<std::string> unruled = site.logs;
+    for (const SiteFile& file : site.rotations) {
+        bool overlaps = false;
+        for (const std::string& pattern : patterns_of(file)) {
+            const auto matches = [&](const std::string& log) {
+                return fnmatch(pattern.c_str(), log.c_str(), FNM_PATHNAME) == 0;
+            };
+            const auto holds_it = [&](const char* folder) {
+                return pattern.starts_with(folder) && pattern.ends_with(".log");
+            };
+            overlaps = overlaps || std::ranges::any_of(site.logs, matches) || std::ranges::any_of(kLogFolders, holds_it);
+            std::erase_if(unruled, matches);
+        }
+        if (overlaps && !file.packaged)
+            steps.notes.push_back(file.path + ": its rule for the cluster's log gives way to " + own +
+                                  "; once Motet is installed, move your settings there");
+    }
+    for (const std::string& log : unruled)
+        steps.notes.push_back(log + " has no rule of logrotate but " + own +
+                              "; to keep more, change that file once Motet is installed");
+}
+
+}  // namespace
+
+void judge_site(const Site& site, Steps& steps) {
+    if (!site.unit_copy.empty())
+        steps.notes.push_back(
+            site.unit_copy +
+            " takes the place of Motet's unit, so its restrictions, its reload and its wait for sbd's reset "
+            "are missing; move your changes into a drop-in, and remove the file");
+    judge_drop_ins(site.drop_ins, steps);
+    judge_rotations(site, steps);
+}
+
+}  // namespace motet::migrate

@@ -1,0 +1,102 @@
+#include "tools/motetctl/migrate/this_site.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <map>
+
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/programs.h"
+
+namespace motet::migrate {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds kLookLimit{20};
+// The first that has a file of a name wins. The packages' own unit is in the last.
+constexpr std::array kUnitFolders{"/etc/systemd/system.control",   "/run/systemd/system.control",
+                                  "/etc/systemd/system",           "/run/systemd/system",
+                                  "/usr/local/lib/systemd/system", "/usr/lib/systemd/system"};
+
+std::vector<fs::path> entries_of(const fs::path& folder) {
+    std::vector<fs::path> found;
+    std::error_code why;
+    for (fs::directory_iterator at(folder, why), end; !why && at != end; at.increment(why)) found.push_back(at->path());
+    std::ranges::sort(found);
+    return found;
+}
+
+// Not a mask, which is a link to /dev/null.
+bool is_file(const fs::path& path) {
+    std::error_code ignored;
+    return fs::is_regular_file(path, ignored);
+}
+
+SiteFile read(const fs::path& path) {
+    const Result<std::string> text = ctl::read_file(path);
+    return {path, text ? *text : ""};
+}
+
+std::string unit_copy() {
+    std::error_code ignored;
+    for (const fs::path folder : kUnitFolders) {
+        const fs::path unit = folder / "corosync.service";
+        if (!fs::exists(unit, ignored)) continue;
+        const bool packaged = fs::equivalent(unit, fs::path(kUnitFolders.back()) / unit.filename(), ignored);
+        return is_file(unit) && !packaged ? unit.string() : "";
+    }
+    return {};
+}
+
+std::vector<SiteFile> drop_ins() {
+    std::map<fs::path, fs::path> by_name;
+    for (const fs::path folder : kUnitFolders)
+        for (const fs::path& path : entries_of(folder / "corosync.service.d"))
+            if (path.extension() == ".conf") by_name.emplace(path.filename(), path);
+    std::vector<SiteFile> files;
+    for (const auto& [name, path] : by_name)
+        if (is_file(path)) files.push_back(read(path));
+    return files;
+}
+
+// logrotate passes over what editors and package managers leave behind.
+bool is_leftover(const fs::path& path) {
+    const std::string ending = path.extension();
+    return path.string().ends_with('~') || ending == ".bak" || ending == ".disabled" || ending == ".swp" ||
+           ending.starts_with(".dpkg-") || ending.starts_with(".rpm") || ending.starts_with(".ucf-");
+}
+
+// dpkg keeps the digest that the file had in the package, also after the package has gone.
+bool is_packaged(const fs::path& path) {
+    if (path.filename() != "corosync") return false;
+    const std::string known = ctl::run_one({{"dpkg-query", "-W", "-f", "${Conffiles}", "corosync"}}, kLookLimit).output;
+    const ctl::Outcome sum = ctl::run_one({{"md5sum", path}}, kLookLimit);
+    return sum.status == 0 &&
+           known.find(path.string() + " " + sum.output.substr(0, sum.output.find(' '))) != std::string::npos;
+}
+
+std::vector<SiteFile> rotations() {
+    std::vector<fs::path> paths = entries_of(fs::path(kOwnRotation).parent_path());
+    paths.emplace_back("/etc/logrotate.conf");
+    std::vector<SiteFile> files;
+    for (const fs::path& path : paths) {
+        // Outside Debian's package, Motet's file has no number.
+        if (path == kOwnRotation || path.filename() == "motet" || !is_file(path) || is_leftover(path)) continue;
+        files.push_back(read(path));
+        files.back().packaged = is_packaged(path);
+    }
+    return files;
+}
+
+}  // namespace
+
+Site this_site() {
+    Site site{unit_copy(), drop_ins(), rotations(), {}};
+    for (const char* folder : kLogFolders)
+        for (const fs::path& path : entries_of(folder))
+            if (path.extension() == ".log") site.logs.push_back(path);
+    return site;
+}
+
+}  // namespace motet::migrate
