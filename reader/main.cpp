@@ -20,6 +20,7 @@
 #include <cstring>
 #include <exception>
 #include <string>
+#include <utility>
 
 #include "libs/base/result.h"
 #include "libs/base/version.h"
@@ -270,8 +271,23 @@ bool is_blank(std::string_view text) {
     return true;
 }
 
+// A start takes some faults in Corosync's syntax that it refuses in YAML. What may be different on a node, as names, does not count.
+void warn_unless_it_starts(Input input, const std::string& converted, bool yaml, Names& names) {
+    const std::string source = std::exchange(input.main.name, yaml ? "converted.yaml" : "converted.conf");
+    input.main.text = converted;
+    input.anywhere = true;
+    Problems problems;
+    problems.tolerant = true;
+    (void)compile(input, names, problems);
+    if (problems.ok() || problems.for_now()) return;
+    std::vector<std::string> lines = problems.lines();
+    lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(problems.warning_lines()));
+    lines.push_back(source + ": warning: Motet would not start with the converted file; correct the lines that are named above");
+    complain(lines);
+}
+
 // `path`: the absolute one of the file.
-int convert(const Input& input, const std::string& path) {
+int convert(const Input& input, const std::string& path, Names& names) {
     Problems problems;
     const Document document = parse(input.main.name, input.main.text, syntax_by_name(input.main.name), problems);
     if (problems.ok() && is_blank(Plain(input.main.text).text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
@@ -282,6 +298,7 @@ int convert(const Input& input, const std::string& path) {
     for (const std::string& remark : converted.remarks) lines += input.main.name + ": warning: " + remark + "\n";
     write_all(STDERR_FILENO, lines.data(), lines.size());
     if (!problems.ok()) return kBadConfiguration;
+    warn_unless_it_starts(input, converted.text, !document.yaml, names);
     return write_all(STDOUT_FILENO, converted.text.data(), converted.text.size()) ? kOk : kCannot;
 }
 
@@ -296,8 +313,8 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
     // Without a supervisor nobody else would say that the parser can see the machine.
     const auto of_namespaces = [](const std::string& one) { return one.starts_with("own namespaces"); };
     if (options.check && std::ranges::any_of(entered->missing, of_namespaces)) complain({"motet-config: " + entered->line()});
-    if (options.convert) return convert(input, options.absolute);
     RemoteNames names(names_socket);
+    if (options.convert) return convert(input, options.absolute, names);
     Problems problems;
     if (options.for_corosync) {
         const ForCorosync result = for_corosync(input, options.absolute, options.corosync_access, names, problems);

@@ -16,6 +16,8 @@ from harness import BUILD, Checks, need_knet
 
 HERE = "totem:\n  version: 2\n  cluster_name: demo\nnodelist:\n  - nodeid: 1\n    name: alpha\n    ring0_addr: 127.0.0.1\n"
 ELSEWHERE = HERE.replace("127.0.0.1", "192.0.2.77").replace("alpha", "far-away")
+NODES = "".join(f" node {{\n  nodeid: {n}\n  ring0_addr: 192.0.2.{n}\n }}\n" for n in (1, 2, 3))
+THREE_AS_PAIR = f"totem {{\n version: 2\n}}\nquorum {{\n provider: corosync_votequorum\n two_node: 1\n}}\nnodelist {{\n{NODES}}}\n"
 
 
 def motetctl(*words: str) -> "subprocess.CompletedProcess[str]":
@@ -81,7 +83,10 @@ def convert(checks: Checks, folder: str) -> None:
     checks.that("the key's place is kept", f"keyfile: {folder}/authkey" in conf.stdout, conf)
     back = write(f"{folder}/any-name", conf.stdout)
     p = motetctl("config", "check", back)
-    checks.that("the result is valid", p.returncode == 0 and p.stderr == "", p)
+    checks.that("the result is valid, and came without a warning", p.returncode == 0 and p.stderr == conf.stderr == "", (p, conf))
+    p = motetctl("config", "convert", write(f"{folder}/corosync.conf", THREE_AS_PAIR))
+    warned = "two_node" in p.stderr and "would not start" in p.stderr
+    checks.that("a fault that only Corosync's syntax may have is named", p.returncode == 0 and "two_node" in p.stdout and warned, p)
     for text in (HERE, conf.stdout):
         clean = motetctl("config", "convert", write(back, text)).stdout
         for mark, end in (("", "\r"), ("", "\r\n"), ("\ufeff", "\n"), ("\ufeff", "\r")):
