@@ -40,6 +40,10 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
         run(host, "mkdir -p .ssh; cat >.ssh/authorized_keys", text=run(FIRST, "cat .ssh/id_ed25519.pub"))
     does(checks, FIRST, f"motetctl create --start --name demo --witness gamma {FIRST} {SECOND}")
     voting(checks, "gamma")
+    rated = run("gamma", "systemd-analyze security motet-witness | tail -n 1")
+    checks.that("the witness's unit rates below 2.5", float(re.findall(r": (\d+\.\d)", rated)[0]) < 2.5, rated)
+    said = run("gamma", "journalctl -u motet-witness")
+    checks.that("and lets it confine itself", "clusters served" in said and "not enforced" not in said and "refused" not in said, said)
     define_work(checks)
     works(checks, FIRST, SECOND)
     for command in ("key rotate", f"witness add gamma --prefer {SECOND}", f"node add {THIRD} && motetctl node remove {THIRD}"):
