@@ -165,18 +165,17 @@ std::string manual_key(const Key& key) {
     else facts = "Value: " + config::expectation(key) + (key.fallback.empty() ? "." : "; default " + std::string(key.fallback) + ".");
     if (key.has(config::kRequired)) facts += " Required.";
     if (key.has(config::kInert)) facts += " Accepted for old files, without effect.";
-    else facts += " Changes: " + std::string(config::when(key.reload)) + ".";
+    else facts += " Changes: " + std::string(key.reload == config::Reload::never ? "at a restart only" : config::when(key.reload)) + ".";
     if (key.has(config::kLater)) facts += " Without effect in Motet.";
     if (key.has(config::kRefused)) facts += " Refused by Motet.";
     if (!config::only_with(key).empty()) facts += " " + std::string(config::only_with(key));
     return out + roff(facts) + "\n";
 }
 
-// Of the sections that begin with `below`, named as motet.yaml or as corosync.conf has them.
-std::string manual_keys(std::string_view below, bool yaml) {
-    std::string out;
+// The sections are named as motet.yaml or as corosync.conf has them.
+std::string manual_keys(bool yaml) {
+    std::string out = "A reload leaves a key that changes at a restart only as it is, and says so.\n";
     for (const Section& section : config::sections()) {
-        if (!section.path.starts_with(below)) continue;
         std::string title = section.path.empty() ? "Top of the file" : std::string(yaml ? section.in_file : section.path);
         if (section.list) title += yaml ? " (list)" : " (may be repeated)";
         out += ".SS " + roff(title) + "\n" + roff(section.about) + "\n";
@@ -301,7 +300,7 @@ constexpr std::string_view kDefaultHead = R"(# Configuration of the Motet cluste
 
 }  // namespace
 
-std::string manual_page() { return std::string(kManualHead) + manual_keys("", true) + std::string(kManualTail); }
+std::string manual_page() { return std::string(kManualHead) + manual_keys(true) + std::string(kManualTail); }
 
 std::string refreshed_page(std::string_view page) {
     constexpr std::string_view kBegin = ".\\\" BEGIN schema: ", kEnd = "\n.\\\" END schema";
@@ -309,7 +308,7 @@ std::string refreshed_page(std::string_view page) {
     if (end == page.npos) return std::string(page);
     const std::size_t line_end = page.find('\n', begin);
     const std::string_view what = page.substr(begin + kBegin.size(), line_end - begin - kBegin.size());
-    const std::string part = what == "cmap" ? cmap_table() : manual_keys(what.starts_with("keys ") ? what.substr(5) : "", false);
+    const std::string part = what == "cmap" ? cmap_table() : manual_keys(false);
     return std::string(page.substr(0, line_end + 1)) + part + std::string(page.substr(end + 1));
 }
 

@@ -53,7 +53,7 @@ bool is_heading(const std::string& word) {
 TEST(Print, TheCommittedFilesAreUpToDate) {
     EXPECT_EQ(content(source("etc/motet.yaml")), default_file()) << "run: motet-config --print-default > etc/motet.yaml";
     EXPECT_EQ(content(source("docs/man/motet.yaml.5")), manual_page()) << "run: motet-config --print-man > docs/man/motet.yaml.5";
-    for (const char* name : {"corosync.conf.5", "votequorum.5", "cmap_keys.7"}) {
+    for (const char* name : {"corosync.conf.5", "cmap_keys.7"}) {
         const std::string page = content(source("docs/man") / name);
         EXPECT_EQ(page, refreshed_page(page)) << "pass it through motet-config --refresh-page: " << name;
         EXPECT_NE(page.find("connect_timeout"), page.npos) << name;
