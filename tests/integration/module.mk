@@ -153,6 +153,7 @@ EXTRA_DIST += \
 	tests/integration/harness/cluster.py \
 	tests/integration/harness/confinement.py \
 	tests/integration/harness/conformance.py \
+	tests/integration/harness/emulated.py \
 	tests/integration/harness/loopback.py \
 	tests/integration/harness/jitter.py \
 	tests/integration/harness/losses.py \

@@ -31,7 +31,7 @@ def suites_of(steps: list[str]) -> tuple[str, ...]:
         return "bookworm", "trixie", "sid"
     if set(steps) <= {"tutorial", "tasks", "pair", "database", "fencing", "tools"}:
         return ("bookworm",)
-    return ("trixie",) if set(steps) <= {"package", "pcs", "crmsh"} else ("bookworm", "trixie")
+    return ("trixie",) if set(steps) <= {"package", "pcs", "crmsh", "fips"} else ("bookworm", "trixie")
 
 
 def make_root(suite: str, place: Path, packages: list[str]) -> Path:

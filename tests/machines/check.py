@@ -13,6 +13,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, purges, a machine without systemd
   pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
   crmsh     crm cluster init, and the way back from the package that it needs
+  fips      a ring, a new key and a witness under OpenSSL's FIPS provider, on Debian 13
   pair      a pair gets a witness, another one, and none
   day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   database  the same under PostgreSQL with PAF and a client that writes
@@ -40,6 +41,7 @@ import database
 import day_two
 import example_cluster
 import fencing
+import fips
 import package
 import tasks
 import tutorial
@@ -59,7 +61,7 @@ UPGRADED_FROM = {"bookworm": tuple(RELEASES)[2:-1], "trixie": ("0.3",)}
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo
-    acl libmicrohttpd12t64 libqb-dev librdmacm1t64 libxml2 libyaml-cpp0.8
+    -openssl -openssl-provider-fips acl libmicrohttpd12t64 libqb-dev librdmacm1t64 libxml2 libyaml-cpp0.8
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils)? +pcs +crmsh +systemd-standalone-sysusers
     +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
@@ -72,8 +74,8 @@ FRESH_BOOKWORM = """
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
-USUAL_STEPS = "tutorial,tasks,migrate,cluster,back,upgrade,package,pcs,crmsh,day_two,pair,database,fencing,tools"
-ON_FRESH = {"package", "pcs", "crmsh", "day_two"}
+USUAL_STEPS = "tutorial,tasks,migrate,cluster,back,upgrade,package,pcs,crmsh,fips,day_two,pair,database,fencing,tools"
+ON_FRESH = {"package", "pcs", "crmsh", "fips", "day_two"}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
 UPGRADED = {"d": "bookworm", "e": "bookworm"}
 PAIRS = {"bookworm": ("p", "q"), "trixie": ("r", "s"), "sid": ("t", "u")}
@@ -409,6 +411,8 @@ def main() -> int:
     def managed_cluster() -> None:
         if "pcs" in steps:
             cluster_tools.with_pcs(checks, root["fresh"], packages["trixie"], before)
+        if "fips" in steps:
+            fips.check(checks, root["fresh"], packages["trixie"])
 
     def changed_cluster() -> None:
         for suite in SUITES if "day_two" in steps else ():

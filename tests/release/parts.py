@@ -18,7 +18,7 @@ MACHINES = {
     "tutorial": "tutorial",
     "tasks": "tasks",
     "migration": "migrate,cluster,back,upgrade",
-    "packages": "package,pcs,crmsh",
+    "packages": "package,pcs,crmsh,fips",
     "changes": "day_two,fencing",
     "services": "pair,database,tools",
 }
@@ -52,8 +52,9 @@ PARTS = {
     "simulator": "make sim SEEDS=1 && make tests/sim/fabric/fabric && tests/sim/fresh_seeds.sh $FRESH_SEED",
     "fuzz": "make fuzz SECONDS=15",
     "rdma": "make check-rdma",
+    "memory": "make check-memory",
     "parity": "make check-parity",
-    "why": "SEED=$FRESH_SEED COUNT=48 make check-long TEST=why_search",
+    "why": "make check-long TEST=why_search FIRST=$FRESH_SEED SEEDS=48",
     "models": "CONFIGURE_FLAGS= tests/in-idle-time make model",
     "distcheck": "make distcheck",
     **{f"packages-{suite}": f'tests/release/packages.py {suite} "$BUILT_{suite}"' for suite in (HOST, "bookworm", "trixie")},
@@ -82,17 +83,20 @@ DOCUMENT = re.compile(rf"(?!{TESTED_PAGES})(docs/.*|.*\.md)")
 RUN_EVERY_SUITE = ("ci", "lint", "distcheck", "source-package", "rpm")
 # These meet the product only in its packages. What those install stands for the product's sources.
 INSTALLING = ("machines", "administrator", "kernels")
+# These start nodes from the build tree.
+FROM_THE_TREE = ("release", "witness", "rdma", "memory", "parity", "why")
 # The files that few other parts run, and how the names of those parts begin.
 RUN_ONLY_BY = {
     "docs/troubleshooting/health.md": (*INSTALLING, "packages"),  # motetctl contains it
     TESTED_PAGES: INSTALLING,
     "etc/packaging/(make_rpm|motet.spec)": (),
     "tests/administrator/.*": ("administrator",),
-    "tests/integration/(?!harness/|clients/).*": ("release", "witness", "rdma", "parity", "why"),
-    "tests/integration/(harness/.*|clients/ordercheck.c)": ("release", "witness", "rdma", "parity", "why", "machines", "administrator"),
-    "tests/(bench|integration|vectors)/.*": ("release", "witness", "rdma", "parity", "why", "fuzz"),
+    "tests/integration/(?!harness/|clients/).*": FROM_THE_TREE,
+    "tests/integration/(harness/.*|clients/ordercheck.c)": (*FROM_THE_TREE, "machines", "administrator"),
+    "tests/(bench|integration|vectors)/.*": (*FROM_THE_TREE, "fuzz"),
     "tests/(in-idle-time|long.txt|run.py|skips.txt|summary.py)": ("rdma", "why"),
-    "tests/kernels/vms": ("kernels", "rdma"),
+    "tests/kernels/vms": ("kernels", "rdma", "memory"),
+    "tests/kernels/locked_memory.py": ("memory",),
     "tests/kernels/.*": ("kernels",),
     "tests/machines/(build|builds.py|lab.py|machines)": (*INSTALLING, "packages"),
     "tests/machines/.*": ("machines", "administrator"),
