@@ -8,7 +8,7 @@ What a test prints goes to TEST.log, its result to TEST.trs. Exit status 77 mean
 
 A failure is final, as is a process that a test leaves behind (leftovers.py). The one exception needs --repeat, with which the runner
 measures when the machine stalls. A test is then late if it prints `late - `, no `not ok - `, and ends with status 75, and a stall was
-measured while it ran. It is repeated once, alone, with the same MOTET_TEST_SEED.
+measured while it ran. It is repeated once, alone, with the same seed.
 """
 
 from __future__ import annotations
@@ -219,7 +219,10 @@ def main() -> int:
     for test in tests:
         test.output(".trs").unlink(missing_ok=True)
     os.environ.pop(stalls.VARIABLE, None)
-    seed = os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
+    chosen = "".join(f" {name}={os.environ[name]}" for name in ("SEED", "SEEDS", "FIRST") if os.environ.get(name))
+    if os.environ.get("SEED"):  # Shell commands then need to know only the other two.
+        os.environ.update(FIRST=os.environ["SEED"], SEEDS=os.environ.get("SEEDS") or "1")
+    os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
     os.environ["srcdir"] = str(options.source.resolve())  # as automake's own runner does, for tests that read files of the source tree
     begun = time.monotonic()
     with stalls.measuring() if options.repeat else contextlib.nullcontext():
@@ -234,7 +237,9 @@ def main() -> int:
     for test in failed:
         print(f"\n--- {test.name} failed; all that it printed is in {test.output('.log')}")
         print("\n".join(test.faults()[:20]))
-        print(f"again: MOTET_TEST_SEED={seed} {test.again}")
+        # Other tests have fixed seeds, which a SEED would replace.
+        drawn = re.search(r"^# drawn with( SEED=\d+)$", test.output(".log").read_text(errors="replace"), re.M)
+        print(f"again: {test.again}{chosen or (drawn[1] if drawn else '')}")
     return 1 if failed else 0
 
 

@@ -161,7 +161,7 @@ def run(body: str, skips: str = "", options: tuple[str, ...] = ("--repeat",)) ->
         for name, text in scripts.items():
             (place / name).write_text(text)
             (place / name).chmod(0o755)
-        env = dict(os.environ, PYTHONPATH=str(TESTS / "integration"), MOTET_TEST_SEED="")
+        env = dict(os.environ, PYTHONPATH=str(TESTS / "integration"), MOTET_TEST_SEED="", SEED="", SEEDS="", FIRST="")
 
         def call(program: str, *words: str) -> subprocess.CompletedProcess[str]:
             command = [sys.executable, str(TESTS / program), *words]

@@ -54,7 +54,7 @@ CLEANFILES += etc/packaging/motet-upgrade
 dist_doc_DATA += etc/packaging/installation.md
 
 # The manual keeps the layout of the source tree, so that its links work.
-manual = docs tests/sim/README.md
+manual = docs tests/README.md tests/sim/README.md
 manual_files = $$(cd $(srcdir) && find $(manual) -type f)
 install-data-local:
 	for file in $(manual_files); do \

@@ -5,6 +5,7 @@
 
 #include "libs/base/log.h"
 #include "tests/contract/contract.h"
+#include "tests/seeds.h"
 #include "tests/sim/fabric/faults.h"
 
 namespace motet::contract {
@@ -75,6 +76,7 @@ int main(int argc, char** argv) {
     using namespace motet::contract;
     motet::log::set_sink([](auto&&...) {});
     const auto make = [](std::uint64_t seed) { return std::make_unique<Fabric>(seed); };
-    const std::uint64_t first = argc > 2 ? std::strtoull(argv[1], nullptr, 10) : 1;
-    return check("rdma", make, first, argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 8) ? 0 : 1;
+    motet::tests::Seeds seeds = motet::tests::chosen_seeds(8);
+    if (argc > 2) seeds = {std::strtoull(argv[1], nullptr, 10), std::strtoull(argv[2], nullptr, 10)};
+    return check("rdma", make, seeds.first, seeds.count) ? 0 : 1;
 }

@@ -10,6 +10,7 @@
 #include "libs/base/log.h"
 #include "tests/contract/loopback.h"
 #include "tests/contract/models.h"
+#include "tests/seeds.h"
 
 int main(int argc, char** argv) {
     using namespace motet::contract;
@@ -33,8 +34,9 @@ int main(int argc, char** argv) {
         if (argc > 1 && argv[1] != std::string_view(kind.name)) continue;
         ++children;
         if (fork() != 0) continue;
-        const std::uint64_t first = argc > 3 ? std::strtoull(argv[2], nullptr, 10) : 1;
-        return check(kind.name, kind.make, first, argc > 3 ? std::strtoull(argv[3], nullptr, 10) : kind.seeds) ? 0 : 1;
+        motet::tests::Seeds seeds = motet::tests::chosen_seeds(kind.seeds);
+        if (argc > 3) seeds = {std::strtoull(argv[2], nullptr, 10), std::strtoull(argv[3], nullptr, 10)};
+        return check(kind.name, kind.make, seeds.first, seeds.count) ? 0 : 1;
     }
     bool kept = children != 0;
     if (!kept) std::fputs("usage: transports [NAME [FIRST COUNT]]\n", stderr);

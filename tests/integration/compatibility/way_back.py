@@ -18,7 +18,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import LIBRARIES, Checks, binary, need_corosync, need_knet, need_namespaces, schema
+from harness import LIBRARIES, Checks, binary, need_corosync, need_knet, need_namespaces, schema, verdict
 
 Keys = dict[str, object]
 
@@ -181,7 +181,7 @@ def fault_with(keys: Keys, file: Path, named: str | None) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=verdict.seed(1))
     parser.add_argument("--cases", type=int, default=40, help="drawn ones, beside the known; 5000 are all values of all keys")
     parser.add_argument("--keys", default="", help="a pattern: draw only from these keys")
     options = parser.parse_args()

@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import LIBRARIES, Checks, binary, need_corosync, need_knet, need_namespaces
+from harness import LIBRARIES, Checks, binary, need_corosync, need_knet, need_namespaces, verdict
 
 INSIDE = "MOTET_TEST_OWN_MACHINE"
 HOME = Path("/run/case")
@@ -143,7 +143,7 @@ def fault_with(keys):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=verdict.seed(1))
     parser.add_argument("--cases", type=int, default=20, help="drawn ones, beside the known; 2000 are all odd values of all keys")
     options = parser.parse_args()
     if INSIDE not in os.environ:

@@ -120,9 +120,15 @@ sys.excepthook = _uncaught
 threading.excepthook = _uncaught_in_thread
 
 
-def seed() -> int:
-    """For a test that draws at random. The runner gives a repeat the seed of the first run."""
-    return int(os.environ.get("MOTET_TEST_SEED") or random.randrange(1 << 30))
+def seed(usual: int | None = None) -> int:
+    """For a test that draws at random: SEED or FIRST, else its usual one, else a new one, which the runner keeps for a repeat."""
+    if given := os.environ.get("SEED") or os.environ.get("FIRST"):
+        return int(given)
+    if usual is not None:
+        return usual
+    drawn = int(os.environ.get("MOTET_TEST_SEED") or random.randrange(1 << 30))
+    print(f"# drawn with SEED={drawn}", flush=True)
+    return drawn
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: float, evidence: Callable[[], object] = str) -> bool:

@@ -23,7 +23,7 @@ from pathlib import Path
 
 sys.path.append(sys.path[0] + "/..")
 from faults import ALWAYS, FAULTS, OF_THE_NETWORK, SUDDEN, TELLING, TROUBLES, UNLESS_FENCED
-from harness import Checks, Cluster, binary, has_knet, need_namespaces, skip
+from harness import Checks, Cluster, binary, has_knet, need_namespaces, skip, verdict
 from harness.pacemaker import need_pacemaker
 from machine import JOURNALD
 from scene import Scene
@@ -182,7 +182,8 @@ def judge(program, folder):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seeds", type=int, nargs=2, default=(8, 3), metavar=("FIRST", "COUNT"), help=f"{2 * len(FAULTS)} have all faults")
+    usual = verdict.seed(8), int(os.environ.get("SEEDS") or (1 if os.environ.get("SEED") else 3))
+    parser.add_argument("--seeds", type=int, nargs=2, default=usual, metavar=("FIRST", "COUNT"), help=f"{2 * len(FAULTS)} have all faults")
     parser.add_argument("--jobs", type=int, default=3)
     parser.add_argument("--keep", type=Path, metavar="FOLDER", help="for the events; seeds that are there already are only judged")
     parser.add_argument("--motetctl", default=binary("motetctl"), metavar="PROGRAM", help="whose answers are judged")

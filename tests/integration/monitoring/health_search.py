@@ -3,7 +3,7 @@
 """Prometheus with the shipped rules, root and two users with the role read watch three nodes under Pacemaker.
 
 At rest and under load nobody warns. Each fault is named within a minute in every view that can see it, nothing untrue is named beside it,
-and its message goes after the repair. Without options this is a short form. MOTET_TEST_SEED repeats a draw.
+and its message goes after the repair. Without options this is a short form. SEED=n repeats a draw.
 """
 
 import argparse

@@ -15,7 +15,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, binary, need_namespaces, skip, wait_for
+from harness import BUILD, Checks, Cluster, binary, need_namespaces, skip, verdict, wait_for
 from harness.processes import signal_all, tree
 from harness.quorum import Watch, faults, field, settled, tool
 
@@ -127,7 +127,7 @@ def deaths(cluster, checks, watches, motet):
 
 def partitions(cluster, checks, watches, rounds):
     """Random pairs are cut and joined under load while quorum workers die; at the end all agree again."""
-    rng = random.Random(int(os.environ.get("SEED", "1")))
+    rng = random.Random(verdict.seed(1))
     for n in range(1, cluster.n + 1):
         cluster.node(n).client("ordercheck", "--log", cluster.file(f"load-{n}.log"), "--seconds", rounds * 4 + 60, "--rate", 300,
                        "--group", "load", "--linger", 1)

@@ -15,11 +15,11 @@ import threading
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Late, alive, binary, wait_for
+from harness import Checks, Cluster, Late, alive, binary, verdict, wait_for
 from harness.sam import INTERVAL_MS, PATIENCE, App, kill_worker
 
 ROUNDS = int(os.environ.get("MOTET_SAM_ROUNDS", "12"))
-SEED = int(os.environ.get("MOTET_SAM_SEED", "1"))
+SEED = verdict.seed(int(os.environ.get("MOTET_SAM_SEED", "1")))
 LONG = ROUNDS > 50
 WORKER_KILLS = int(os.environ.get("MOTET_SAM_WORKER_KILLS", "100" if LONG else "2"))
 SUPERVISOR_KILLS = int(os.environ.get("MOTET_SAM_SUPERVISOR_KILLS", "50" if LONG else "1"))

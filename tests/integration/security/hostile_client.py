@@ -12,7 +12,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, check_traffic, fd_count, rss_kib, wait_for
+from harness import Checks, Cluster, Member, check_traffic, fd_count, rss_kib, verdict, wait_for
 
 # kind: must every connection be cut off?
 KINDS = {"rubbish": True, "heads": True, "tails": True, "lengths": True, "types": True, "half": True, "requests": False, "pads": False,
@@ -71,7 +71,7 @@ def one(checks, area, kind, all_cut, seed):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("kinds", nargs="*", default=list(KINDS))
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=verdict.seed(1))
     args = parser.parse_args()
     checks = Checks()
     with Cluster(2) as area:

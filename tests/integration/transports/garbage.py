@@ -11,10 +11,10 @@ import textwrap
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, TOP, Checks, Cluster, check_traffic, load, need_namespaces, wait_flowing
+from harness import BUILD, TOP, Checks, Cluster, check_traffic, load, need_namespaces, verdict, wait_flowing
 
 VECTORS = os.path.join(os.environ.get("MOTET_TEST_VECTORS", os.path.join(TOP, "tests", "vectors")), "totem")
-PORT, SEED = 5405, 20
+PORT, SEED = 5405, verdict.seed(20)
 SURE = 0.5   # of what is thrown; the rest may find the socket's buffer full
 OUTSIDE = 0
 MCAST, MCAST_HEADER = 1, 45   # the type, in byte 3 of a frame, and the bytes before its payload

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Member, wait_for
+from harness import Checks, Cluster, Member, verdict, wait_for
 from harness.adapters import FAULTS, set_fault
 from harness.witness import Witness, wait_together
 
@@ -57,7 +57,7 @@ def play(checks: Checks, fault: str, node: int, mode: str) -> None:
 
 
 def main() -> None:
-    chance, checks = random.Random(sys.argv[1] if sys.argv[1:] else "1"), Checks()
+    chance, checks = random.Random(sys.argv[1] if sys.argv[1:] else str(verdict.seed(1))), Checks()
     for fault in chance.sample(list(FAULTS), len(FAULTS)):
         play(checks, fault, chance.randint(1, 3), "passive")
     play(checks, "is down", chance.randint(1, 3), chance.choice(("active", "rr")))

@@ -7,6 +7,7 @@
 
 #include "libs/base/assert.h"
 #include "libs/base/log.h"
+#include "tests/seeds.h"
 #include "tests/sim/fabric/faults.h"
 #include "tests/sim/fabric/member.h"
 #include "tests/sim/fabric/scenarios.h"
@@ -273,8 +274,9 @@ int main(int argc, char** argv) {
         std::fputs("usage: fabric --seed N | fabric [--seeds FIRST COUNT]\n", stderr);
         return 2;
     }
-    const std::uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
-    const std::uint64_t count = traces ? 1 : argc > 3 ? std::strtoull(argv[3], nullptr, 10) : 100;
+    const tests::Seeds chosen = tests::chosen_seeds(100);
+    const std::uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : chosen.first;
+    const std::uint64_t count = traces ? 1 : argc > 3 ? std::strtoull(argv[3], nullptr, 10) : chosen.count;
     log::set_level(traces ? log::Level::info : log::Level::error);
     log::set_sink([](log::Level level, std::string_view line, const EventFields&) {
         if (level > log::level()) return;

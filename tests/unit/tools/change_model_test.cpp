@@ -1,9 +1,8 @@
 // The commands that change a cluster, against a model: with failures and interruptions at every step, stale nodes, a
-// machine of another cluster and a second administrator. Every advice is followed. SEED=n replays one history, SEEDS=n runs
-// as many.
-#include <cstdlib>
+// machine of another cluster and a second administrator. Every advice is followed.
 #include <random>
 
+#include "tests/seeds.h"
 #include "tests/unit/tools/model_cluster.h"
 
 namespace motet::change::model {
@@ -193,15 +192,9 @@ private:
     Settings first_;
 };
 
-unsigned from_environment(const char* name, unsigned otherwise) {
-    const char* text = std::getenv(name);
-    return text == nullptr ? otherwise : static_cast<unsigned>(std::strtoul(text, nullptr, 10));
-}
-
 TEST(ChangeModel, KeepsThePromisesAndEveryAdviceLeadsOn) {
-    const unsigned first = from_environment("SEED", 1),
-                   count = from_environment("SEEDS", std::getenv("SEED") == nullptr ? 100 : 1);
-    for (unsigned seed = first; seed < first + count; ++seed) {
+    const auto [first, count] = tests::chosen_seeds(100);
+    for (auto seed = static_cast<unsigned>(first); seed < first + count; ++seed) {
         History history(seed);
         history.run();
         ASSERT_FALSE(HasFailure()) << "SEED=" << seed << "\n" << history.log;

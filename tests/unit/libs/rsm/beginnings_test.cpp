@@ -1,8 +1,9 @@
 // How a replica comes by its state: it founds one, takes a snapshot, or is recovered. A state is founded once, a damaged
-// snapshot is replaced, and a recovery ends whole in any timing. MOTET_SIM_SEEDS and MOTET_SIM_FIRST choose the seeds.
+// snapshot is replaced, and a recovery ends whole in any timing.
 #include <algorithm>
 #include <utility>
 
+#include "tests/seeds.h"
 #include "tests/unit/libs/rsm/world.h"
 
 namespace motet::rsm::test {
@@ -182,9 +183,9 @@ private:
 };
 
 void for_seeds(const std::function<void(std::uint64_t)>& run) {
-    const std::uint64_t first = from_environment("MOTET_SIM_FIRST", 1), count = from_environment("MOTET_SIM_SEEDS", 42);
+    const auto [first, count] = tests::chosen_seeds(42);
     for (std::uint64_t seed = first; seed < first + count && !testing::Test::HasFailure(); ++seed) {
-        SCOPED_TRACE("MOTET_SIM_FIRST=" + std::to_string(seed));
+        SCOPED_TRACE("SEED=" + std::to_string(seed));
         run(seed);
     }
 }

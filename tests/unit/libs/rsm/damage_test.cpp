@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libs/rsm/backup.h"
+#include "tests/seeds.h"
 #include "tests/unit/libs/rsm/world.h"
 
 namespace motet::rsm::test {
@@ -86,10 +87,10 @@ bool run_seed(std::uint64_t seed) {
 }
 
 TEST(RsmDamage, NothingIsForgottenInSilence) {
-    const std::uint64_t first = from_environment("MOTET_SIM_FIRST", 1), count = from_environment("MOTET_SIM_SEEDS", 100);
+    const auto [first, count] = tests::chosen_seeds(100);
     std::uint64_t went_on = 0;
     for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-        SCOPED_TRACE("MOTET_SIM_FIRST=" + std::to_string(seed));
+        SCOPED_TRACE("SEED=" + std::to_string(seed));
         went_on += run_seed(seed) ? 1 : 0;
     }
     EXPECT_TRUE(count < 100 || (went_on > 0 && went_on < count)) << "both outcomes are reached";

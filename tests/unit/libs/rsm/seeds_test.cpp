@@ -1,7 +1,7 @@
-// Faults by chance under load; World checks the promises at every step. MOTET_SIM_SEEDS=n runs more, MOTET_SIM_FIRST=n
-// others.
+// Faults by chance under load; World checks the promises at every step.
 #include <algorithm>
 
+#include "tests/seeds.h"
 #include "tests/unit/libs/rsm/world.h"
 
 namespace motet::rsm::test {
@@ -77,9 +77,9 @@ void run_seed(std::uint64_t seed) {
 }
 
 TEST(RsmSeeds, ThePromisesHold) {
-    const std::uint64_t first = from_environment("MOTET_SIM_FIRST", 1);
-    for (std::uint64_t seed = first; seed < first + from_environment("MOTET_SIM_SEEDS", 200) && !HasFailure(); ++seed) {
-        SCOPED_TRACE("MOTET_SIM_FIRST=" + std::to_string(seed));
+    const auto [first, count] = tests::chosen_seeds(200);
+    for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
+        SCOPED_TRACE("SEED=" + std::to_string(seed));
         run_seed(seed);
     }
 }

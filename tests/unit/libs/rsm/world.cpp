@@ -7,11 +7,6 @@
 
 namespace motet::rsm::test {
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-    const char* given = std::getenv(name);
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : otherwise;
-}
-
 bool says(const std::string& text, const char* words) { return text.find(words) != std::string::npos; }
 
 std::string read_file(const std::filesystem::path& path) {

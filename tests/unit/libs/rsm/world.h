@@ -18,7 +18,6 @@ class World;
 std::string read_file(const std::filesystem::path& path);
 void write_file(const std::filesystem::path& path, const std::string& text);
 bool says(const std::string& text, const char* words);
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise);
 
 struct Disk {
     Promise promise;
