@@ -153,28 +153,46 @@ std::string roff(std::string_view text) {
     return out.starts_with('.') ? "\\&" + out : out;
 }
 
+constexpr const char* kHowKeysChange =
+    "A key changes at a reload, unless its entry says otherwise. A reload stores a key that \\fItakes effect after a restart\\fR.\n"
+    "It leaves a key that \\fIchanges at a restart only\\fR as it is, and says so.\n";
+
+std::string changes(config::Reload reload) {
+    switch (reload) {
+    case config::Reload::live: return " Also changes through cmap.";
+    case config::Reload::reload: return "";
+    case config::Reload::restart: return " Takes effect after a restart.";
+    case config::Reload::never: return " Changes at a restart only.";
+    default: return " Changes: " + std::string(config::when(reload)) + ".";
+    }
+}
+
 std::string manual_key(const Key& key) {
     std::string name = roff(key.name);
     for (const auto& [mark, shown] : {std::pair<std::string, std::string>{"<n>", "\\fIN\\fB"}, {"<name>", "\\fINAME\\fB"}}) {
         const std::size_t at = name.find(mark);
         if (at != name.npos) name.replace(at, mark.size(), shown);
     }
-    std::string out = ".TP\n\\fB" + name + "\\fR\n" + roff(key.about) + "\n.br\n";
     std::string facts;
-    if (key.type == Type::text) facts = key.fallback.empty() ? "No default." : "Default: " + std::string(key.fallback) + ".";
-    else facts = "Value: " + config::expectation(key) + (key.fallback.empty() ? "." : "; default " + std::string(key.fallback) + ".");
+    if (key.type != Type::text) {
+        constexpr std::string_view kNumber = "a number ";
+        const std::string expected = config::expectation(key);
+        facts = " Value: " + expected.substr(expected.starts_with(kNumber) ? kNumber.size() : 0);
+        facts += key.fallback.empty() ? "." : "; default " + std::string(key.fallback) + ".";
+    } else if (!key.fallback.empty()) {
+        facts = " Default: " + std::string(key.fallback) + ".";
+    }
     if (key.has(config::kRequired)) facts += " Required.";
-    if (key.has(config::kInert)) facts += " Accepted for old files, without effect.";
-    else facts += " Changes: " + std::string(key.reload == config::Reload::never ? "at a restart only" : config::when(key.reload)) + ".";
+    facts += key.has(config::kInert) ? " Accepted, without effect." : changes(key.reload);
     if (key.has(config::kLater)) facts += " Without effect in Motet.";
     if (key.has(config::kRefused)) facts += " Refused by Motet.";
     if (!config::only_with(key).empty()) facts += " " + std::string(config::only_with(key));
-    return out + roff(facts) + "\n";
+    return ".TP\n\\fB" + name + "\\fR\n" + roff(key.about) + "\n" + (facts.empty() ? "" : ".br\n" + roff(facts.substr(1)) + "\n");
 }
 
 // The sections are named as motet.yaml or as corosync.conf has them.
 std::string manual_keys(bool yaml) {
-    std::string out = "A reload leaves a key that changes at a restart only as it is, and says so.\n";
+    std::string out = kHowKeysChange;
     for (const Section& section : config::sections()) {
         std::string title = section.path.empty() ? "Top of the file" : std::string(yaml ? section.in_file : section.path);
         if (section.list) title += yaml ? " (list)" : " (may be repeated)";
@@ -236,10 +254,6 @@ Where a key is a switch (yes or no, on or off, 1 or 0), each of these words and 
 Anchors, aliases, tags, merge keys, duplicate keys and further documents are errors.
 .IP \(bu 2
 A file has at most 1 MiB.
-.SS Differences in Corosync's syntax
-Unknown keys are ignored with one warning that lists them, a repeated key replaces the one before, and
-.B allow_unencrypted
-is not needed: its absence is warned about.
 .SS Encryption
 The transport is knet, encrypted with aes256 and authenticated with sha256, unless the file says otherwise; all nodes need the same key, which
 .BR corosync\-keygen (8)
