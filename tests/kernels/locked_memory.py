@@ -27,8 +27,8 @@ class Machine(EmulatedMachine):
         for library in Path(LIBRARIES).glob("*.so.?"):
             shutil.copy(library, folder(build, Path(LIBRARIES).relative_to(BUILD)))
         engine = [path.name for path in Path(BUILD).glob("motet*") if path.is_file() and path.stat().st_mode & 0o100]
-        for name in (*engine, "ordercheck", "quorum_witness"):
-            shutil.copy(binary(name), build)
+        for name in (*engine, "ordercheck", "quorum_witness", "tests/bench/cpgload"):
+            shutil.copy(binary(name), folder(build, Path(name).parent))
 
 
 def folder(*names):

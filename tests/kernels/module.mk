@@ -6,6 +6,6 @@ check-kernels: $(if $(filter --packages --help,$(KERNELS)),,deb)
 	@$(srcdir)/tools/prepare check-kernels
 	@ENGINE='$(ENGINE)' $(PYTHON3) $(srcdir)/tests/kernels/check.py $(KERNELS)
 
-check-memory: all tests/integration/clients/ordercheck$(EXEEXT) tests/integration/clients/quorum_witness$(EXEEXT)
+check-memory: all tests/integration/clients/ordercheck$(EXEEXT) tests/integration/clients/quorum_witness$(EXEEXT) tests/bench/cpgload$(EXEEXT)
 	@$(prepare_goal)
 	@MOTET_BUILD='$(abs_builddir)' $(PYTHON3) $(srcdir)/tests/kernels/locked_memory.py
