@@ -282,7 +282,7 @@ void warn_unless_it_starts(Input input, const std::string& converted, bool yaml,
     if (problems.ok() || problems.for_now()) return;
     std::vector<std::string> lines = problems.lines();
     lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(problems.warning_lines()));
-    lines.push_back(source + ": warning: Motet would not start with the converted file; correct the lines that are named above");
+    lines.push_back(source + ": warning: on this machine Motet would not start with the converted file; see the lines above");
     complain(lines);
 }
 

@@ -32,12 +32,14 @@ TEST(SiteFiles, ACopyOfTheUnitIsNamed) {
     EXPECT_TRUE(judged(site).notes.empty());
     site.unit_copy = "/etc/systemd/system/corosync.service";
     EXPECT_TRUE(judged(site).notes.at(0).starts_with(site.unit_copy));
+    site.edited_unit = "/lib/systemd/system/corosync.service";
+    EXPECT_TRUE(judged(site).notes.at(1).starts_with(site.edited_unit));
 }
 
 TEST(SiteFiles, LinesThatMayFailAreQuoted) {
-    for (const std::string line :
-         {"ExecStartPre=/sbin/modprobe softdog", "ExecStartPost=-/bin/chmod +x /root/a", "ExecStop=!/root/a",
-          "ExecStart=/root/wrapper /usr/sbin/corosync", "ExecStopPost=", "Restart=always"}) {
+    for (const std::string line : {"ExecStartPre=/sbin/modprobe softdog", "ExecStartPost=-/bin/chmod +x /root/a",
+                                   "ExecStop=!/root/a", "ExecStart=/root/wrapper /usr/sbin/corosync",
+                                   "ExecStart=+/usr/local/sbin/wrapper", "ExecStopPost=", "Restart=always"}) {
         for (const std::string end : {"\n", "\r\n", ""}) {
             const std::vector<std::string> notes =
                 notes_on_drop_in(std::string("\xef\xbb\xbf[Service]\r\n  ").append(line + end));

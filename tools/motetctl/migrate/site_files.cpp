@@ -22,12 +22,12 @@ std::vector<std::string> lines_of(std::string_view text) {
     std::vector<std::string> out;
     bool continued = false;
     for (std::string whole; std::getline(lines, whole);) {
-        std::string_view line = trimmed(whole);
+        const std::string_view line = trimmed(whole);
         if (line.starts_with('#') || line.starts_with(';')) continue;
         if (!continued) out.emplace_back();
         continued = line.ends_with('\\');
-        if (continued) line.remove_suffix(1);
         out.back() += line;
+        if (continued) out.back().back() = ' ';
     }
     return out;
 }
@@ -58,31 +58,44 @@ std::vector<Setting> settings_of(const std::vector<SiteFile>& drop_ins) {
     return settings;
 }
 
-// A "+" among the signs before a command lifts the restrictions of the unit. The engine itself is made for them.
-bool is_confined(const std::string& command) {
-    const std::size_t begin = std::min(command.find_first_not_of("@-:+!|"), command.size());
+// A command may begin with signs, of which "+" lifts the restrictions of the unit.
+std::size_t after_signs(const std::string& command) {
+    return std::min(command.find_first_not_of("@-:+!|"), command.size());
+}
+
+bool is_engine(const std::string& command) {
+    const std::size_t begin = after_signs(command);
     const std::string program = command.substr(begin, command.find_first_of(" \t", begin) - begin);
-    return command.find('+') >= begin && program != "corosync" && !program.ends_with("/sbin/corosync") &&
-           !program.ends_with("/sbin/motet");
+    return program == "corosync" || program.ends_with("/sbin/corosync") || program.ends_with("/sbin/motet");
+}
+
+// Empty if it works as it did.
+std::string consequence(const Setting& one) {
+    if (one.key == "Restart")
+        return one.value == "no" ? "" : "disarms sbd when the engine dies; remove that line if sbd runs here";
+    if (!one.key.starts_with("Exec") || one.key == "ExecPaths" || one.key == "ExecSearchPath") return {};
+    if (one.value.empty())
+        return one.key == "ExecStart" || one.key == "ExecStop" || one.key == "ExecCondition"
+                   ? ""
+                   : "also clears the commands that Motet's unit has there; remove that line";
+    if (one.key == "ExecStart")
+        return is_engine(one.value) ? ""
+                                    : "runs confined in Motet's unit, and has to start the engine by exec; otherwise the "
+                                      "unit's watchdog kills the engine";
+    if (one.value.find('+') < after_signs(one.value)) return {};
+    return "may fail in Motet's unit, which forbids much, such as modules, ping, chown, /root, /home and writing outside "
+           "/var/log; a + before the command lifts that";
 }
 
 void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
-    for (const SiteFile& file : drop_ins) steps.notes.push_back(file.path + " also applies to Motet's unit");
+    for (const SiteFile& file : drop_ins)
+        steps.notes.push_back(file.path +
+                              " also applies to Motet's unit; only its commands, Type= and Restart= are checked");
     for (const Setting& one : settings_of(drop_ins)) {
-        const bool command = one.key.starts_with("Exec") && one.key != "ExecPaths" && one.key != "ExecSearchPath";
         if (one.key == "Type" && one.value == "forking")
             steps.obstacles.push_back(
                 one.quoted() + " lets the watchdog of Motet's unit kill the engine; remove that line and its ExecStart=");
-        else if (one.key == "Restart" && one.value != "no")
-            steps.notes.push_back(one.quoted() + " disarms sbd when the engine dies; remove that line if sbd runs here");
-        else if (command && !one.value.empty() && is_confined(one.value))
-            steps.notes.push_back(
-                one.quoted() +
-                " runs confined in Motet's unit, where it cannot load modules, ping, see /root and /home, "
-                "or write outside /var/log; a + before the command lifts that");
-        else if (command && one.value.empty() && one.key != "ExecStart" && one.key != "ExecStop" &&
-                 one.key != "ExecCondition")
-            steps.notes.push_back(one.quoted() + " also clears the commands that Motet's unit has there; remove that line");
+        if (const std::string text = consequence(one); !text.empty()) steps.notes.push_back(one.quoted() + " " + text);
     }
 }
 
@@ -97,11 +110,12 @@ std::vector<std::string> patterns_of(const SiteFile& rotation) {
     return patterns;
 }
 
+// Whether Motet's rule or the site's wins depends on the order of the files, so the advice has to be right for both.
 void judge_rotations(const Site& site, Steps& steps) {
-    const std::string own = "Motet's " + std::string(kOwnRotation) + ", which comes with 31 days";
+    const std::string own = "Motet's rule in " + std::string(kOwnRotation) + ", which comes with 31 days";
+    const char* const advice = "; to keep more, raise its \"rotate\" before the first night with Motet";
     std::vector<std::string> unruled = site.logs;
     for (const SiteFile& file : site.rotations) {
-        bool overlaps = false;
         for (const std::string& pattern : patterns_of(file)) {
             const auto matches = [&](const std::string& log) {
                 return fnmatch(pattern.c_str(), log.c_str(), FNM_PATHNAME) == 0;
@@ -109,16 +123,16 @@ void judge_rotations(const Site& site, Steps& steps) {
             const auto holds_it = [&](const char* folder) {
                 return pattern.starts_with(folder) && pattern.ends_with(".log");
             };
-            overlaps = overlaps || std::ranges::any_of(site.logs, matches) || std::ranges::any_of(kLogFolders, holds_it);
             std::erase_if(unruled, matches);
+            if (file.packaged || (std::ranges::none_of(site.logs, matches) && std::ranges::none_of(kLogFolders, holds_it)))
+                continue;
+            std::string note = file.path + ": the rule for " + pattern;
+            note.append(" collides with ").append(own).append(advice);
+            steps.notes.push_back(
+                note + ". Then remove your rule; if it is for another program's log, move that log to another folder");
         }
-        if (overlaps && !file.packaged)
-            steps.notes.push_back(file.path + ": its rule for the cluster's log gives way to " + own +
-                                  "; once Motet is installed, move your settings there");
     }
-    for (const std::string& log : unruled)
-        steps.notes.push_back(log + " has no rule of logrotate but " + own +
-                              "; to keep more, change that file once Motet is installed");
+    for (std::string& log : unruled) steps.notes.push_back(log.append(" will be rotated by ").append(own).append(advice));
 }
 
 }  // namespace
@@ -129,6 +143,9 @@ void judge_site(const Site& site, Steps& steps) {
             site.unit_copy +
             " takes the place of Motet's unit, so its restrictions, its reload and its wait for sbd's reset "
             "are missing; move your changes into a drop-in, and remove the file");
+    if (!site.edited_unit.empty())
+        steps.notes.push_back(site.edited_unit +
+                              " was edited, and Motet's unit will replace it; move your changes into a drop-in");
     judge_drop_ins(site.drop_ins, steps);
     judge_rotations(site, steps);
 }

@@ -49,6 +49,13 @@ std::string unit_copy() {
     return {};
 }
 
+// dpkg prints a line that ends with the path for each file that was changed.
+std::string edited_unit() {
+    const std::string changed = ctl::run_one({{"dpkg", "--verify", "corosync"}}, kLookLimit).output;
+    const std::string unit = "/lib/systemd/system/corosync.service";
+    return changed.find(unit + "\n") != std::string::npos && is_file(unit) ? unit : "";
+}
+
 std::vector<SiteFile> drop_ins() {
     std::map<fs::path, fs::path> by_name;
     for (const fs::path folder : kUnitFolders)
@@ -92,7 +99,7 @@ std::vector<SiteFile> rotations() {
 }  // namespace
 
 Site this_site() {
-    Site site{unit_copy(), drop_ins(), rotations(), {}};
+    Site site{unit_copy(), edited_unit(), drop_ins(), rotations(), {}};
     for (const char* folder : kLogFolders)
         for (const fs::path& path : entries_of(folder))
             if (path.extension() == ".log") site.logs.push_back(path);
