@@ -4,7 +4,6 @@ from pathlib import Path
 from lab import Checks, evidence, install, numbers, ring_of, run, succeeds, tool
 
 NODES = FIRST, SECOND = "f", "g"
-PACKAGES = ["openssl", "openssl-provider-fips"]
 OPENSSL_CONF = """openssl_conf = start
 config_diagnostics = 1
 .include /etc/ssl/strict.cnf
@@ -51,7 +50,7 @@ def ring(checks: Checks, transport: str) -> None:
     checks.that(f"{transport}: a new key is taken in the same ring", said.endswith("status 0") and run(SECOND, look) == before, said)
     run(SECOND, "systemctl restart motet")
     checks.soon(f"{transport}: a node that starts with that key joins", ring_of(SECOND, 2), 60, evidence(SECOND))
-    run(FIRST, "motet-witness --remove fips")
+    run(FIRST, "motet-witness --remove fips-fips")
     for node in NODES:
         run(node, "systemctl stop motet")
 
@@ -60,7 +59,7 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
     tool("up", *NODES, "--from", root)
     for node in NODES:
         tool("copy", packages / "witness", f"{node}:/root")
-        install(node, packages, "./witness/*.deb", *PACKAGES)
+        install(node, packages, "./witness/*.deb", "openssl-provider-fips")
         run(node, "systemctl stop motet; openssl fipsinstall -pedantic -module /usr/lib/*/ossl-modules/fips.so -out /etc/ssl/strict.cnf")
         run(node, "cat >/etc/ssl/openssl.cnf", text=OPENSSL_CONF)
         checks.that(f"{node}: OpenSSL refuses MD5 and has SHA-256", succeeds(node, "! openssl md5 /dev/null && openssl sha256 /dev/null"))
