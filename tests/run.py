@@ -219,7 +219,7 @@ def main() -> int:
     for test in tests:
         test.output(".trs").unlink(missing_ok=True)
     os.environ.pop(stalls.VARIABLE, None)
-    chosen = "".join(f" {name}={os.environ[name]}" for name in ("SEED", "SEEDS", "FIRST") if os.environ.get(name))
+    chosen = "".join(f" {name}={os.environ[name]}" for name in ("SEED", "SEEDS", "FIRST", "COUNT") if os.environ.get(name))
     if os.environ.get("SEED"):  # Shell commands then need to know only the other two.
         os.environ.update(FIRST=os.environ["SEED"], SEEDS=os.environ.get("SEEDS") or "1")
     os.environ["MOTET_TEST_SEED"] = os.environ.get("MOTET_TEST_SEED") or str(random.randrange(1 << 30))
@@ -239,7 +239,7 @@ def main() -> int:
         print("\n".join(test.faults()[:20]))
         # Other tests have fixed seeds, which a SEED would replace.
         drawn = re.search(r"^# drawn with( SEED=\d+)$", test.output(".log").read_text(errors="replace"), re.M)
-        print(f"again: {test.again}{chosen or (drawn[1] if drawn else '')}")
+        print(f"again: {test.again}{chosen}{drawn[1] if drawn else ''}")
     return 1 if failed else 0
 
 

@@ -103,7 +103,8 @@ def run_target(out: Path, target: str, seconds: int) -> bool:
     command.append(f"-artifact_prefix={found}/{target}-")
     if seconds == 0:
         # The corpus is left out: the same inputs each time.
-        return run([*command, "-seed=1", f"-runs={RUNS}", f"-max_total_time={TEST_SECONDS}", str(folders["seeds"])], target)
+        command.append(f"-seed={os.environ.get('SEED') or os.environ.get('FIRST') or 1}")
+        return run([*command, f"-runs={RUNS}", f"-max_total_time={TEST_SECONDS}", str(folders["seeds"])], target)
     # The search below goes on after any fault, and drops a first input that shows one without a word.
     starts = run([*command, "-runs=0", str(folders["seeds"])], f"the first inputs of {target}")
     before = set(found.glob(f"{target}-*"))
