@@ -197,6 +197,22 @@ def arrangements(checks: Checks, packages: Path) -> None:
     checks.that("31 old logs are kept", len(said_by(f"ls {log}.*").split()) == 31, said_by(f"ls {log}*"))
 
 
+def wrapped_corosync(checks: Checks, packages: Path) -> None:
+    """A script that starts Corosync without exec is the unit's main process. The two folders for logs are one."""
+    apt(NODE, "install corosync")
+    folder = "/etc/systemd/system/corosync.service.d"
+    run(NODE, "cat >/usr/local/sbin/corosync && chmod +x /usr/local/sbin/corosync", text="#!/bin/sh\n/usr/sbin/corosync -f\nexit $?\n")
+    drop_in = "[Service]\nNotifyAccess=all\nExecStart=\nExecStart=/usr/local/sbin/corosync\n"
+    run(NODE, f"systemctl stop corosync; mkdir -p {folder} && cat >{folder}/site.conf", text=drop_in)
+    run(NODE, "rm -rf /var/log/cluster; ln -s corosync /var/log/cluster && systemctl daemon-reload && systemctl start corosync")
+    before = run(NODE, "pgrep -x corosync")
+    said = install(NODE, packages)
+    checks.that("apt names the wrapper and the link", "by exec, or" in said and "rotated twice" in said, said)
+    checks.that("a Corosync behind a wrapper is left running", "left running" in said and said_by("pgrep -x corosync") == before, said)
+    run(NODE, "sed -i 's|^/usr|exec &|' /usr/local/sbin/corosync && systemctl restart corosync")
+    checks.soon("and the advice starts Motet", lambda: succeeds(NODE, "motetctl status"), 20, evidence(NODE))
+
+
 def other_installations(checks: Checks, packages: Path) -> None:
     """Programs from "make install", or the static witness, have taken the place of the packages."""
     tool("copy", packages / "witness", f"{NODE}:/root")
@@ -367,7 +383,7 @@ def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> No
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
     parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks, take_overs, arrangements, other_installations]
-    parts += [functools.partial(tidying, own_corosync=own) for own in (False, True)]
+    parts += [wrapped_corosync, *(functools.partial(tidying, own_corosync=own) for own in (False, True))]
     if before:
         parts.append(functools.partial(upgrade, before=before))
     for part in parts:
