@@ -49,6 +49,15 @@ TEST(SiteFiles, LinesThatMayFailAreQuoted) {
     }
 }
 
+TEST(SiteFiles, AWrapperIsToldOfExecAndOfTheRestrictionsThatApplyToIt) {
+    const std::string confined = notes_on_drop_in("[Service]\nExecStart=/usr/local/sbin/corosync").at(0);
+    EXPECT_NE(confined.find("by exec"), std::string::npos);
+    EXPECT_NE(confined.find("/home"), std::string::npos);
+    const std::string lifted = notes_on_drop_in("[Service]\nExecStart=+/root/wrapper").at(0);
+    EXPECT_NE(lifted.find("by exec"), std::string::npos);
+    EXPECT_EQ(lifted.find("/home"), std::string::npos);
+}
+
 TEST(SiteFiles, LinesThatWorkAsBeforeAreNot) {
     for (const std::string lines :
          {"ExecStartPre=+/sbin/modprobe softdog", "ExecStartPre=-+/root/a", "#ExecStartPre=/root/a",
@@ -86,6 +95,12 @@ TEST(SiteFiles, ALogThatWasNeverRotatedIsNamed) {
         notes_on_logs({{"corosync", logs[1] + " {", true}, {"other", "/var/log/*.log {"}}, logs);
     ASSERT_EQ(notes.size(), 1U);
     EXPECT_TRUE(notes[0].starts_with(logs[0]));
+}
+
+TEST(SiteFiles, LogFoldersThatAreOneAreNamed) {
+    Site site;
+    site.log_folders_are_one = true;
+    EXPECT_NE(judged(site).notes.at(0).find("rotated twice"), std::string::npos);
 }
 
 }  // namespace

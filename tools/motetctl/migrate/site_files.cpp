@@ -66,7 +66,8 @@ std::size_t after_signs(const std::string& command) {
 bool is_engine(const std::string& command) {
     const std::size_t begin = after_signs(command);
     const std::string program = command.substr(begin, command.find_first_of(" \t", begin) - begin);
-    return program == "corosync" || program.ends_with("/sbin/corosync") || program.ends_with("/sbin/motet");
+    return program == "corosync" || program == "/sbin/corosync" || program == "/usr/sbin/corosync" ||
+           program == "/usr/sbin/motet";
 }
 
 // Empty if it works as it did.
@@ -78,13 +79,15 @@ std::string consequence(const Setting& one) {
         return one.key == "ExecStart" || one.key == "ExecStop" || one.key == "ExecCondition"
                    ? ""
                    : "also clears the commands that Motet's unit has there; remove that line";
-    if (one.key == "ExecStart")
-        return is_engine(one.value) ? ""
-                                    : "runs confined in Motet's unit, and has to start the engine by exec; otherwise the "
-                                      "unit's watchdog kills the engine";
-    if (one.value.find('+') < after_signs(one.value)) return {};
-    return "may fail in Motet's unit, which forbids much, such as modules, ping, chown, /root, /home and writing outside "
-           "/var/log; a + before the command lifts that";
+    std::string restricted;
+    if (one.value.find('+') >= after_signs(one.value))
+        restricted =
+            "may fail in Motet's unit, which forbids much, such as modules, ping, chown, /root, /home and writing outside "
+            "/var/log; a + before the command lifts that";
+    if (one.key != "ExecStart") return restricted;
+    if (is_engine(one.value)) return {};
+    return "has to start the engine by exec, or the unit's watchdog kills it" +
+           (restricted.empty() ? "" : ". It also " + restricted);
 }
 
 void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
@@ -112,8 +115,13 @@ std::vector<std::string> patterns_of(const SiteFile& rotation) {
 
 // Whether Motet's rule or the site's wins depends on the order of the files, so the advice has to be right for both.
 void judge_rotations(const Site& site, Steps& steps) {
-    const std::string own = "Motet's rule in " + std::string(kOwnRotation) + ", which comes with 31 days";
-    const char* const advice = "; to keep more, raise its \"rotate\" before the first night with Motet";
+    const std::string own =
+        "Motet's rule in " + std::string(kOwnRotation) + ", which comes with \"daily\" and \"rotate 31\"";
+    const char* const when = "; before the first night with Motet, ";
+    if (site.log_folders_are_one)
+        steps.notes.push_back(std::string(kLogFolders[0]) + " and " + kLogFolders[1] +
+                              " are one folder, so its logs would be rotated twice and kept half as long" + when +
+                              "remove one of them from the first line of " + kOwnRotation);
     std::vector<std::string> unruled = site.logs;
     for (const SiteFile& file : site.rotations) {
         for (const std::string& pattern : patterns_of(file)) {
@@ -127,12 +135,15 @@ void judge_rotations(const Site& site, Steps& steps) {
             if (file.packaged || (std::ranges::none_of(site.logs, matches) && std::ranges::none_of(kLogFolders, holds_it)))
                 continue;
             std::string note = file.path + ": the rule for " + pattern;
-            note.append(" collides with ").append(own).append(advice);
-            steps.notes.push_back(
-                note + ". Then remove your rule; if it is for another program's log, move that log to another folder");
+            note.append(" collides with ").append(own).append(when);
+            steps.notes.push_back(note +
+                                  "write all your settings into that rule, and remove yours. If yours is for another "
+                                  "program's log, move that log to another folder");
         }
     }
-    for (std::string& log : unruled) steps.notes.push_back(log.append(" will be rotated by ").append(own).append(advice));
+    for (std::string& log : unruled)
+        steps.notes.push_back(
+            log.append(" will be rotated by ").append(own).append(when).append("raise that number if you need more"));
 }
 
 }  // namespace

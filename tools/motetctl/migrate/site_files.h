@@ -14,11 +14,12 @@ struct SiteFile {
 };
 
 struct Site {
-    std::string unit_copy;            // the path of a corosync.service that takes the place of the packaged one
-    std::string edited_unit;          // the path of the packaged one, if it differs from the package
-    std::vector<SiteFile> drop_ins;   // in the order in which systemd applies them
-    std::vector<SiteFile> rotations;  // the files of logrotate, without Motet's
-    std::vector<std::string> logs;    // the files that kOwnRotation names in kLogFolders
+    std::string unit_copy;             // the path of a corosync.service that takes the place of the packaged one
+    std::string edited_unit;           // the path of the packaged one, if it differs from the package
+    std::vector<SiteFile> drop_ins;    // in the order in which systemd applies them
+    std::vector<SiteFile> rotations;   // the files of logrotate, without Motet's
+    std::vector<std::string> logs;     // the files that kOwnRotation names in kLogFolders
+    bool log_folders_are_one = false;  // by a link or a mount
 };
 
 inline constexpr const char* kOwnRotation = "/etc/logrotate.d/10-motet";

@@ -103,6 +103,8 @@ Site this_site() {
     for (const char* folder : kLogFolders)
         for (const fs::path& path : entries_of(folder))
             if (path.extension() == ".log") site.logs.push_back(path);
+    std::error_code ignored;
+    site.log_folders_are_one = fs::equivalent(kLogFolders[0], kLogFolders[1], ignored);
     return site;
 }
 
