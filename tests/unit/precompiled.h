@@ -1,5 +1,4 @@
 // What most unit tests include, compiled once (module.mk). Each test still includes what it needs.
-#ifdef __cplusplus  // the tests of the headers for C get it too
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -21,4 +20,3 @@
 #include <unordered_map>
 #include <variant>
 #include <vector>
-#endif
