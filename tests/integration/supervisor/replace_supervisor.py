@@ -110,6 +110,13 @@ def no_half_node(checks, area):
     checks.that("the node comes back with a new supervisor", one.wait_members(2, 20), one.log()[-800:])
 
 
+def binds(other, area):
+    with contextlib.suppress(OSError):
+        other.bind((area.network.addresses[0], area.network.port))
+        return True
+    return False
+
+
 def started_at_once(checks, area):
     """The membership process of a killed supervisor may still have its port when the next supervisor starts."""
     one = area.nodes[0]
@@ -117,7 +124,8 @@ def started_at_once(checks, area):
     one.kill()
     wait_for("the end of all processes", lambda: not any(map(alive, before)), 5)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as other:
-        other.bind((area.network.addresses[0], area.network.port))
+        # A process counts as ended with its first thread, but its sockets go only with the last.
+        wait_for("its port", lambda: binds(other, area), 10)
         one.start()
         wait_for("its membership", lambda: "motet-membership" in one.pids(), 30)
         time.sleep(0.3)  # for which that finds the port taken
