@@ -12,11 +12,12 @@ from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import Checks, binary
-from harness.build import TOP
+from harness.build import LIBRARIES, TOP
 
 CABLE, FAILED_STOP = (Path(TOP, "tests/vectors/reports", name) for name in ("cable-0.7", "failed-stop"))
 EVENTS = sorted(CABLE.glob("*/events.json"))
 checks = Checks()
+os.environ["LD_LIBRARY_PATH"] = LIBRARIES
 
 
 def why(*words, given=None, path=""):
