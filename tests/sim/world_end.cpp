@@ -86,7 +86,7 @@ void World::finish() {
         run_until(queue_.now() + milliseconds(20));
         if (upsets() != upsets_once) history_.violate("E1", "nodes leave again and again without faults");
     }
-    // Until its witness has confirmed a ring, a half forms further ones. Under short timers, links of knet come and go.
+    // Until each member counts the witness's vote, a half forms further rings. Under short timers, links of knet come and go.
     for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && (awaits_witness() || plan_.outruns_knet());) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
@@ -97,7 +97,7 @@ void World::finish() {
 }
 
 bool World::awaits_witness() const {
-    return plan_.witness_us != 0 && std::ranges::none_of(nodes_, [](const auto& n) { return n->quorum_ && n->quorum_->quorate(); });
+    return plan_.witness_us != 0 && std::ranges::any_of(nodes_, [](const auto& n) { return n->alive() && n->quorum_ && !n->quorum_->quorate(); });
 }
 
 std::uint64_t World::gave_up() const {
