@@ -143,8 +143,11 @@ private:
         plan_.steady_from_us = begin_us_ + 2 * timeout_us_;
         // After an outage, both ends of a dead link may join at the same moment, which is an exception of the promise.
         if (before == 1 && peers.size() == 1 && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
-        // Another one: the node may be in a quorate ring before those that it does not reach come.
-        if (before == 1 && peers.size() > 1 && quorum_without(peers)) plan_.steady_from_us = 0;
+        // No time is promised then if the end with the higher id has more votes.
+        if (before == 1 && peers.size() == 1 && loss == kAll && plan_.heavy == std::max(node, peers.front()))
+            plan_.steady_from_us = 0;
+        // Nor if the node may be in a quorate ring before those that it does not reach come.
+        if (before <= 1 && peers.size() > 1 && quorum_without(peers)) plan_.steady_from_us = 0;
         plan_.end_us += timeout_us_;
     }
 
