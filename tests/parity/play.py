@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
@@ -131,7 +132,12 @@ class _Player:
         for number in sorted(numbers):
             node = self.cluster.node(number)
             self.give(number, world.on_disk[number])
-            node.start()
+            try:
+                node.start()
+            except RuntimeError:
+                if not self.history.versioned:
+                    raise
+                os.unlink(node.file("pid"))  # It has ended before its process was seen. The comparison judges whether it may.
             self.witnesses[number] = Witness(self.cluster, number, probe_bytes=PROBE_BYTES)
             self.all_witnesses.append(self.witnesses[number])
         # A node may end by itself, as with an old config_version. One that never serves shows as a node without a view.
