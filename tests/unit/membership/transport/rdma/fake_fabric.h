@@ -72,6 +72,7 @@ public:
         live_tickets.clear();
         live_askers.clear();
         in_group = false;
+        free_receives_.clear();    // a closed device receives nothing
         completions.clear();
         events.clear();
     }
