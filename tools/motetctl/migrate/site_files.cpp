@@ -120,8 +120,8 @@ void judge_rotations(const Site& site, Steps& steps) {
     const char* const when = "; before the first night with Motet, ";
     if (site.log_folders_are_one)
         steps.notes.push_back(std::string(kLogFolders[0]) + " and " + kLogFolders[1] +
-                              " are one folder, so its logs would be rotated twice and kept half as long" + when +
-                              "remove one of them from the first line of " + kOwnRotation);
+                              " are one folder, so its logs would be rotated twice, which loses them" + when +
+                              "remove /var/log/cluster/*.log from the first line of " + kOwnRotation);
     std::vector<std::string> unruled = site.logs;
     for (const SiteFile& file : site.rotations) {
         for (const std::string& pattern : patterns_of(file)) {
