@@ -43,6 +43,8 @@ public:
 
     // Whether to take over that `accuser` has given up `accused`: not against a good link from behind a bad one.
     bool believes(NodeId accuser, NodeId accused) const;
+    // The same for an accuser and an accused outside the ring, which Totem alone never does.
+    bool trusts_stranger(NodeId accuser) const { return usable_ && good(accuser); }
 
 private:
     using Rank = std::tuple<int, std::int64_t, bool, NodeId>;  // the higher one goes

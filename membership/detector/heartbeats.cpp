@@ -338,6 +338,17 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
     schedule();
 }
 
+// Without quorum nobody knows whom a device or a witness would vote for. If its vote were left out, every node might seem
+// indispensable, and with a dead link no ring would ever form to ask it.
+quorum::Threshold Heartbeats::needed() const {
+    if (needed_.votes != 0) return needed_;
+    const quorum::Rule& rule = config_.rule;
+    quorum::Threshold needed = rule.threshold(rule.expected_in_ring());
+    if (needed.votes != 0) needed.votes -= std::min(needed.votes - 1, rule.device_votes);
+    if (rule.breaks_ties()) needed.tie_breaker = rule.tie_breaker;
+    return needed;
+}
+
 bool Heartbeats::needs_outsiders(Instant now) const {
     if (needed_.votes == 0 || closed()) return false;
     std::vector<NodeId> nodes = leases_.members();

@@ -91,9 +91,7 @@ private:
     static constexpr std::int64_t kAnswersToForget = 64;
 
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
-    quorum::Threshold needed() const {
-        return needed_.votes != 0 ? needed_ : config_.rule.threshold(config_.rule.expected_in_ring());
-    }
+    quorum::Threshold needed() const;
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
     void take_list(Peer& peer, const wire::Heartbeat& beat);

@@ -190,6 +190,7 @@ private:
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
+    bool trusts_stranger(NodeId node) override { return heartbeats_.detector(now_).trusts_stranger(node); }
     bool steps_aside(std::span<const NodeId> suspects) override;
     bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }
     void lease_table(const wire::LeaseTable& table) override;

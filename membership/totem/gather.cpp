@@ -244,12 +244,14 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
         if (failed.contains(config_.self) && !has_left_all && out_->steps_aside(suspects(from))) return give_up_all();
         NodeSet given_up = failed_;
         if (failed.contains(config_.self) || leave) given_up.add(from);
-        if (!failed.contains(config_.self) && contains(memb_, from)) {
+        if (!failed.contains(config_.self)) {
+            // Nodes from different rings that disagree about a third one would wait for `consensus`, and give each other up.
+            const bool trusted = !has_left_all && out_->trusts_stranger(from);
             for (const NodeId node : failed) {
-                if (out_->believes(from, node)) given_up.add(node);
+                if (contains(memb_, from) ? out_->believes(from, node) : trusted && !contains(memb_, node)) given_up.add(node);
             }
         }
-        // A non-member's failed list is ignored. Answering it with a new join although nothing changed would make two such
+        // A failed list may have been ignored. Answering it with a new join although nothing changed would make two such
         // nodes answer each other for ever, each join doubled by every listener.
         const bool news = !proc_.same_as(all) || !failed_.same_as(given_up);
         proc_ = all;

@@ -68,6 +68,8 @@ public:
     virtual bool may_interrupt_sync(NodeId /*non_member*/) { return false; }
     // Whether to take over that one member has given up another.
     virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
+    // Whether to take over that a node outside the ring has given up other nodes outside it.
+    virtual bool trusts_stranger(NodeId) { return false; }
     // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.
     virtual bool steps_aside(std::span<const NodeId>) { return false; }
     // This node has missed a frame for too long. True: it leaves the others; false: the ring goes on waiting for it.

@@ -141,13 +141,13 @@ private:
         std::erase(plan_.keep, node);
         if (peers.size() == 1) std::erase(plan_.keep, peers.front());  // either end of the link may have to go
         plan_.steady_from_us = begin_us_ + 2 * timeout_us_;
-        // After an outage, both ends of a dead link may join at the same moment, which is an exception of the promise.
-        if (before == 1 && peers.size() == 1 && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
-        // No time is promised then if the end with the higher id has more votes.
-        if (before == 1 && peers.size() == 1 && loss == kAll && plan_.heavy == std::max(node, peers.front()))
-            plan_.steady_from_us = 0;
-        // Nor if the node may be in a quorate ring before those that it does not reach come.
-        if (before <= 1 && peers.size() > 1 && quorum_without(peers)) plan_.steady_from_us = 0;
+        if (plan_.heavy + plan_.tie_breaker + plan_.by_list == 0 && chance_.percent(25))
+            plan_.device = chance_.percent(50) ? 1 : plan_.nodes - 1;
+        // An exception of the promise: the node may be in a quorate ring before those that it does not reach come.
+        if (before <= 1 && plan_.votes_of(peers) * 2 < plan_.votes_in_all() + plan_.device + plan_.tie_breaker)
+            plan_.outside = static_cast<std::uint32_t>(peers.size());
+        // Another one: after an outage, both ends of a dead link may join at the same moment.
+        if (before == 1 && peers.size() == plan_.outside && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
         plan_.end_us += timeout_us_;
     }
 

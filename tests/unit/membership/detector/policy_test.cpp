@@ -76,6 +76,8 @@ TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
     EXPECT_FALSE(detector.believes(4, 2));
     EXPECT_TRUE(detector.believes(4, 4));
     EXPECT_TRUE(detector.believes(2, 3));
+    EXPECT_TRUE(detector.trusts_stranger(2));
+    EXPECT_FALSE(detector.trusts_stranger(4));
 }
 
 TEST(FailureDetector, ANodeIsDispensableIfThoseThatSomebodyReachesHaveAQuorum) {
