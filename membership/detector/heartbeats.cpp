@@ -339,13 +339,13 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
 }
 
 // Without quorum nobody knows whom a device or a witness would vote for. If its vote were left out, every node might seem
-// indispensable, and with a dead link no ring would ever form to ask it.
+// indispensable, and with a dead link no ring would ever form to ask it. The file's tie breaker does not count: a tie goes
+// by the last quorate ring, which that node may have forgotten.
 quorum::Threshold Heartbeats::needed() const {
     if (needed_.votes != 0) return needed_;
     const quorum::Rule& rule = config_.rule;
     quorum::Threshold needed = rule.threshold(rule.expected_in_ring());
     if (needed.votes != 0) needed.votes -= std::min(needed.votes - 1, rule.device_votes);
-    if (rule.breaks_ties()) needed.tie_breaker = rule.tie_breaker;
     return needed;
 }
 

@@ -144,10 +144,11 @@ private:
         if (plan_.heavy + plan_.tie_breaker + plan_.by_list == 0 && chance_.percent(25))
             plan_.device = chance_.percent(50) ? 1 : plan_.nodes - 1;
         // An exception of the promise: the node may be in a quorate ring before those that it does not reach come.
-        if (before <= 1 && plan_.votes_of(peers) * 2 < plan_.votes_in_all() + plan_.device + plan_.tie_breaker)
-            plan_.outside = static_cast<std::uint32_t>(peers.size());
+        const std::uint32_t tie = std::ranges::count(peers, 1U) == 0 ? plan_.tie_breaker : 0;
+        if (before <= 1 && plan_.votes_of(peers) * 2 < plan_.votes_in_all() + plan_.device + tie) plan_.outside = peers;
         // Another one: after an outage, both ends of a dead link may join at the same moment.
-        if (before == 1 && peers.size() == plan_.outside && loss == kAll) plan_.steady_from_us += plan_.consensus().us();
+        if (before == 1 && (peers.size() == 1 || !plan_.outside.empty()) && loss == kAll)
+            plan_.steady_from_us += plan_.consensus().us();
         plan_.end_us += timeout_us_;
     }
 

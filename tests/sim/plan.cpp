@@ -64,7 +64,7 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
                                  {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
-                                 {"device", &Plan::device}, {"outside", &Plan::outside}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
+                                 {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
                                  {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold},
                                  {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}, {"quick-rest", &Plan::quick_rest},
                                  {"read-delay", &Plan::read_us}, {"outdated", &Plan::outdated}};
@@ -215,6 +215,13 @@ bool parse_line(const std::vector<std::string>& words, Plan& plan) {
         }
         return true;
     }
+    if (words[0] == "outside") {
+        for (std::size_t i = 1; i < words.size(); ++i) {
+            if (!number(words[i], value)) return false;
+            plan.outside.push_back(static_cast<std::uint32_t>(value));
+        }
+        return true;
+    }
     if (words[0] == "keep") {
         for (std::size_t i = 2; i < words.size(); ++i) {
             if (!number(words[i], value)) return false;
@@ -336,6 +343,11 @@ std::string to_text(const Plan& plan) {
     if (!plan.keep.empty()) {
         out << "keep " << millis(plan.keep_from_us);
         for (const std::uint32_t n : plan.keep) out << ' ' << n;
+        out << '\n';
+    }
+    if (!plan.outside.empty()) {
+        out << "outside";
+        for (const std::uint32_t n : plan.outside) out << ' ' << n;
         out << '\n';
     }
     for (const Cost& cost : plan.costs) {

@@ -152,7 +152,7 @@ struct Plan {
     std::int64_t met_us = 0;
     // Progress: from then on one quorate ring of all nodes but one stands. 0: not promised.
     std::int64_t steady_from_us = 0;
-    std::uint32_t outside = 1;               // so many nodes may be missing from that ring
+    std::vector<std::uint32_t> outside;      // instead of one node, that ring may lack these
     // Flow: by then every message has reached every process. 0: not promised.
     std::int64_t flows_us = 0;
 

@@ -141,14 +141,15 @@ void Promises::find_steady_ring() {
     for (const Node& node : nodes_) {
         const Notice& notice = node.notice;
         const auto agrees = [&](NodeId id) { return nodes_[id].notice.quorate && nodes_[id].notice.ring == notice.ring; };
-        if (notice.quorate &&
-            (plan_.witness_us != 0 ? notice.members == plan_.keep : notice.members.size() + plan_.outside >= plan_.nodes) &&
+        const auto is_missing = [&](NodeId id) { return !among(notice.members, id); };
+        const auto excused = static_cast<std::size_t>(std::ranges::count_if(plan_.outside, is_missing));
+        const bool whole = notice.members.size() + std::max<std::size_t>(excused, 1) >= plan_.nodes;
+        if (notice.quorate && (plan_.witness_us != 0 ? notice.members == plan_.keep : whole) &&
             std::ranges::all_of(notice.members, agrees))
             steady_ = notice.members;
     }
     if (steady_.empty())
-        history_.violate("Progress", "no quorate ring of all nodes but %u stands at %lld ms", plan_.outside,
-                         ms(steady_from_));
+        history_.violate("Progress", "no quorate ring of all nodes but one stands at %lld ms", ms(steady_from_));
 }
 
 void Promises::judge_costs(Instant now) {
