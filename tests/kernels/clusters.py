@@ -256,7 +256,8 @@ class Gfs2(Cluster):
         clone = '<clone id="storage">' + pairs("meta_attributes", "storage", {"interleave": "true"}) + '<group id="all">{}</group></clone>'
         locking = primitive("dlm", "pacemaker:controld", monitor) + primitive("locks", "heartbeat:lvmlockd")
         self.add(clone.format(locking), policy="freeze")
-        self.rack.until("alpha", "pidof lvmlockd; crm_resource --wait")
+        # The daemon must answer: its resource agent has the same name, and --wait can return while a start is still running.
+        self.rack.until("alpha", "lvmlockctl --info; crm_resource --wait")
         self.make_volumes()
         access = {"vg_access_mode": "lvmlockd", "activation_mode": "shared"}
         volume = primitive("volume", "heartbeat:LVM-activate", vgname="shared", lvname="data", **access)
