@@ -80,7 +80,12 @@ class Rack:
             time.sleep(pause)
 
     def until(self, node, command, seconds=600):
-        self.wait(f"`{command}` on {node}", lambda: self.succeeds(node, command), seconds, pause=5)
+        try:
+            self.wait(f"`{command}` on {node}", lambda: self.succeeds(node, command), seconds, pause=5)
+        except Wrong as wrong:
+            # The consoles do not show why a command fails, and the machines are about to go.
+            again = self.vms("run", node, "sh", "-ec", command, check=False)
+            raise Wrong(f"{wrong}; the command now has status {again.returncode}: {again.stdout.strip()[-1500:]}") from None
 
     def stay(self, seconds):
         end = time.monotonic() + seconds
