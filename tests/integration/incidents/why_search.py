@@ -68,6 +68,8 @@ def strike(scene, fault, second):
         trouble(scene)
         if scene.is_out():
             return second + " alone", {victim: [cause]}
+        if scene.losses:
+            second = f"lasting {second}"
     FAULTS[fault][0](scene)
     if second == "then":
         time.sleep(draw.uniform(0, TIMEOUT))
@@ -155,6 +157,8 @@ def judge(program, folder):
     every = {cause for faults in victims.values() for cause in causes_of(faults)}
     # Where a key or file was changed, Motet was also stopped. A node that is back before its fencing is lost a second time by that.
     also_true = {"orderly-stop"} if any(cause.endswith("-differs") for cause in every) else set()
+    # This limit is stated in docs/reference/incidents.md. Such an answer still counts as not told.
+    hiding = {"link-lossy"} if "lasting loss, then long-packets" in case else set()
     while len(said) > 1 and set(said[0][1]) == also_true:
         del said[0]
     lines = why(program, folder, folder).splitlines()
@@ -164,7 +168,7 @@ def judge(program, folder):
         # A witness may choose the victim, and nobody has missed a node that went down for good together with all others.
         unknown = "2 nodes" in case or ("power-of-all" in case and node == truth["gone"])
         named = next((set(causes) for nodes, causes in said if node in nodes or unknown), set())
-        true = causes_of(faults) | (also_true if node == truth["gone"] else set())
+        true = causes_of(faults) | hiding | (also_true if node == truth["gone"] else set())
         checks.that(f"{case}: the cause of node {node} is among those named", true & named, said)
         told &= any(re.search(f"Cause {cause}:", screen) for cause in causes_of(faults)) or any(
             TELLING[fault] in screen for fault in faults if fault in TELLING
@@ -173,7 +177,7 @@ def judge(program, folder):
     checks.that(f"{case}: no later incident has a false cause", all(later & set(causes) for _, causes in said[1:]), said)
     for file in sorted(folder.glob("*/events.json")):
         alone = [set(one["causes"]) for one in json.loads(why(program, folder, "--json", file))["incidents"]]
-        checks.that(f"{case}: {file.parent.name} alone does not exclude it", alone and (every | also_true) & alone[0], alone)
+        checks.that(f"{case}: {file.parent.name} alone does not exclude it", alone and (every | also_true | hiding) & alone[0], alone)
     could = all(any(can_tell(truth, node, fault) for fault in faults) for node, faults in victims.items())
     shown = [(nodes, causes if len(causes) <= 4 else "not known") for nodes, causes in said]
     print(f"# {case}: {'told' if told else 'NOT TOLD' if could else 'nothing tells'}: {shown}", flush=True)
