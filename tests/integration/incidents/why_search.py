@@ -68,8 +68,6 @@ def strike(scene, fault, second):
         trouble(scene)
         if scene.is_out():
             return second + " alone", {victim: [cause]}
-        if scene.losses:
-            second = f"lasting {second}"
     FAULTS[fault][0](scene)
     if second == "then":
         time.sleep(draw.uniform(0, TIMEOUT))
@@ -157,8 +155,8 @@ def judge(program, folder):
     every = {cause for faults in victims.values() for cause in causes_of(faults)}
     # Where a key or file was changed, Motet was also stopped. A node that is back before its fencing is lost a second time by that.
     also_true = {"orderly-stop"} if any(cause.endswith("-differs") for cause in every) else set()
-    # This limit is stated in docs/reference/incidents.md. Such an answer still counts as not told.
-    hiding = {"link-lossy"} if "lasting loss, then long-packets" in case else set()
+    # docs/reference/incidents.md states this limit. The nodes' own kernels report none of these faults. Such an answer is not "told".
+    hiding = {"link-lossy"} if re.search("loss, then (long-packets|one-way-between|firewall-between)", case) else set()
     while len(said) > 1 and set(said[0][1]) == also_true:
         del said[0]
     lines = why(program, folder, folder).splitlines()
@@ -173,7 +171,7 @@ def judge(program, folder):
         told &= any(re.search(f"Cause {cause}:", screen) for cause in causes_of(faults)) or any(
             TELLING[fault] in screen for fault in faults if fault in TELLING
         )
-    later = every | ({"machine-down"} if truth["fenced"] else set()) | ({"engine-killed"} if "Pacemaker" in case else set())
+    later = every | hiding | ({"machine-down"} if truth["fenced"] else set()) | ({"engine-killed"} if "Pacemaker" in case else set())
     checks.that(f"{case}: no later incident has a false cause", all(later & set(causes) for _, causes in said[1:]), said)
     for file in sorted(folder.glob("*/events.json")):
         alone = [set(one["causes"]) for one in json.loads(why(program, folder, "--json", file))["incidents"]]
