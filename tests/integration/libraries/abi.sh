@@ -226,14 +226,15 @@ COROSYNC_VOTEQUORUM_1.0 votequorum_trackstop
 (COROSYNC_VOTEQUORUM_1.0) votequorum_fd_get
 (COROSYNC_VOTEQUORUM_1.0) votequorum_qdevice_master_wins
 (COROSYNC_VOTEQUORUM_1.0) votequorum_qdevice_update'
-expected_common='none cs_strerror
-none hdb_error_to_cs
-none qb_to_cs_error'
+expected_common='Base cs_strerror
+Base hdb_error_to_cs
+Base qb_to_cs_error'
 
-# "VERSION NAME" of every defined dynamic symbol; a library without version definitions has no version column.
+# "VERSION NAME" of every defined dynamic symbol. One without a version is "Base". objdump leaves that column out if the library
+# does not even need a version of the C library, which depends on how the compiler links.
 exported() {
     objdump -T "$1" | awk '$1 ~ /^[0-9a-f]+$/ && !/\*UND\*/ { n = split($0, half, "\t"); m = split(half[n], w, " ")
-        print (m == 3 ? w[2] : "none"), w[m] }' | sort
+        print (m == 3 ? w[2] : "Base"), w[m] }' | sort
 }
 
 check() { # library soname expected
