@@ -10,7 +10,7 @@ reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
 	reader/problems.cpp reader/problems.h reader/running.cpp reader/running.h reader/tolerance.cpp reader/tolerance.h reader/yaml_file.cpp \
 	reader/way_back.cpp reader/way_back.h
 reader_libreader_la_CPPFLAGS = $(AM_CPPFLAGS) $(YAML_CFLAGS)
-reader_libreader_la_LIBADD = libs/config/libconfig.la $(YAML_LIBS)
+reader_libreader_la_LIBADD = libs/base/libformat.la libs/config/libconfig.la $(YAML_LIBS)
 
 pkglibexec_PROGRAMS += motet-config
 motet_config_SOURCES = reader/main.cpp reader/requests.cpp reader/requests.h

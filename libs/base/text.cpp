@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 namespace motet {
 namespace {
@@ -58,6 +59,26 @@ std::string from_hex(std::string_view text) {
          text.remove_prefix(2))
         out += static_cast<char>(byte);
     return out;
+}
+
+std::vector<std::string> split(std::string_view text, char between) {
+    return text | std::views::split(between) | std::ranges::to<std::vector<std::string>>();
+}
+
+std::vector<std::string> words_of(std::string_view text, char between) {
+    std::vector<std::string> words = split(text, between);
+    std::erase(words, "");
+    return words;
+}
+
+std::vector<std::string> lines_of(std::string_view text) {
+    std::vector<std::string> lines = split(text, '\n');
+    if (text.ends_with('\n')) lines.pop_back();
+    return lines;
+}
+
+std::string joined(std::span<const std::string> parts, std::string_view between) {
+    return parts | std::views::join_with(between) | std::ranges::to<std::string>();
 }
 
 }  // namespace motet

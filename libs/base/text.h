@@ -1,8 +1,10 @@
-// Text of others on its way to a terminal or a log, and bytes as text.
+// Text of others on its way to a terminal or a log, bytes as text, and lists as text.
 #pragma once
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace motet {
 
@@ -21,5 +23,13 @@ std::string printable_lines(std::string_view text);
 
 std::string hex(std::string_view bytes);
 std::string from_hex(std::string_view text);  // as far as it is hexadecimal
+
+// Every part, also the empty ones: "a,,b," has four. An empty text has none.
+std::vector<std::string> split(std::string_view text, char between);
+// The parts that are not empty.
+std::vector<std::string> words_of(std::string_view text, char between = ' ');
+// Empty lines stay, and the last line needs no line feed.
+std::vector<std::string> lines_of(std::string_view text);
+std::string joined(std::span<const std::string> parts, std::string_view between = ", ");
 
 }  // namespace motet
