@@ -15,7 +15,20 @@ AS_IF([test -z "${CXXFLAGS+set}"], [CXXFLAGS="-O2 -g1" COLD_CXXFLAGS=-O1])
 AC_SUBST([COLD_CXXFLAGS])
 : ${CFLAGS="-O2 -g1"}
 AC_PROG_CC
+dnl The standard is named below. Autoconf 2.71 would add -std=gnu++11 to CXX.
+m4_define([_AC_PROG_CXX_STDCXX_EDITION])
 AC_PROG_CXX
+fault=$("$srcdir/tools/check-compiler" "$CXX" "$CC") || AC_MSG_ERROR([$fault])
+
+AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
+AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [address and undefined-behaviour sanitizers])])
+dnl The sanitizers replace parts of the C++ runtime, which they can do only with a shared one.
+AC_ARG_ENABLE([shared-runtime],
+    [AS_HELP_STRING([--enable-shared-runtime], [load libstdc++ and yaml-cpp at run time, where the system has those of this compiler])],
+    [], [enable_shared_runtime=${enable_sanitizers:-no}])
+AS_IF([test "x$enable_shared_runtime" != xyes && $CXX '-###' -x c++ /dev/null 2>&1 | grep -qe ' -rpath '],
+    [AC_MSG_ERROR([$CXX makes programs look for libraries in its own folder, which nodes lack: set it up as in docs/guide/installation.md, "The compiler"])])
+
 LT_INIT([disable-static])
 AC_SYS_LARGEFILE
 PKG_PROG_PKG_CONFIG([0.29])
@@ -27,16 +40,6 @@ AS_CASE([$host],
     [AC_MSG_ERROR([$host is not supported: Motet needs Linux and the GNU C library, for which its lists of allowed system calls are written])])
 AC_COMPUTE_INT([pointer_bytes], [sizeof(void *)])
 AS_IF([test "x$pointer_bytes" != x8], [AC_MSG_ERROR([$host is not supported: the rings of all clients need the address space of a 64-bit machine])])
-
-AC_LANG_PUSH([C++])
-AC_MSG_CHECKING([whether $CXX compiles C++20])
-save_CXXFLAGS=$CXXFLAGS
-CXXFLAGS="$CXXFLAGS -std=c++20"
-AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <compare>
-#include <span>]], [[int a[3] = {}; std::span<int> s(a); return static_cast<int>(s.size()) <=> 3 != 0;]])],
-    [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no]); AC_MSG_ERROR([a C++20 compiler is needed: GCC 11 or Clang 14 and later])])
-CXXFLAGS=$save_CXXFLAGS
-AC_LANG_POP([C++])
 
 PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.6], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
 PKG_CHECK_MODULES([XML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([libxml2 is needed: Debian package libxml2-dev])])
@@ -81,11 +84,12 @@ AM_CONDITIONAL([HAVE_GTEST], [test "x$have_gtest" = xyes])
 AC_PATH_PROG([PYTHON3], [python3], [python3])
 
 dnl With _GLIBCXX_ASSERTIONS an index out of range, or the value of an empty optional, stops the process.
-MOTET_CXXFLAGS="-std=c++20 -D_GLIBCXX_ASSERTIONS -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fno-strict-aliasing"
-AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])],
-    [AS_IF([test "x$enableval" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -Werror"])])
-AC_ARG_ENABLE([sanitizers], [AS_HELP_STRING([--enable-sanitizers], [address and undefined-behaviour sanitizers])],
-    [AS_IF([test "x$enableval" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined"])])
+MOTET_CXXFLAGS="-std=c++23 -D_GLIBCXX_ASSERTIONS -Wall -Wextra -Wshadow -Wnon-virtual-dtor -fvisibility=hidden -fvisibility-inlines-hidden -fno-strict-aliasing"
+MOTET_CFLAGS="-std=gnu23 -Wall -Wextra -fvisibility=hidden"
+AS_IF([test "x$enable_werror" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -Werror" MOTET_CFLAGS="$MOTET_CFLAGS -Werror"])
+dnl The loader need not know the folder with the compiler's libraries.
+AS_IF([test "x$enable_sanitizers" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined"
+    LDFLAGS="-Wl,-rpath,$(dirname "$(realpath "$($CXX -print-file-name=libasan.so)")") $LDFLAGS"])
 
 dnl The hardening of the packages, as far as compiler and processor have it. Flags of the user come later and win.
 AC_DEFUN([MOTET_HARDEN], [
@@ -116,9 +120,24 @@ LDFLAGS="-Wl,-z,relro -Wl,-z,now $LDFLAGS"
 dnl A program takes a whole unit from a library (tools/units.mk); the linker drops what it does not call.
 MOTET_CXXFLAGS="$MOTET_CXXFLAGS -ffunction-sections -fdata-sections"
 LDFLAGS="-Wl,--gc-sections $LDFLAGS"
-AS_CASE([`$CXX --version`], [*clang*], [], [UNIT_CXXFLAGS=-Wno-subobject-linkage])
-AC_SUBST([UNIT_CXXFLAGS])
+
+dnl Nodes have an older C++ runtime than the compiler, so each program and library gets a hidden one of its own
+dnl (docs/internals/decisions/014-a-runtime-of-its-own.md). Libtool ignores -static-libstdc++ for libraries, so a linker script
+dnl stands in for the shared library. It takes the compiler's arithmetic from libgcc.a, and leaves unwinding to libgcc_s.
+rm -rf build-aux/runtime
+AS_IF([test "x$enable_shared_runtime" != xyes], [
+    mkdir -p build-aux/runtime && echo 'GROUP(-l:libstdc++.a -l:libgcc.a)' >build-aux/runtime/libstdc++.so
+    LDFLAGS="-Lbuild-aux/runtime -Wl,--exclude-libs,libstdc++.a:libgcc.a:libyaml-cpp.a -Wl,-z,nodelete $LDFLAGS"
+    YAML_LIBS=$(echo " $YAML_LIBS " | sed 's/ -lyaml-cpp / -l:libyaml-cpp.a /')
+    AC_MSG_CHECKING([for the static libraries of C++ and yaml-cpp])
+    AC_LANG_PUSH([C++])
+    save_LIBS=$LIBS LIBS="$YAML_LIBS $LIBS"
+    AC_LINK_IFELSE([AC_LANG_PROGRAM()], [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
+        AC_MSG_ERROR([libstdc++.a or libyaml-cpp.a is missing: install both, or configure with --enable-shared-runtime])])
+    LIBS=$save_LIBS
+    AC_LANG_POP([C++])])
 AC_SUBST([HARDENING])
+AC_SUBST([MOTET_CFLAGS])
 AC_SUBST([MOTET_CXXFLAGS])
 
 AC_CONFIG_HEADERS([build-aux/motet-config.h])
@@ -140,6 +159,7 @@ AS_IF([test "x$have_knet" = xyes], [transports="knet, $transports"])
 AC_MSG_NOTICE([
   motet $PACKAGE_VERSION
     prefix             $prefix
+    shared C++ runtime $enable_shared_runtime
     unit tests         $have_gtest (GoogleTest)
     knet               $have_knet
     rdma               $have_rdma

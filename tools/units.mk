@@ -22,7 +22,7 @@ $(units)/rules.mk: $(units)/list $(srcdir)/tools/units.py $(wildcard $(addprefix
 
 # GCC takes every included file for a header, where a class must not have members of a private type.
 unit_compile = $(CXX) $(DEFS) $(DEFAULT_INCLUDES) $(or $($(unit_of)_CPPFLAGS),$(AM_CPPFLAGS)) $(CPPFLAGS) \
-	$(or $($(unit_of)_CXXFLAGS),$(AM_CXXFLAGS)) $(UNIT_CXXFLAGS) $(CXXFLAGS) -MT $@ -MD -MP -MF $@.d -c -o $@ $<
+	$(or $($(unit_of)_CXXFLAGS),$(AM_CXXFLAGS)) -Wno-subobject-linkage $(CXXFLAGS) -MT $@ -MD -MP -MF $@.d -c -o $@ $<
 $(units)/%.o: $(units)/%.cpp
 	$(AM_V_CXX)$(unit_compile)
 $(units)/%.lo: $(units)/%.cpp

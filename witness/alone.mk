@@ -1,4 +1,4 @@
-# The witness without the engine, and without autotools. It needs a compiler, libcrypto, libseccomp and libcap-ng.
+# The witness without the engine, and without autotools. It needs GCC 16, libcrypto, libseccomp and libcap-ng.
 #   make witness          OUT/motet-witness, for this machine
 #   make witness-static   OUT/motet-witness-ARCH, its image .oci.tar and its bill of materials .cdx.json, for each of ARCHITECTURES
 SRC ?= .
@@ -10,7 +10,7 @@ version := $(shell $(SRC)/etc/packaging/version $$(sed -n 's/^AC_INIT[^0-9]*\([0
 sources := $(filter-out %/static_program.cpp %/caller.cpp,$(wildcard $(addprefix $(SRC)/,witness/*.cpp witness/core/*.cpp libs/witness/*.cpp \
 	libs/seal/*.cpp libs/net/*.cpp libs/sandbox/*.cpp libs/loop/loop.cpp libs/base/crc32c.cpp libs/base/log.cpp libs/base/text.cpp)))
 # The two sizes are for 32-bit machines: large disks, and the year 2038.
-flags = -std=c++20 -Wall -Wextra -Wno-psabi -I$(SRC) -D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64 -fPIE -fstack-protector-strong \
+flags = -std=c++23 -Wall -Wextra -Wno-psabi -I$(SRC) -D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64 -fPIE -fstack-protector-strong \
 	-D_FORTIFY_SOURCE=2 -D_GLIBCXX_ASSERTIONS -ffunction-sections -fdata-sections -fno-strict-aliasing -MD -MP $(CPPFLAGS) $(CXXFLAGS)
 linking = -pthread -Wl,--gc-sections,-z,relro,-z,now $(LDFLAGS) -lseccomp -lcap-ng -lcrypto
 
@@ -33,7 +33,7 @@ endef
 
 $(eval $(call objects,native,$(CXX)))
 $(OUT)/motet-witness: $(sources:$(SRC)/%.cpp=$(OUT)/native/%.o) $(OUT)/version.cpp
-	@echo "  CXXLD    $@" && $(CXX) -pie -o $@ $^ $(linking) $(if $(filter /%,$(shell $(CXX) -print-file-name=libstdc++.a)),-static-libstdc++)
+	@echo "  CXXLD    $@" && $(CXX) -pie -o $@ $^ $(linking) -static-libstdc++
 
 triplet_amd64 := x86_64-linux-gnu
 triplet_arm64 := aarch64-linux-gnu

@@ -77,8 +77,7 @@ Result<std::vector<KeyFile>> Directory::clusters() const {
     if (found.size() > kClustersMax) {
         // Files may have been copied here. Those that have been served go on being served.
         std::ranges::sort(found, {}, &KeyFile::name);
-        std::stable_partition(found.begin(), found.end(),
-                              [this](const KeyFile& one) { return record(one.name) != Record(); });
+        std::ranges::stable_partition(found, [this](const KeyFile& one) { return record(one.name) != Record(); });
         for (; found.size() > kClustersMax; found.pop_back())
             MOTET_LOG(error, "%s is left out, as a witness serves %zu clusters at most", found.back().name.c_str(),
                       kClustersMax);

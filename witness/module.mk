@@ -7,8 +7,6 @@ motet_witness_SOURCES = witness/clusters.cpp witness/clusters.h witness/director
 	witness/main.cpp witness/server.cpp witness/server.h
 motet_witness_LDADD = witness/libcore.la $(witness_objects) libs/sandbox/libsandbox.la libs/loop/libloop.la libs/base/libbase.la \
 	libs/base/libversion.la $(SECCOMP_LIBS) $(CAPNG_LIBS) -lcrypto
-# The shared library of C++ would be a fifth of its memory.
-motet_witness_LDFLAGS = $(if $(filter /%,$(shell $(CXX) -print-file-name=libstdc++.a)),-static-libstdc++)
 dist_man8_MANS += docs/man/motet-witness.8
 
 nodist_systemdunit_DATA += etc/systemd/motet-witness.service

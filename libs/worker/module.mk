@@ -6,15 +6,22 @@ libs_worker_libworker_la_SOURCES = libs/worker/frame_state.cpp libs/worker/guard
 
 # What service authors get: the frame as a shared library behind an interface of its own, and the client's side.
 lib_LTLIBRARIES += libs/worker/libmotet-service.la libs/worker/libmotet-service-client.la
+service_LDFLAGS = -version-info 0:0:0 -no-undefined -Wl,--as-needed -Wl,--version-script,$(top_srcdir)/libs/worker/service/service.map \
+	-Wl,--wrap=_Znwm,--wrap=_ZdlPv,--wrap=_ZSt15set_new_handlerPFvvE
+EXTRA_DIST += libs/worker/service/service.map
+noinst_LTLIBRARIES += libs/worker/liballocation.la
+libs_worker_liballocation_la_SOURCES = libs/worker/service/allocation.cpp
 libs_worker_libmotet_service_la_SOURCES = libs/worker/service/service.cpp libs/worker/include/motet/service/service.h
 libs_worker_libmotet_service_la_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/libs/worker/include
-libs_worker_libmotet_service_la_LIBADD = libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \
+libs_worker_libmotet_service_la_LIBADD = libs/worker/liballocation.la libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \
 	libs/sandbox/libsandbox.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/control/libcontrol.la libs/wire/libwire.la libs/base/libbase.la
-libs_worker_libmotet_service_la_LDFLAGS = -version-info 0:0:0 -no-undefined -Wl,--as-needed
+libs_worker_libmotet_service_la_LDFLAGS = $(service_LDFLAGS)
+EXTRA_libs_worker_libmotet_service_la_DEPENDENCIES = libs/worker/service/service.map
 libs_worker_libmotet_service_client_la_SOURCES = libs/worker/service/client.cpp libs/worker/include/motet/service/client.h
 libs_worker_libmotet_service_client_la_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/libs/worker/include
-libs_worker_libmotet_service_client_la_LIBADD = libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
-libs_worker_libmotet_service_client_la_LDFLAGS = -version-info 0:0:0 -no-undefined -Wl,--as-needed
+libs_worker_libmotet_service_client_la_LIBADD = libs/worker/liballocation.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
+libs_worker_libmotet_service_client_la_LDFLAGS = $(service_LDFLAGS)
+EXTRA_libs_worker_libmotet_service_client_la_DEPENDENCIES = libs/worker/service/service.map
 motetserviceincludedir = $(includedir)/motet/service
 motetserviceinclude_HEADERS = libs/worker/include/motet/service/service.h libs/worker/include/motet/service/client.h
 pkgconfig_DATA += libs/worker/pkgconfig/motet-service.pc libs/worker/pkgconfig/motet-service-client.pc

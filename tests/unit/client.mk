@@ -7,7 +7,7 @@ tests_unit_client_tests_SOURCES = tests/unit/libs/client/abi_layout.c tests/unit
 	tests/unit/libs/client/hostile_test.cpp tests/unit/libs/client/hostile_services_test.cpp tests/unit/libs/client/send_test.cpp \
 	tests/unit/libs/ipc/client_link_test.cpp
 tests_unit_client_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
-# Clang refuses a header that was precompiled as C++ in a source in C.
+# The precompiled header is C++, and these sources are C.
 tests/unit/libs/client/client_tests-abi_layout%: private unit_test_CPPFLAGS = $(AM_CPPFLAGS)
 tests_unit_client_tests_LDADD = libs/client/libcpg.la libs/client/libcfg.la libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcorosync_common.la libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la -ldl $(GTEST_LIBS)
 TESTS += tests/unit/client_tests

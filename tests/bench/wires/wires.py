@@ -140,7 +140,7 @@ def main() -> int:
         for program in ("client", "delay"):
             source = Path(__file__).with_name(f"{program}.c")
             places = [f"-I{source.resolve().parents[3]}/libs/client/include", f"-L{LIBRARIES}"]
-            subprocess.run(["cc", "-std=c2x", "-O2", "-Wall", "-Wextra", *places, "-o", tools / program, source, "-lcpg"], check=True)
+            subprocess.run(["cc", "-std=c23", "-O2", "-Wall", "-Wextra", *places, "-o", tools / program, source, "-lcpg"], check=True)
         runs = {name: [(engine, pool.submit(run_outside, args, tools, name, engine, turn))
                        for turn in range(args.turns) for engine in args.engines
                        if engine != "tcp" or (CELLS[name].flood and CELLS[name].flooders == 1 and not CELLS[name].event)] for name in names}

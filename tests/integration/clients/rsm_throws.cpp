@@ -2,6 +2,7 @@
 // rsm_dispatch(). It prints what the next dispatch says, once the descriptor has asked for it.
 #include <poll.h>
 
+#include <cstdint>
 #include <cstdio>
 #include <stdexcept>
 #include <string>

@@ -170,7 +170,7 @@ Status Run::resources_move(const Step& step) {
     Indexes able = survey_.those(survey_.all(), [&](const Machine& one) {
         return survey_.is_member(one.index) && one.seen.pacemaker.active && one.seen.pacemaker_tools;
     });
-    std::stable_partition(able.begin(), able.end(), [&](Index machine) { return machine == step.orders.at(0).first; });
+    std::ranges::stable_partition(able, [&](Index machine) { return machine == step.orders.at(0).first; });
     const act::PredictMove order{step.emptied, step.returns};
     const auto replies =
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));

@@ -75,8 +75,8 @@ std::int64_t return_of(const Nodes& nodes, const BrokenRing& ring) {
     std::int64_t first = -1;
     for (const auto& [node, account] : ring.accounts) {
         const Record& record = *account.record;
-        const auto back = std::ranges::find_if(record.stays, [&, at = account.at](const Stay& stay) {
-            return stay.begin > at && std::ranges::includes(stay.members, nodes) &&
+        const auto back = std::ranges::find_if(record.stays, [&](const Stay& stay) {
+            return stay.begin > account.at && std::ranges::includes(stay.members, nodes) &&
                    (stay.members.size() > nodes.size() || nodes == ring.members);
         });
         if (back != record.stays.end() && (first < 0 || record.times[back->begin] < first))

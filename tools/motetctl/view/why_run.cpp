@@ -135,9 +135,7 @@ int run_why(const Invocation& invocation) {
         if (one.node == 0 && !one.events.empty())
             complain_of(one.place + ": these events do not say whose they are; use motetctl why --all");
     // The first one gives the clock, and the present state.
-    if (report)
-        std::stable_partition(nodes.histories.begin(), nodes.histories.end(),
-                              [](const History& one) { return !one.events.empty(); });
+    if (report) std::ranges::stable_partition(nodes.histories, [](const History& one) { return !one.events.empty(); });
     const std::string out = invocation.json ? dumped(explain_as_json(nodes.histories, nodes.names, present)) + "\n"
                                             : explain(nodes.histories, nodes.names, present);
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 || !nodes.faults.empty() ? kNothing : kOk;
