@@ -12,6 +12,7 @@ RELEASES = {
     "0.5": "d4d12ea",
     "0.6": "9a2e559",
     "0.7": "ae8d315",
+    "0.8": "73f5c6e",
 }
 LAST_RELEASE = list(RELEASES)[-1]
 

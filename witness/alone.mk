@@ -14,11 +14,14 @@ flags = -std=c++23 -Wall -Wextra -Wno-psabi -I$(SRC) -D_FILE_OFFSET_BITS=64 -D_T
 	-D_FORTIFY_SOURCE=2 -D_GLIBCXX_ASSERTIONS -ffunction-sections -fdata-sections -fno-strict-aliasing -MD -MP $(CPPFLAGS) $(CXXFLAGS)
 linking = -pthread -Wl,--gc-sections,-z,relro,-z,now $(LDFLAGS) -lseccomp -lcap-ng -lcrypto
 
-.PHONY: witness witness-static always
+.PHONY: witness witness-static static-files always
 .SECONDARY:
 .DELETE_ON_ERROR:
 witness: $(OUT)/motet-witness
-witness-static: $(ARCHITECTURES:%=$(OUT)/motet-witness-%.oci.tar) $(ARCHITECTURES:%=$(OUT)/motet-witness-%.cdx.json)
+witness-static:
+	@$(SRC)/etc/packaging/static_witnesses '$(version)' $(OUT) $(ARCHITECTURES)
+# That script makes this goal in a system that has the compilers.
+static-files: $(ARCHITECTURES:%=$(OUT)/motet-witness-%.oci.tar) $(ARCHITECTURES:%=$(OUT)/motet-witness-%.cdx.json)
 
 $(OUT)/version.cpp: always
 	@mkdir -p $(OUT) && echo 'namespace motet { const char* version() { return "$(version)"; } }' >$@.new
@@ -44,7 +47,7 @@ triplet_armhf := arm-linux-gnueabihf
 define static_program
 $(call objects,$1,$2-g++ -isystem $(OUT)/$1/root/usr/include -isystem $(OUT)/$1/root/usr/include/$2,$(OUT)/$1/root)
 $(OUT)/motet-witness-$1: $(sources:$(SRC)/%.cpp=$(OUT)/$1/%.o) $(OUT)/$1/witness/static_program.o $(OUT)/version.cpp
-	@echo "  CXXLD    $$@" && $2-g++ $(if $(filter armhf,$1),-static,-static-pie) -s -o $$@ $$^ -L$(OUT)/$1/root/usr/lib/$2 -L$(OUT)/$1/root/lib/$2 $$(linking) -latomic \
+	@echo "  CXXLD    $$@" && $2-g++ $(if $(filter armhf,$1),-static,-static-pie) -s -o $$@ $$^ -L$(OUT)/$1/root/usr/lib/$2 -L$(OUT)/$1/root/lib/$2 $$(linking) -lz -lzstd -latomic \
 		-Wl,--trace >$$@.inputs 2>$$@.log || { cat $$@.log; false; }
 endef
 $(foreach one,$(ARCHITECTURES),$(eval $(call static_program,$(one),$(triplet_$(one)))))

@@ -19,9 +19,9 @@ EXTRA_DIST += witness/alone.mk witness/static_program.cpp tests/integration/quor
 .PHONY: witness witness-static check-witness
 witness witness-static:
 	@$(prepare_goal)
-	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' $@
+	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' CXX='$(CXX)' $@
 # Each form of the witness serves a pair.
 check-witness: all tests/integration/clients/quorum_witness$(EXEEXT)
 	@$(prepare_goal)
-	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' witness witness-static
+	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' CXX='$(CXX)' witness witness-static
 	@MOTET_BUILD='$(abs_builddir)' $(PYTHON3) $(srcdir)/tests/integration/quorum/witness_forms.py

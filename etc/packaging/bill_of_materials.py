@@ -63,14 +63,26 @@ def in_witness(program: Path) -> list[Component]:
     return unpacked + [owner(file) for file in inputs if file.exists() and folder not in file.parents]
 
 
+@functools.cache
+def of_compiler(name: str) -> Component:
+    """A compiler that is in no package tells its version itself."""
+    compiler = shlex.split(os.environ.get("CXX", "c++"))
+    known = owner(Path(output(*compiler, f"-print-file-name={name}.a")).resolve())
+    if "version" in known:
+        return known
+    version = output(*compiler, "-dumpfullversion")
+    names = {"purl": f"pkg:generic/gcc@{version}#{quote(name)}", "cpe": f"cpe:2.3:a:gnu:gcc:{version}:*:*:*:*:*:*:*"}
+    return {"type": "library", "name": name, "version": version, **names}
+
+
 def in_package(name: str) -> list[Component]:
-    """Every program has code of the compiler's libraries, from their headers and start files; the witness has libstdc++ itself."""
+    """With a shared runtime less of these libraries is inside, but still the code of their headers and start files."""
     if name == "corosync" or name.endswith(("-dev", "-devel")):
         return []
-    compiler = shlex.split(os.environ.get("CXX", "c++"))
-    files = [Path(output(*compiler, f"-print-file-name={file}")).resolve() for file in ("crti.o", "libgcc.a", "libstdc++.so")]
+    files = [Path(output(*shlex.split(os.environ.get("CXX", "c++")), "-print-file-name=crti.o")).resolve()]
     files += [Path("/usr/include/nlohmann/json.hpp")] if name in ("motet", "libmotet-service0", "motet-libs") else []
-    return list(map(owner, files))
+    files += [Path("/usr/include/yaml-cpp/yaml.h")] if name == "motet" else []
+    return [*map(owner, files), of_compiler("libgcc"), of_compiler("libstdc++")]
 
 
 def described(file: Path, version: str) -> Component:

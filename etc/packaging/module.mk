@@ -64,7 +64,7 @@ uninstall-local:
 	for file in $(manual_files); do rm -f "$(DESTDIR)$(docdir)/$$file"; done
 
 EXTRA_DIST += etc/packaging/debian etc/packaging/function_pages.py etc/packaging/make_deb etc/packaging/make_rpm etc/packaging/motet.spec
-EXTRA_DIST += etc/packaging/bill_of_materials.py etc/packaging/oci_image.py etc/packaging/static_libraries
+EXTRA_DIST += etc/packaging/bill_of_materials.py etc/packaging/oci_image.py etc/packaging/static_libraries etc/packaging/static_witnesses
 
 # The version of this build. Only the programs that print it are linked again after a commit. It is an array, which the linker
 # does not merge with other texts, so that nothing else in a program moves with it.

@@ -6,6 +6,9 @@
 %global unit %{_prefix}/lib/systemd/system/corosync.service
 %global was_enabled %{_localstatedir}/lib/rpm-state/motet-was-enabled
 
+# For a distribution whose own compiler builds the packages: rpmbuild --with shared_runtime
+%bcond_with shared_runtime
+
 Name:           motet
 Version:        %{version_motet}
 Release:        1%{?dist}
@@ -14,7 +17,10 @@ License:        BSD-3-Clause
 Source0:        %{source_name}.tar.xz
 ExclusiveArch:  x86_64 aarch64 ppc64le
 
-BuildRequires:  gcc-c++ make python3 pkgconfig
+BuildRequires:  gcc-c++ >= 16 make python3 pkgconfig
+%if %{without shared_runtime}
+BuildRequires:  libstdc++-static yaml-cpp-static
+%endif
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
 BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd) pkgconfig(libxml-2.0)
 BuildRequires:  pkgconfig(gtest_main) git-core
@@ -76,7 +82,7 @@ A voter outside the cluster. When a pair of nodes, or two equal sites, lose each
 %setup -q -n %{source_name}
 
 %build
-%configure --docdir=%{documents} --with-knet --with-rdma --with-microhttpd
+%configure --docdir=%{documents} --with-knet --with-rdma --with-microhttpd %{?with_shared_runtime:--enable-shared-runtime}
 %make_build noinst_PROGRAMS=
 
 %install

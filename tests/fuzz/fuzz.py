@@ -32,10 +32,10 @@ LIMITS = ("-rss_limit_mb=2048", "-timeout=20")
 
 
 def can_fuzz() -> bool:
-    if shutil.which("clang++") is None:
+    if shutil.which("clang++-22") is None:
         return False
     program = b"extern \"C\" int LLVMFuzzerTestOneInput(const unsigned char*, unsigned long) { return 0; }"
-    command = ("clang++", "-fsanitize=fuzzer,address", "-x", "c++", "-", "-o", "/dev/null")
+    command = ("clang++-22", "-fsanitize=fuzzer,address", "-x", "c++", "-", "-o", "/dev/null")
     return subprocess.run(command, input=program, capture_output=True, check=False).returncode == 0
 
 
@@ -125,7 +125,7 @@ def main() -> int:
     if not can_fuzz():
         if options.only_build:
             return 0
-        print("skip - fuzz.py: clang++ with libFuzzer is not here")
+        print("skip - fuzz.py: clang++-22 with libFuzzer is not here")
         return SKIP
     out: Path = options.build.resolve()
     targets: list[str] = options.targets or (IN_TESTS if options.seconds == 0 else [])

@@ -4,7 +4,7 @@ dist_check_SCRIPTS += tests/fuzz/fuzz.py
 cluster_tests += tests/fuzz/fuzz.py
 .PHONY: fuzz fuzz-built
 fuzz-built:
-	@$(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --only-build
+	@CXX='$(CXX)' $(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --only-build
 fuzz:
 	@$(prepare_goal)
-	@$(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --seconds $(or $(SECONDS),60) $(TARGETS)
+	@CXX='$(CXX)' $(PYTHON3) $(srcdir)/tests/fuzz/fuzz.py --build '$(abs_builddir)/fuzz-build' --seconds $(or $(SECONDS),60) $(TARGETS)

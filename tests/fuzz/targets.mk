@@ -3,9 +3,12 @@
 # fuzz.py calls it. A new target needs a line that names the rooms it is linked with.
 SRC ?= .
 OUT ?= fuzz-build
-CXX := $(if $(shell command -v ccache),ccache) clang++
+# Clang takes the C++ library of the project's compiler, whose folder the loader need not know.
+of_gcc = $(dir $(realpath $(shell $(CXX) -print-file-name=$1)))
+CLANG := $(if $(shell command -v ccache),ccache) clang++-22 --gcc-install-dir=$(call of_gcc,libgcc.a)
+RUNTIME := -Wl,-rpath,$(call of_gcc,libstdc++.so)
 SANITIZE := address,undefined
-FLAGS := -std=c++20 -D_GLIBCXX_ASSERTIONS -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
+FLAGS := -std=c++23 -D_GLIBCXX_ASSERTIONS -Wno-format-security -O1 -gline-tables-only -fno-omit-frame-pointer -fno-sanitize-recover=undefined -I$(SRC) -I$(SRC)/libs/client/include \
 	-DMOTET_VERSION='"fuzz"' -DMOTET_LIBEXECDIR='"/nonexistent"' -DMOTET_SYSCONFDIR='"/nonexistent"' -DMOTET_RUNDIR='"/nonexistent"' \
 	-DMOTET_STATEDIR='"/nonexistent"' -DHAVE_KNET=1 -DHAVE_MICROHTTPD=1 -MD -MP
 
@@ -79,17 +82,17 @@ OBJ_FLAGS := $(FLAGS) -fsanitize=fuzzer-no-link,$(SANITIZE)
 STANDARD := algorithm array deque functional map memory optional set span string variant vector
 $(OUT)/standard.pch:
 	@mkdir -p $(OUT) && printf '#include <%s>\n' $(STANDARD) >$(OUT)/standard.h
-	CCACHE_DISABLE=1 $(CXX) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
-	$(CXX) -std=c++20 -D_GLIBCXX_ASSERTIONS -E -P -dD -x c++ $(OUT)/standard.h | sha256sum >$@.sum
+	CCACHE_DISABLE=1 $(CLANG) $(OBJ_FLAGS) -fpch-instantiate-templates -x c++-header -o $@ $(OUT)/standard.h
+	$(CLANG) -std=c++23 -D_GLIBCXX_ASSERTIONS -E -P -dD -x c++ $(OUT)/standard.h | sha256sum >$@.sum
 $(OUT)/obj/%.o: $(SRC)/%.cpp | $(OUT)/standard.pch
 	@mkdir -p $(dir $@)
-	$(CXX) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
+	$(CLANG) $(OBJ_FLAGS) -include-pch $(OUT)/standard.pch -c -o $@ $<
 $(OUT)/obj/tools/motetctl/pacemaker_xml.o: OBJ_FLAGS += $(shell pkg-config --cflags libxml-2.0)
 # The checks of a configuration run at every change of a live key and would take nine tenths of the time. They have targets of their own, so
 # engines get them without sanitizers.
 $(OUT)/fast/%.o: $(SRC)/%.cpp
 	@mkdir -p $(dir $@)
-	$(CXX) $(FLAGS) -O2 -c -o $@ $<
+	$(CLANG) $(FLAGS) -O2 -c -o $@ $<
 FAST := confdb_fuzz quorum_fuzz sam_fuzz restore_fuzz store_fuzz cpg_fuzz file_edit_fuzz
 
 sources = $(if $(PART_$1),$(patsubst %,$(SRC)/$1/%.cpp,$(PART_$1)),$(filter-out %/main.cpp %/reader/requests.cpp,$(wildcard $(SRC)/$1/*.cpp)))
@@ -109,7 +112,7 @@ define program
 $1: $(OUT)/bin/$1
 $(OUT)/bin/$1: $(OUT)/obj/tests/fuzz/$1.o $(foreach room,$(ROOMS_$1),$(call library,$1,$(room)))
 	@mkdir -p $$(dir $$@)
-	$(CXX) $(FLAGS) -fsanitize=fuzzer,$(SANITIZE) -o $$@ $$< -Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $(LIBS_$1)
+	$(CLANG) $(FLAGS) $(RUNTIME) -fsanitize=fuzzer,$(SANITIZE) -o $$@ $$< -Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $(LIBS_$1)
 endef
 $(foreach target,$(TARGETS),$(eval $(call program,$(target))))
 # A line for each target, with all that it is linked with.

@@ -5,6 +5,7 @@ quick_scripts = \
 	tests/integration/confdb/short_clients.py \
 	tests/integration/incidents/why_files.py \
 	tests/integration/libraries/abi_built.sh \
+	tests/integration/libraries/own_runtime.py \
 	tests/integration/membership/ring.py \
 	tests/integration/quorum/quorum_tracking.py \
 	tests/integration/quorum/witness_directory.py \
@@ -45,6 +46,7 @@ cluster_scripts = \
 	tests/integration/libraries/foreign_service.py \
 	tests/integration/libraries/manual_examples.py \
 	tests/integration/libraries/programming_pages.py \
+	tests/integration/libraries/users_compiler.py \
 	tests/integration/locks/lock.py \
 	tests/integration/locks/lock_faults.py \
 	tests/integration/locks/lock_holders.py \
@@ -135,6 +137,8 @@ EXTRA_DIST += \
 	tests/integration/clients/cmapctl_cases.sh \
 	tests/integration/clients/greedy.py \
 	tests/integration/clients/odd_names.py \
+	tests/integration/clients/other_runtime.cpp \
+	tests/integration/clients/own_allocator.cpp \
 	tests/integration/clients/quorum_api.device.expected \
 	tests/integration/clients/quorum_api.votes.expected \
 	tests/integration/administration/interrupted.py \

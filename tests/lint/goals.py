@@ -20,7 +20,7 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/integration"))
 from harness import Checks
-from new_files import FLAGS
+from new_files import COMPILER, FLAGS
 
 SUBMAKE = "SUBMAKE"
 NOT_LINTED = ["tests/bench/cmapload.c", "tests/bench/worker_path.cpp"]  # they are older than the linters
@@ -64,7 +64,7 @@ def script_fault(path: Path) -> str:
 
 
 def source_fault(source: str) -> str:
-    compiler = ["cc", *FLAGS[1:]] if source.endswith(".c") else ["c++", *FLAGS]
+    compiler = [*COMPILER, "-x", "c", *FLAGS[1:]] if source.endswith(".c") else [*COMPILER, *FLAGS]
     done = run(*compiler, "-fsyntax-only", source, cwd=SOURCE)
     return done.stderr[-1500:] if done.returncode != 0 else ""
 

@@ -7,8 +7,8 @@ TESTS += tests/lint/layers.sh
 dist_check_SCRIPTS += tests/lint/goals.py
 cluster_tests += tests/lint/goals.py
 
-dist_check_SCRIPTS += tests/lint/documents.py tests/lint/pools.py
-TESTS += tests/lint/documents.py tests/lint/pools.py
+dist_check_SCRIPTS += tests/lint/compilers.py tests/lint/documents.py tests/lint/pools.py
+TESTS += tests/lint/compilers.py tests/lint/documents.py tests/lint/pools.py
 
 # The test of tests/run.py and tests/summary.py.
 dist_check_SCRIPTS += tests/runner_test.py

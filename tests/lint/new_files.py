@@ -4,11 +4,10 @@
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
 clang-tidy reads each file that has changed since the last release: a header through one of the sources that include it. With --all,
-which a release needs, or when .clang-tidy has changed, it reads every source. A source that was clean with the same inputs is not read
+which a release needs, or when its checks have changed, it reads every source. A source that was clean with the same inputs is not read
 again (results.py).
 
-clang-format, clang-tidy, flake8 and mypy, as far as they are installed; a tool that is missing is named, and is an error where CI is set.
-CLANG_TIDY names another clang-tidy than that in PATH.
+It runs release 22 of clang-format and clang-tidy, flake8 and mypy. A tool that is missing is named, and is an error where CI is set.
 """
 
 from __future__ import annotations
@@ -17,6 +16,7 @@ import concurrent.futures
 import functools
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -26,9 +26,10 @@ from lint import results
 from releases import RELEASES
 
 COMMITS = list(RELEASES.values())
+COMPILER = shlex.split(os.environ.get("CXX", "c++"))
 CACHED = "from the cache"
-TIDY = os.environ.get("CLANG_TIDY", "clang-tidy")
-FLAGS = ["-std=c++20", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include", "-isystem/usr/include/libxml2"]
+FORMAT, TIDY = "clang-format-22", "clang-tidy-22"
+FLAGS = ["-std=c++23", "-I.", "-Ilibs/client/include", "-Ilibs/worker/include", "-Ilibs/rsm/include", "-isystem/usr/include/libxml2"]
 FLAGS += ["-DHAVE_KNET=1", "-DHAVE_RDMA=1", "-DHAVE_MICROHTTPD=1"]
 DEFINED = ("MOTET_VERSION", "MOTET_LIBEXECDIR", "MOTET_SYSCONFDIR", "MOTET_RUNDIR", "MOTET_STATEDIR")
 FLAGS += [f'-D{name}="/{name.lower()}"' for name in DEFINED]
@@ -66,7 +67,7 @@ def reads(name: str, found: set[str]) -> set[str]:
 def changed_sources(sources: list[str]) -> list[str]:
     answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", COMMITS[-1]], capture_output=True, text=True)
     changed = set(answer.stdout.split())
-    if answer.returncode != 0 or ".clang-tidy" in changed:
+    if answer.returncode != 0 or run(["git", "diff", "--quiet", "--ignore-matching-lines=^#", COMMITS[-1], "--", ".clang-tidy"])[0] != 0:
         return sources
     chosen = []
     for name in sorted(sources, key=lambda source: source not in changed):
@@ -95,20 +96,26 @@ def tidy_version() -> str:
     return re.sub(r".*Host CPU.*", "", run([TIDY, "--version"])[1])
 
 
+@functools.cache
+def headers_of_gcc() -> str:
+    """By itself Clang would read the C++ library of Debian's compiler."""
+    return "--gcc-install-dir=" + os.path.dirname(os.path.realpath(run([*COMPILER, "-print-libgcc-file-name"])[1].strip()))
+
+
 def tidy(name: str, new_headers: set[str]) -> tuple[int, str]:
-    flags = ["-std=gnu2x", *FLAGS[1:]] if name.endswith(".c") else FLAGS
+    flags = ["-std=gnu23", *FLAGS[1:]] if name.endswith(".c") else FLAGS
     of_tree = reads(name, set())
     headers = "^(./)?(" + "|".join(map(re.escape, sorted(new_headers & of_tree))) + ")$" if new_headers & of_tree else "^$"
     options = ["--quiet", "--warnings-as-errors=*", f"--header-filter={headers}"]
     if name.startswith("tests/"):
         options.append("--checks=-clang-analyzer-*")  # it follows every way through GoogleTest's macros, for minutes a file
     # The compiler names the system's headers too. Their text counts as it stands, since a comment can silence a check.
-    failed, rule = run(["cc", "-M", *flags, name])
+    failed, rule = run([*COMPILER, "-x", "c" if name.endswith(".c") else "c++", "-M", *flags, name])
     inputs = of_tree | {word for word in rule.split() if os.path.isfile(word)}
     key = results.key_of([tidy_version(), run([TIDY, "--dump-config", name, "--"])[1], name, *options, *flags], inputs)
     if not failed and results.is_clean(key):
         return 0, CACHED
-    status, text = run([TIDY, *options, name, "--", *flags])
+    status, text = run([TIDY, *options, name, "--", headers_of_gcc(), *flags])
     if status == 0:
         results.note_clean(key)
     return status, "" if status == 0 else text
@@ -129,7 +136,7 @@ def main(arguments: list[str]) -> int:
     scripts = [n for n in names if is_python(n)]
     jobs: list[tuple[str, list[str]]] = []
     if formatted:
-        jobs.append(("clang-format", ["clang-format", *(["-i"] if fix else ["--dry-run", "--Werror"]), *formatted]))
+        jobs.append((FORMAT, [FORMAT, *(["-i"] if fix else ["--dry-run", "--Werror"]), *formatted]))
     if scripts:
         jobs.append(("flake8", ["flake8", "--max-line-length=140", "--extend-ignore=E203,W503,E402,E704", *scripts]))
     mypy = ["mypy", "--disallow-untyped-defs", "--ignore-missing-imports", "--follow-imports=skip", "--scripts-are-modules"]

@@ -11,6 +11,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 from harness import Checks, skip
+from new_files import TIDY
 
 CLEAN = {
     ".clang-format": "DisableFormat: true\n",
@@ -38,8 +39,8 @@ def lint(files, cache="cache"):
     return done.returncode == 0, "(1 from the cache)" in done.stdout
 
 
-if not shutil.which("clang-tidy"):
-    skip("clang-tidy is not installed")
+if not shutil.which(TIDY):
+    skip(f"{TIDY} is not installed")
 checks = Checks()
 with tempfile.TemporaryDirectory(prefix="motet-test-") as top:
     Path(top, "system").mkdir()

@@ -8,7 +8,7 @@ EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.
 .PHONY: check-machines
 check-machines: dist
 	@$(prepare_goal)
-	@$(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version "$$($(build_version))" $(MACHINES_STEPS); \
+	@CC='$(CC)' CXX='$(CXX)' $(PYTHON3) $(srcdir)/tests/machines/check.py --tarball '$(distdir).tar.xz' --version "$$($(build_version))" $(MACHINES_STEPS); \
 	status=$$?; test $$status = 77 || exit $$status
 
 # Other processors, emulated. One of them: ARCHITECTURES=arm64.

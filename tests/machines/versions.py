@@ -30,6 +30,7 @@ EARLIER = {
     "0.5": packages("0.5.0+20261230233648.780.gd4d12ea~deb13", "motet-witness"),
     "0.6": packages("0.6.0+20270101222304.975.g9a2e559~deb13", "motet-witness"),
     "0.7": packages("0.7.0+20270104122801.1117.gae8d315~deb13", "motet-witness"),
+    "0.8": packages("0.8.0+20270106072524.1249.g73f5c6e~deb13", "motet-witness"),
 }
 EARLIER_RELATIONS = {
     "motet": "Provides: corosync (= 3.1.9+motet)\nConflicts: corosync (<< 3.1.9+motet), corosync (>> 3.1.9+motet)\n",

@@ -50,6 +50,7 @@ def main(suite: str, place: Path) -> None:
     # With these settings, which tests/machines/build has too, the build of the source package finds the objects in the cache.
     os.environ.setdefault("CCACHE_DIR", "/var/tmp/motet-ccache")
     os.environ.update(PATH=f"/usr/lib/ccache:{os.environ['PATH']}", CCACHE_NOHASHDIR="1", CCACHE_UMASK="000", LANG="C.UTF-8", TZ="UTC")
+    os.environ.update(CCACHE_COMPILERCHECK="%compiler% --version")
     for goal in ("deb-source", "deb") if suite == HOST else ("dist",):
         subprocess.run(["make", "-s", goal], cwd=place, check=True)
     (tarball,) = place.glob("motet-*.tar.xz")

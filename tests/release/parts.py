@@ -28,11 +28,6 @@ OTHER_KERNELS = ["gfs2/knet", "gfs2-pair/udps", "ext4/knet", "drbd/udps"]
 FRESH_SEEDS = "$(seq -s ' ' $FRESH_SEED $((FRESH_SEED + 3)))"
 # clang-tidy also reads tests/bench/raftload.cpp, which no part builds.
 LINTERS = "tools/prepare check-release && apt-get -qq update && tools/prepare --install libraft-dev libuv1-dev"
-# The oldest Clang that the manual names builds every program, in a copy that leaves the tree of the other parts alone.
-CLANG = (
-    """copy=$(mktemp -d -p /var/tmp) && trap 'rm -rf "$copy"' EXIT && trap exit INT TERM && git clone -q . "$copy" && cd "$copy" && """
-    "CC=clang-14 CXX=clang++-14 tools/prepare check && make tests-built needed need='$(EXTRA_PROGRAMS)'"
-)
 
 
 def on_machines(steps: str) -> str:
@@ -47,7 +42,6 @@ PARTS = {
     "ci": "git clean -qxdf && .ci/run",
     **{f"release-{name}": f'make check-earlier RELEASE={commit} TREE="$EARLIER/{commit}"' for name, commit in RELEASES.items()},
     "lint": f"{LINTERS} && CI=1 tests/lint/new_files.py --all",
-    "clang-14": CLANG,
     "witness": "rm -rf build-witness && make check-witness && tests/release/two-builds --first . witness-static",
     "simulator": "make sim SEEDS=1 && make tests/sim/fabric/fabric && tests/sim/fresh_seeds.sh $FRESH_SEED",
     "fuzz": "make fuzz SECONDS=15",
@@ -120,8 +114,6 @@ def depends(part: str, file: str) -> bool:
         return False
     if part == "models":
         return bool(MODELS.fullmatch(file))
-    if part == "clang-14" and file.endswith((".c", ".cpp", ".h")):
-        return True
     installs = part.startswith(INSTALLING)
     if installs and not file.startswith(("tests/", "docs/")):
         return False

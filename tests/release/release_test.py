@@ -172,8 +172,6 @@ def nothing_is_left_out():
     read = {name for folder in ("tests/model", *linked) for source in Path(folder).rglob("*.cpp") for name in reads(str(source), set())}
     unseen = [name for name in read if not parts.depends("models", name)]
     checks.that("a change of any source of the models voids them", "workers/quorum/core/tally.h" in read and not unseen, unseen)
-    unseen = [str(path) for path in Path("tests").rglob("*.cpp") if not parts.depends("clang-14", str(path))]
-    checks.that("a change of a test program voids the build with Clang 14", not unseen, unseen)
     released = dict(re.findall(r"^\| (0\.\d+) \| (\w{7}) \|", (check.TOP / "docs/reference/versions.md").read_text(), re.M))
     checks.that("every earlier release has a part", released == parts.RELEASES, released)
 

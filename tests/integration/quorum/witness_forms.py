@@ -19,6 +19,7 @@ BUILT = Path(os.environ.get("MOTET_BUILD", "."), "build-witness").resolve()
 PROCESSORS = {"amd64": "x86_64", "arm64": "aarch64", "armhf": "arm"}
 OWN = next(arch for arch, processor in PROCESSORS.items() if processor == platform.machine())
 ADDRESS = "127.0.0.3"
+LINKED = {"gcc", "glibc", "libcap-ng", "libseccomp", "libzstd", "openssl", "zlib"}
 need_namespaces()
 checks = Checks()
 
@@ -64,7 +65,7 @@ for arch in PROCESSORS:
     serves(f"the static witness for {arch}", static(arch), emulated=arch != OWN)
     bill = json.loads(Path(BUILT, f"motet-witness-{arch}.cdx.json").read_text())["components"][0]["components"]
     sources = {re.search(r"upstream=(.*?)(-\d+)?%40", part["purl"])[1] for part in bill}
-    checks.that("its bill names the sources of its libraries", sources == {"gcc", "glibc", "libcap-ng", "libseccomp", "openssl"}, sources)
+    checks.that("its bill names the sources of its libraries", sources == LINKED, sources)
     for kind in ("oci-archive", "docker-archive"):
         image = json.loads(subprocess.check_output(["skopeo", "inspect", f"{kind}:{BUILT}/motet-witness-{arch}.oci.tar"], timeout=120))
         checks.that(f"its image is an {kind}", image["Architecture"] == arch.removesuffix("hf"), image)
