@@ -120,8 +120,9 @@ LDFLAGS="-Wl,-z,relro -Wl,-z,now $LDFLAGS"
 dnl A program takes a whole unit from a library (tools/units.mk); the linker drops what it does not call.
 MOTET_CXXFLAGS="$MOTET_CXXFLAGS -ffunction-sections -fdata-sections"
 LDFLAGS="-Wl,--gc-sections $LDFLAGS"
-dnl Distributions' compilers do this by themselves. Debuggers find the symbols of a packaged program by its build id.
-LDFLAGS="-Wl,--as-needed -Wl,--build-id $LDFLAGS"
+dnl Distributions' compilers do this by themselves. Debuggers find the symbols of a packaged program by its build id, and the new
+dnl tags let LD_LIBRARY_PATH outrank the folders that libtool names.
+LDFLAGS="-Wl,--as-needed -Wl,--build-id -Wl,--enable-new-dtags $LDFLAGS"
 
 dnl Nodes have an older C++ runtime than the compiler, so each program and library gets a hidden one of its own
 dnl (docs/internals/decisions/014-a-runtime-of-its-own.md). Libtool ignores -static-libstdc++ for libraries, so a linker script
