@@ -3,6 +3,7 @@
 #pragma once
 #include <algorithm>
 #include <bit>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -23,14 +24,12 @@ inline std::string_view as_text(ByteView bytes) {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-template <class T>
-constexpr T byte_swapped(T value) {
-    static_assert(std::is_unsigned_v<T>);
-    T result = 0;
-    for (std::size_t i = 0; i < sizeof(T); ++i) {
-        result = static_cast<T>((static_cast<std::uint64_t>(result) << 8) | ((value >> (8 * i)) & 0xff));
-    }
-    return result;
+// What a Reader of big-endian numbers takes as `swap`.
+inline constexpr bool kSwapBigEndian = std::endian::native == std::endian::little;
+
+template <std::unsigned_integral T>
+constexpr T big_endian(T value) {
+    return kSwapBigEndian ? std::byteswap(value) : value;
 }
 
 // Reads unaligned integers from the front of a view. `swap` is true when the sender's byte order is not ours.
@@ -69,7 +68,7 @@ private:
         T value;
         std::memcpy(&value, rest_.data(), sizeof(T));
         rest_ = rest_.subspan(sizeof(T));
-        return swap_ ? byte_swapped(value) : value;
+        return swap_ ? std::byteswap(value) : value;
     }
 
     ByteView rest_;

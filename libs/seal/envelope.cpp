@@ -1,17 +1,14 @@
 #include "libs/seal/envelope.h"
 
-#include <bit>
-
 namespace motet::transport::sealed {
 namespace {
 
 constexpr std::uint8_t kVersion = 1, kPlaintext = 1;
 constexpr std::size_t kMagicSize = 4;
-constexpr bool kSwap = std::endian::native == std::endian::little;
 
 template <class T>
 void put(std::span<std::uint8_t> out, std::size_t offset, T value) {
-    store_at(out, offset, kSwap ? byte_swapped(value) : value);
+    store_at(out, offset, big_endian(value));
 }
 
 }  // namespace
@@ -29,7 +26,7 @@ void encode(const Protocol& protocol, const Envelope& e, std::span<std::uint8_t,
 }
 
 std::optional<Envelope> decode(const Protocol& protocol, ByteView datagram) {
-    Reader in(datagram, kSwap);
+    Reader in(datagram, kSwapBigEndian);
     const ByteView magic = in.bytes(kMagicSize);
     const std::uint8_t version = in.u8(), kind = in.u8();
     Envelope e;

@@ -7,7 +7,6 @@
 namespace motet::witness {
 namespace {
 
-constexpr bool kSwap = std::endian::native == std::endian::little;
 constexpr std::uint32_t kRecordFormat = 0x4D545701;
 constexpr std::uint64_t kTimeMax = std::uint64_t{1} << 62;
 constexpr std::array kFlags{&Request::released,  &Request::quorate, &Request::renews,  &Request::majority, &Request::half,
@@ -30,8 +29,8 @@ void unpack(std::uint32_t bits, Message& message, const std::array<bool Message:
 struct Out {
     Bytes bytes;
 
-    void put(std::uint32_t value) { Writer(bytes).u32(kSwap ? byte_swapped(value) : value); }
-    void put(std::uint64_t value) { Writer(bytes).u64(kSwap ? byte_swapped(value) : value); }
+    void put(std::uint32_t value) { Writer(bytes).u32(big_endian(value)); }
+    void put(std::uint64_t value) { Writer(bytes).u64(big_endian(value)); }
     void put(Duration length) { put(static_cast<std::uint32_t>(length.ms())); }
     void put(Stamp stamp) { all(stamp.session, static_cast<std::uint64_t>(stamp.at.ns)); }
     void put(const std::vector<NodeId>& nodes) {
@@ -46,7 +45,7 @@ struct Out {
 };
 
 struct In {
-    explicit In(ByteView bytes) : reader(bytes, kSwap) {}
+    explicit In(ByteView bytes) : reader(bytes, kSwapBigEndian) {}
     Reader reader;
     bool sound = true;
 

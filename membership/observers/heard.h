@@ -1,6 +1,7 @@
 // Who was last heard when: the evidence for a change of the ring. Frames are taken at their word here, for the log only.
 #pragma once
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ public:
         std::uint32_t from;
         std::memcpy(&magic, frame.data(), sizeof magic);
         std::memcpy(&from, frame.data() + 5, sizeof from);
-        if (magic == wire::kMagicForeign) from = __builtin_bswap32(from);
+        if (magic == wire::kMagicForeign) from = std::byteswap(from);
         else if (magic != wire::kMagic) return;
         const auto type = static_cast<wire::FrameType>(frame[3]);
         if (type == wire::FrameType::orf_token) token_ = now;

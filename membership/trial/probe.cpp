@@ -1,7 +1,6 @@
 #include "membership/trial/probe.h"
 
 #include <algorithm>
-#include <bit>
 
 namespace motet::trial {
 namespace {
@@ -30,7 +29,7 @@ std::array<std::uint8_t, kProbeSize> encode(const Probe& probe) {
 }
 
 std::optional<Probe> decode_probe(ByteView datagram) {
-    Reader in(datagram, std::endian::native == std::endian::little);
+    Reader in(datagram, kSwapBigEndian);
     const std::uint32_t magic = in.u32();
     Probe probe;
     probe.answer = in.u8() != 0;

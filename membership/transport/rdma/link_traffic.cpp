@@ -1,6 +1,5 @@
 // Datagrams: sealing and sending, receiving and checking, probes.
 #include <algorithm>
-#include <bit>
 
 #include "libs/base/log.h"
 #include "membership/transport/rdma/link.h"
@@ -9,13 +8,10 @@ namespace motet::transport::rdma {
 namespace {
 
 constexpr unsigned kEventsPerRound = 64;
-constexpr bool kSwap = std::endian::native == std::endian::little;
 constexpr std::size_t kRepostBatch = 32;
 constexpr NodeId kNotHeard = 0;
 // A peer that announces less leaves no room for Totem's smallest frame: nobody could talk to anybody for its sake.
 constexpr std::uint32_t kMtuMin = 256 + kOverhead;
-
-std::uint32_t big(std::uint32_t value) { return kSwap ? byte_swapped(value) : value; }
 
 }  // namespace
 
@@ -224,7 +220,7 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
 // release 0.6 lets pass: the receiver's if its group probes are heard, the sender's if datagrams to the sender alone are, and
 // kNotHeard in the place of either.
 void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Instant now) {
-    Reader in(payload, kSwap);
+    Reader in(payload, kSwapBigEndian);
     const std::uint32_t mtu = in.u32(), count = in.u32();
     const bool has_receipt = !plaintext() && envelope.to != 0 && in.remaining() == count * sizeof(NodeId) + Receipt::kSize;
     if (!in.ok() || count > kNodesMax || (in.remaining() != count * sizeof(NodeId) && !has_receipt) || mtu < kMtuMin) return void(drop(Drop::malformed_probe));
@@ -253,9 +249,9 @@ void Link::send_probes(Instant now) {
     Writer w(probe_);
     const auto begin = [&](std::span<const NodeId> ids) {
         probe_.clear();
-        w.u32(big(opened_.mtu));
-        w.u32(big(static_cast<std::uint32_t>(ids.size())));
-        for (const NodeId id : ids) w.u32(big(id));
+        w.u32(big_endian(opened_.mtu));
+        w.u32(big_endian(static_cast<std::uint32_t>(ids.size())));
+        for (const NodeId id : ids) w.u32(big_endian(id));
     };
     begin({});
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);

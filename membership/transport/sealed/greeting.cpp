@@ -1,7 +1,5 @@
 #include "membership/transport/sealed/greeting.h"
 
-#include <bit>
-
 namespace motet::transport::sealed {
 namespace {
 
@@ -9,17 +7,13 @@ constexpr std::size_t kAuthenticatedSize = 60, kMacSize = 32;
 constexpr std::uint8_t kVersion = 1, kWithPosition = 2;
 constexpr std::string_view kPositionWanted = "POS2";
 constexpr std::uint16_t kPlaintext = 1;
-constexpr bool kSwap = std::endian::native == std::endian::little;
-
-template <class T>
-T big(T value) { return kSwap ? byte_swapped(value) : value; }
 
 bool mac_of(ByteView front, const Context& context, const Secret& secret, std::span<std::uint8_t, kMacSize> out) {
     Bytes message(front.begin(), front.end());
     Writer w(message);
-    w.u32(big(context.to));
+    w.u32(big_endian(context.to));
     w.u8(context.link);
-    w.u32(big(context.queue_pair));
+    w.u32(big_endian(context.queue_pair));
     return secret.authenticate(message, out);
 }
 
@@ -40,10 +34,10 @@ std::optional<std::array<std::uint8_t, kGreetingSize>> encode(const Protocol& pr
     w.bytes(as_bytes(g.answer ? protocol.answer : protocol.question));
     w.u8(g.position ? kWithPosition : kVersion);
     w.u8(secret == nullptr ? 0 : secret->id());
-    w.u16(big(secret == nullptr ? kPlaintext : std::uint16_t{0}));
-    w.u64(big(g.position.value_or(g.cluster)));
-    w.u32(big(g.from));
-    w.u64(big(g.incarnation));
+    w.u16(big_endian(secret == nullptr ? kPlaintext : std::uint16_t{0}));
+    w.u64(big_endian(g.position.value_or(g.cluster)));
+    w.u32(big_endian(g.from));
+    w.u64(big_endian(g.incarnation));
     w.bytes(g.nonce);
     w.bytes(g.salt);
     w.zeros(kGreetingSize - bytes.size());
@@ -55,7 +49,7 @@ std::optional<std::array<std::uint8_t, kGreetingSize>> encode(const Protocol& pr
 
 std::optional<Greeting> decode(const Protocol& protocol, ByteView data, const Context& context, const Secret* secret) {
     if (data.size() < kGreetingSize) return std::nullopt;
-    Reader in(data, kSwap);
+    Reader in(data, kSwapBigEndian);
     const std::string_view magic = as_text(in.bytes(4));
     Greeting g;
     g.answer = magic == protocol.answer;

@@ -1,21 +1,17 @@
 #include "membership/transport/sealed/session.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 namespace motet::transport::sealed {
 namespace {
 
-constexpr bool kSwap = std::endian::native == std::endian::little;
 constexpr std::uint64_t kCounterMax = std::uint64_t{1} << 63;  // no sender gets there, and no sum from there wraps
-
-std::uint64_t big(std::uint64_t value) { return kSwap ? byte_swapped(value) : value; }
 
 std::optional<Epoch> derive(const Secret& secret, const Session& session, std::size_t stream, std::uint64_t epoch) {
     Sender sender{.node = session.node, .incarnation = session.unsalted, .link = static_cast<std::uint8_t>(stream)};
     Bytes more(session.salt.begin(), session.salt.end());
-    Writer(more).u64(big(epoch));
+    Writer(more).u64(big_endian(epoch));
     if (epoch != Epoch::kUnsalted) {
         sender.incarnation = session.incarnation;
         sender.more = more;
@@ -42,8 +38,8 @@ Nonce fresh_salt(std::uint64_t news) {
 Session successor(const Session& session, std::uint32_t step) {
     Session next = session;
     next.incarnation = first_successor(session) + step;
-    store_at(std::span(next.salt), 0, kSwap ? byte_swapped(step) : step);
-    store_at(std::span(next.salt), sizeof step, big(hash_of(as_text(session.salt))));
+    store_at(std::span(next.salt), 0, big_endian(step));
+    store_at(std::span(next.salt), sizeof step, big_endian(hash_of(as_text(session.salt))));
     return next;
 }
 
@@ -61,7 +57,7 @@ bool Lifetime::on_wall_clock(Instant now, Duration wall) {
 
 Session Lifetime::next(const Session& session, Instant now) {
     const Nonce chance = fresh_salt(static_cast<std::uint64_t>(now.ns + ahead_.value_or(Duration{}).ns));
-    std::uint32_t step = Reader(chance, kSwap).u32();
+    std::uint32_t step = Reader(chance, kSwapBigEndian).u32();
     if (first_successor(session) + step == session.incarnation) ++step;  // receivers would not see the change
     const Session next = successor(session, step);
     begin(next, now);
@@ -201,19 +197,19 @@ std::optional<ByteView> Opener::open_under(const Session& session, std::size_t s
     return std::nullopt;
 }
 
-std::uint64_t salt_mark(const Session& session) { return Reader(session.salt, kSwap).u64(); }
+std::uint64_t salt_mark(const Session& session) { return Reader(session.salt, kSwapBigEndian).u64(); }
 
 std::array<std::uint8_t, Receipt::kSize> encode(const Receipt& receipt) {
     std::array<std::uint8_t, Receipt::kSize> out{};
-    store_at(std::span(out), 0, big(receipt.incarnation));
-    store_at(std::span(out), 8, big(receipt.frames));
-    store_at(std::span(out), 16, big(receipt.pings));
-    store_at(std::span(out), 24, big(receipt.salt));
+    store_at(std::span(out), 0, big_endian(receipt.incarnation));
+    store_at(std::span(out), 8, big_endian(receipt.frames));
+    store_at(std::span(out), 16, big_endian(receipt.pings));
+    store_at(std::span(out), 24, big_endian(receipt.salt));
     return out;
 }
 
 std::optional<Receipt> decode_receipt(ByteView bytes) {
-    Reader in(bytes, kSwap);
+    Reader in(bytes, kSwapBigEndian);
     const Receipt receipt{.incarnation = in.u64(), .frames = in.u64(), .pings = in.u64(), .salt = in.u64()};
     if (!in.ok() || std::max({receipt.incarnation, receipt.frames, receipt.pings}) >= kCounterMax) return std::nullopt;
     return receipt;

@@ -254,7 +254,7 @@ void Core::ask(std::uint32_t index) {
 
 void Core::on_greeting(const Arrived& arrived, bool answer) {
     if (arrived.bytes.size() != sealed::kGreetingSize) return drop(Drop::malformed);
-    Reader in(ByteView(arrived.bytes).subspan(kFromAt), std::endian::native == std::endian::little);
+    Reader in(ByteView(arrived.bytes).subspan(kFromAt), kSwapBigEndian);
     const auto found = find(in.u32());
     if (!found || (config_.check_sources && arrived.peer != *found) || !peers_[*found]->links[arrived.link])
         return drop(Drop::unknown_sender);

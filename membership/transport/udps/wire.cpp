@@ -1,15 +1,11 @@
 #include "membership/transport/udps/wire.h"
 
-#include <bit>
-
 namespace motet::transport::udps {
 namespace {
 
-constexpr bool kSwap = std::endian::native == std::endian::little;
-
 template <class T>
 void put(std::span<std::uint8_t> out, std::size_t offset, T value) {
-    store_at(out, offset, kSwap ? byte_swapped(value) : value);
+    store_at(out, offset, big_endian(value));
 }
 
 }  // namespace
@@ -24,7 +20,7 @@ std::array<std::uint8_t, kPingSize> encode(const Ping& ping) {
 }
 
 std::optional<Ping> decode_ping(ByteView payload) {
-    Reader in(payload, kSwap);
+    Reader in(payload, kSwapBigEndian);
     const std::uint8_t answer = in.u8();
     Ping ping{.answer = answer == 1, .link = in.u8()};
     ping.size = in.u16();
@@ -42,7 +38,7 @@ std::array<std::uint8_t, kPartSize> encode(const Part& part) {
 }
 
 std::optional<Part> decode_part(ByteView payload) {
-    Reader in(payload, kSwap);
+    Reader in(payload, kSwapBigEndian);
     Part part{.total = in.u32()};
     part.index = in.u16();
     part.piece = in.u16();
