@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "libs/base/log.h"
+#include "libs/base/text.h"
 #include "libs/base/version.h"
 #include "libs/config/services.h"
 #include "supervisor/as_corosync.h"
@@ -88,8 +89,7 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
         Reading reading = read_configuration(libexec, file, options.node);
         if (!reading.early || loop::monotonic_now() >= end) return reading;
         if (!said) {
-            std::string why;
-            for (const std::string& line : reading.errors) why += (why.empty() ? "" : "; ") + line;
+            const std::string why = joined(reading.errors, "; ");
             MOTET_LOG(warning, "waiting until this configuration can be used, looking again every %u s: %s", kLookAgain_s, why.c_str());
             notify.status("waiting: " + why);
         }

@@ -28,7 +28,7 @@ noinst_LTLIBRARIES += supervisor/mounts/libmounts.la
 supervisor_mounts_libmounts_la_SOURCES = supervisor/mounts/table.cpp supervisor/mounts/table.h
 pkglibexec_PROGRAMS += motet-mounts motet-namesake
 motet_mounts_SOURCES = supervisor/mounts/main.cpp
-motet_mounts_LDADD = supervisor/mounts/libmounts.la
+motet_mounts_LDADD = supervisor/mounts/libmounts.la libs/base/libbase.la
 motet_namesake_SOURCES = supervisor/children/namesake_main.cpp
 dist_man8_MANS = docs/man/motet.8 docs/man/motetctl.8 docs/man/corosync.8 docs/man/corosync-blackbox.8
 # motet does what that program does when it is called so.

@@ -42,11 +42,4 @@ struct Node {
     void watch_end(int pidfd, Part part, std::size_t n = 0) { (void)!poller->add(pidfd, tag(part, n), {.edges = true}); }
 };
 
-// With commas between them.
-inline std::string list_of(const std::vector<std::string>& clauses) {
-    std::string all;
-    for (const std::string& one : clauses) all += (all.empty() ? "" : ", ") + one;
-    return all;
-}
-
 }  // namespace motet::supervisor

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "libs/base/status_words.h"
+#include "libs/base/text.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
 
@@ -95,7 +96,7 @@ config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     add_replaced(getppid(), replaced);
     for (std::size_t i = 0; i < children_.plan().size(); ++i)
         if (children_.state().running(i)) add_replaced(children_[i].process.pid, replaced);
-    if (!replaced.empty()) found.replaced = list_of(std::vector(replaced.begin(), replaced.end()));
+    if (!replaced.empty()) found.replaced = joined(std::vector(replaced.begin(), replaced.end()));
     config::Snapshot packed;
     found.each_field([&packed]<class T>(std::string_view name, const T& field) {
         if constexpr (std::same_as<T, std::optional<std::string>>) {
@@ -148,7 +149,7 @@ std::string OwnStatus::as_json() const {
     page.key_fingerprint = fingerprint(node_.key);
     page.config_version = node_.snapshot().number_or("totem.config_version", 0);
     page.last_changes = reloads_.last_changes();
-    page.objections = lines_of(std::string(node_.snapshot().get_or(config::kObjections, "")));
+    page.objections = words_of(node_.snapshot().get_or(config::kObjections, ""), '\n');
     page.stopping = state.stopping();
     page.refused_clients = clients_.refused();
     std::ranges::copy(clients_.access().granted(Access::Of::user), std::back_inserter(page.granted_users));
@@ -216,7 +217,7 @@ std::string OwnStatus::summary() const {
     for (std::size_t i = 0; i < children_.plan().size(); ++i)
         if (children_.state().phase(i) != Phase::ready)
             awaited.push_back(children_.plan()[i].name + std::string(": ") + state_of(i));
-    return awaited.empty() ? "all services are ready" : list_of(awaited);
+    return awaited.empty() ? "all services are ready" : joined(awaited);
 }
 
 }  // namespace motet::supervisor

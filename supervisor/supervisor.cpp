@@ -10,6 +10,7 @@
 #include <ctime>
 #include <utility>
 
+#include "libs/base/text.h"
 #include "libs/base/version.h"
 #include "libs/config/key_file.h"
 #include "libs/sandbox/memory.h"
@@ -70,7 +71,7 @@ Status Supervisor::open() {
     if (Status prepared = children_.prepare(); !prepared) return prepared;
     stay_in_memory(node_);
     if (!node_.unenforced.empty())
-        MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", list_of(node_.unenforced).c_str());
+        MOTET_LOG(warning, "not enforced here: %s. See motet(8), section ISOLATION, for what full isolation needs.", joined(node_.unenforced).c_str());
     const std::string starts = std::string("motet ") + version() + " starts as node " + std::to_string(node_.id);
     spool::Record event = own_event("start", starts + ", configuration " + node_.config_file);
     event.is.node = node_.id;

@@ -3,16 +3,14 @@
 #include <algorithm>
 #include <charconv>
 
+#include "libs/base/text.h"
+
 namespace motet::config {
 namespace {
 
 constexpr std::string_view kUsers = "uidgid.config.uid.", kGroups = "uidgid.config.gid.";
 
-std::string as_list(const Rights::Words& words) {
-    std::string list;
-    for (const std::string& word : words) list += (list.empty() ? "" : " ") + word;
-    return list;
-}
+std::string as_list(const Rights::Words& words) { return joined(std::vector(words.begin(), words.end()), " "); }
 
 }  // namespace
 
@@ -34,13 +32,9 @@ std::optional<Role> role_of_item(std::string_view word) {
 }
 
 Rights::Words words_in(std::string_view list) {
-    Rights::Words words;
-    while (!list.empty()) {
-        const std::size_t end = std::min(list.find_first_of(" ,"), list.size());
-        if (end > 0) words.emplace(list.substr(0, end));
-        list.remove_prefix(std::min(end + 1, list.size()));
-    }
-    return words;
+    std::string with_blanks(list);
+    std::ranges::replace(with_blanks, ',', ' ');
+    return {std::from_range, words_of(with_blanks)};
 }
 
 bool Rights::may_join(std::string_view group) const {

@@ -5,6 +5,7 @@
 #include <array>
 #include <vector>
 
+#include "libs/base/text.h"
 #include "libs/config/dscp.h"
 
 namespace motet::config {
@@ -51,20 +52,7 @@ bool matches(std::string_view pattern, std::string_view name) {
     return true;
 }
 
-std::vector<std::string_view> words_of(std::string_view list) {
-    std::vector<std::string_view> result;
-    while (!list.empty()) {
-        const std::size_t end = std::min(list.find(' '), list.size());
-        result.push_back(list.substr(0, end));
-        list.remove_prefix(std::min(end + 1, list.size()));
-    }
-    return result;
-}
-
-bool holds_word(std::string_view list, std::string_view word) {
-    const auto all = words_of(list);
-    return std::find(all.begin(), all.end(), word) != all.end();
-}
+bool holds_word(std::string_view list, std::string_view word) { return std::ranges::contains(words_of(list), word); }
 
 // Insertions, deletions, replacements and swaps of neighbours between two short names.
 std::size_t distance(std::string_view a, std::string_view b) {
@@ -81,7 +69,7 @@ std::size_t distance(std::string_view a, std::string_view b) {
     return d[a.size()][b.size()];
 }
 
-std::string joined(const std::vector<std::string_view>& words) {
+std::string alternatives(const std::vector<std::string>& words) {
     std::string text;
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (i > 0) text += i + 1 == words.size() ? " or " : ", ";
@@ -222,7 +210,7 @@ Result<std::string> normalise(const Key& key, std::string_view value, bool from_
 
 std::string expectation(const Key& key) {
     if (key.type == text) return "text";
-    if (key.type == word) return joined(words_of(key.unit));
+    if (key.type == word) return alternatives(words_of(key.unit));
     std::string result;
     if (key.min == key.max) {
         result = std::to_string(key.min);

@@ -13,16 +13,6 @@ namespace {
 
 using Labels = std::vector<std::pair<std::string, std::string>>;
 
-std::vector<std::string_view> words_of(std::string_view key) {
-    std::vector<std::string_view> out;
-    while (!key.empty()) {
-        const std::size_t end = std::min(key.find('.'), key.size());
-        out.push_back(key.substr(0, end));
-        key.remove_prefix(std::min(end + 1, key.size()));
-    }
-    return out;
-}
-
 bool digits(std::string_view text) {
     return !text.empty() && text.find_first_not_of("0123456789") == text.npos;
 }
@@ -52,11 +42,10 @@ std::string escaped(std::string_view text) {
 }
 
 // What stands for one thing out of many becomes a label, the rest the name.
-std::string name_of(std::string_view key, Labels& labels) {
-    const std::vector<std::string_view> words = words_of(key);
+std::string name_of(const std::vector<std::string>& words, Labels& labels) {
     std::string out = "motet", number;
     for (std::size_t i = 0; i < words.size(); ++i) {
-        const std::string_view before = i > 0 ? words[i - 1] : "";
+        const std::string_view before = i > 0 ? std::string_view(words[i - 1]) : "";
         if (words[i] == "stats" && i == 0) continue;
         if (numbered(words[i], "node", number) && before == "knet") labels.emplace_back("node", number);
         else if (numbered(words[i], "link", number)) labels.emplace_back("link", number);
@@ -180,8 +169,10 @@ void OpenMetrics::add(std::string_view key, ValueType type, std::string_view val
         health_ = fresh_ ? value : "3";
         return;
     }
+    std::vector<std::string> words = split(key, '.');
+    if (key.ends_with('.')) words.pop_back();
     if (key.starts_with("stats.worker.admin.health_") || key.starts_with("stats.worker.motet-admin.health_")) {
-        const std::string last(words_of(key).back());
+        const std::string& last = words.back();
         if (key.find(".health_unseen.") != key.npos)
             gauge("motet_health_unseen", "1 for each part that only motetctl health can check.", {{"part", last}}, "1");
         else if (fresh_)
@@ -190,9 +181,9 @@ void OpenMetrics::add(std::string_view key, ValueType type, std::string_view val
         return;
     }
     Labels labels;
-    const std::string name = name_of(key, labels);
+    const std::string name = name_of(words, labels);
     std::string pattern;
-    for (const std::string_view word : words_of(key)) {
+    for (const std::string_view word : words) {
         std::string number;
         const bool one = digits(word) || numbered(word, "node", number) || numbered(word, "link", number);
         pattern += (pattern.empty() ? "" : ".") + (one && !number.empty() ? std::string(word.substr(0, word.size() - number.size())) + "N" : one ? "N" : std::string(word));
@@ -206,7 +197,7 @@ void OpenMetrics::add(std::string_view key, ValueType type, std::string_view val
     for (const Standard& one : kStandards) {
         if (!key.ends_with(one.end)) continue;
         if (one.name.starts_with("motet_")) return sample(std::string(one.name), help, one.counter, {}, value);
-        return sample(name.substr(0, name.rfind('_' + metric_word(words_of(key).back())) + 1) + std::string(one.name), help, one.counter, labels, times(value, one.factor));
+        return sample(name.substr(0, name.rfind('_' + metric_word(words.back())) + 1) + std::string(one.name), help, one.counter, labels, times(value, one.factor));
     }
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/base/text.h"
 #include "libs/sandbox/sandbox.h"
 #include "libs/worker/worker.h"
 
@@ -77,11 +78,8 @@ int run(int argc, char** argv, const Program& program) {
         return sandbox::kExitCode;
     }
     log_to_supervisor();
-    if (!report->missing.empty()) {
-        std::string all;
-        for (const std::string& one : report->missing) all += (all.empty() ? "" : "; ") + one;
-        MOTET_LOG(warning, "%s: the sandbox is incomplete: %s", program.name, all.c_str());
-    }
+    if (!report->missing.empty())
+        MOTET_LOG(warning, "%s: the sandbox is incomplete: %s", program.name, joined(report->missing, "; ").c_str());
     if (!hello(report->missing)) return 1;
     std::set_new_handler(wait_for_memory);
     Started started = wait_for_start(*poller);

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <utility>
 
+#include "libs/base/text.h"
 #include "libs/sandbox/calls.h"
 #include "supervisor/children/permissions.h"
 #include "supervisor/log/logging.h"
@@ -234,13 +235,13 @@ void Children::on_hello(std::size_t index, ByteView report) {
     constexpr std::size_t kReportMax = 2048;
     Child& child = children_[index];
     if (state_.phase(index) != Phase::launched) return;
-    child.unenforced = lines_of(as_text(report).substr(0, kReportMax));
+    child.unenforced = words_of(as_text(report).substr(0, kReportMax), '\n');
     if (is_worker(index) && !node_.options.unprotected) {
         // The child's word is not taken for it.
         const auto found = faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters);
         if (!found.empty()) {
             MOTET_LOG(error, "%s has not entered its sandbox: %s; it gets no descriptors and is stopped",
-                      plan_[index].program, list_of(found).c_str());
+                      plan_[index].program, joined(found).c_str());
             return replace(index);
         }
     }
@@ -260,7 +261,7 @@ void Children::on_child_ready(std::size_t index) {
             faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters, keeps_root);
         for (const std::string& one : found) child.unenforced.push_back("its confinement: " + one);
         if (!found.empty())
-            MOTET_LOG(error, "%s has not given up its rights: %s", plan_[index].program, list_of(found).c_str());
+            MOTET_LOG(error, "%s has not given up its rights: %s", plan_[index].program, joined(found).c_str());
     }
     state_.on_ready(index, node_.now);
     if (index == plan_.admin()) logging::print_directly(false);

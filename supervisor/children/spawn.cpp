@@ -116,15 +116,6 @@ Result<Process> fork_for(const std::function<int()>& work, int kept) {
     _exit(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent ? work() : ESRCH);
 }
 
-std::vector<std::string> lines_of(std::string_view text) {
-    std::vector<std::string> lines;
-    for (std::size_t from = 0, end = 0; from < text.size(); from = end + 1) {
-        end = std::min(text.find('\n', from), text.size());
-        if (end > from) lines.emplace_back(text.substr(from, end - from));
-    }
-    return lines;
-}
-
 Ended reap(const Process& process) {
     siginfo_t info{};
     if (waitid(static_cast<idtype_t>(P_PIDFD), static_cast<id_t>(process.pidfd.get()), &info, WEXITED | WNOHANG) != 0 || info.si_pid == 0) return {};

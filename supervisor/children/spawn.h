@@ -38,9 +38,6 @@ Result<Process> spawn(const SpawnRequest& request);
 // A copy of this process that has only `kept`, as descriptor 3, and exits with what `work` returns. It dies with us.
 Result<Process> fork_for(const std::function<int()>& work, int kept);
 
-// What a child has written; empty lines are left out.
-std::vector<std::string> lines_of(std::string_view text);
-
 // Reaps it and says how it ended ("exit code 3", "killed by signal 9 (Killed)"); empty if it has not ended.
 struct Ended {
     bool ended = false;

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "libs/base/log.h"
+#include "libs/base/text.h"
 #include "libs/loop/loop.h"
 #include "libs/ring/segment.h"
 
@@ -38,7 +39,7 @@ UniqueFd memory_with(ByteView bytes) {
 }
 
 Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
-    struct stat st {};
+    struct stat st{};
     if (fstat(file.get(), &st) != 0 || st.st_size <= 0 || static_cast<std::uint64_t>(st.st_size) > config::kSnapshotMax)
         return error("configuration: motet-config wrote a snapshot of impossible size");
     Bytes bytes(static_cast<std::size_t>(st.st_size));
@@ -90,7 +91,7 @@ std::optional<Reading> ConfigurationRun::look() {
     if (!ended.ended) return std::nullopt;
     read_errors();
     const Result<config::Snapshot> report = snapshot_in(report_);
-    Reading out{.errors = lines_of(text_),
+    Reading out{.errors = words_of(text_, '\n'),
                 .warnings = report ? config::Report::of(*report).warnings : std::vector<std::string>()};
     // Late, the machine may be busy with its boot: nothing is known to be wrong with the file.
     out.early = late_ || (!ended.signalled && ended.code == kTooEarly);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libs/base/status_words.h"
+#include "libs/base/text.h"
 #include "libs/config/key_file.h"
 #include "supervisor/log/logging.h"
 #include "supervisor/machine/scheduling.h"
@@ -18,7 +19,7 @@ constexpr Duration kTakeBySuccessorMax = seconds(10);
 // Further ones are dropped with a line in the log. Changes that follow each other are one task.
 constexpr std::size_t kTasksMax = 64, kChangeBytesMax = std::size_t{1} << 20;
 
-std::string joined(const std::vector<std::string>& lines) {
+std::string lines_that_fit(const std::vector<std::string>& lines) {
     std::string out;
     for (const std::string& line : lines) {
         if (out.size() + line.size() > control::kBodyMax / 4) break;
@@ -169,7 +170,7 @@ void Reloads::finish_prepare(std::uint64_t number, Reading reading) {
         if (ignored->newer) return refuse(number, "the file that was changed last is not the one in use: " + ignored->text);
     }
     reading.log_problems();
-    if (!reading.configuration) return refuse(number, joined(reading.errors));
+    if (!reading.configuration) return refuse(number, lines_that_fit(reading.errors));
     Result<UniqueFd> key = key_of(*reading.configuration);
     if (!key) {
         MOTET_LOG(error, "%s", key.error().text.c_str());
@@ -225,7 +226,7 @@ void Reloads::switch_over(std::uint64_t number) {
     if (last_changes_.empty())
         MOTET_LOG(notice, "%s: no setting has changed that can change while the node runs", node_.config_file.c_str());
     if (!report.waiting.empty())
-        MOTET_LOG(warning, "restart motet to use the new value of: %s", list_of(report.waiting).c_str());
+        MOTET_LOG(warning, "restart motet to use the new value of: %s", joined(report.waiting).c_str());
     put_into_force_();
     // A successor has it from its start.
     if (const int key = node_.key.get(); rekeyed && node_.key)

@@ -6,19 +6,12 @@
 #include <iterator>
 #include <utility>
 
+#include "libs/base/text.h"
+
 namespace motet::mounts {
 namespace {
 
 constexpr std::array kKernelTrees{"/dev", "/proc", "/sys"};
-
-std::vector<std::string> split(std::string_view text, char between) {
-    std::vector<std::string> parts;
-    for (std::size_t from = 0, end = 0; from < text.size(); from = end + 1) {
-        end = std::min(text.find(between, from), text.size());
-        parts.emplace_back(text.substr(from, end - from));
-    }
-    return parts;
-}
 
 // The kernel writes blanks and backslashes as a backslash and three octal digits.
 std::string unescaped(std::string text) {
@@ -46,8 +39,9 @@ Paths folders_above(const std::string& path) {
 Table parse(std::string_view text) {
     constexpr std::ptrdiff_t kBeforeTags = 6;
     Table table;
-    for (const std::string& line : split(text, '\n')) {
-        const std::vector<std::string> words = split(line, ' ');
+    for (const std::string& line : lines_of(text)) {
+        std::vector<std::string> words = split(line, ' ');
+        if (line.ends_with(' ')) words.pop_back();
         if (std::ssize(words) < kBeforeTags) continue;
         const auto dash = std::find(words.begin() + kBeforeTags, words.end(), "-");
         if (words.end() - dash < 4) continue;
