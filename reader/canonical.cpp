@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "libs/config/schema.h"
 
 namespace motet::reader {
@@ -57,7 +58,7 @@ private:
         const Part& outer = in_.parts[part.parent];
         if (part.path == "nodelist") {
             for (const Setting& s : part.settings)
-                remarks_.push_back("nodelist." + s.name + " stands outside every node and is left out");
+                remarks_.push_back(formatted("nodelist.{} stands outside every node and is left out", s.name));
         } else if (part.path == "nodelist.node" || part.path == "services") {
             merge(part, add(part.path, 0));
         } else if (part.path == "uidgid") {
@@ -71,7 +72,7 @@ private:
         } else if (config::is_section(part.path) && part.path != "totem.interface.member") {
             merge(part, section(part.path));
         } else if (left_out_.insert(part.path).second && !left_out_.contains(outer.path)) {
-            remarks_.push_back("section " + part.path + " means nothing to Motet and is left out");
+            remarks_.push_back(formatted("section {} means nothing to Motet and is left out", part.path));
         }
     }
 
@@ -134,8 +135,9 @@ private:
 
 std::string prefix_of(const Part& written) {
     const Part part = without_old_names(written);
-    if (part.path == "totem.interface") return part.path + "." + link_of(part) + ".";
-    if (part.path == "logging.logger_subsys") return part.path + "." + last_value(part, "subsys").value_or("") + ".";
+    if (part.path == "totem.interface") return formatted("{}.{}.", part.path, link_of(part));
+    if (part.path == "logging.logger_subsys")
+        return formatted("{}.{}.", part.path, last_value(part, "subsys").value_or(""));
     return part.path.empty() ? "" : part.path + ".";
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "libs/base/format.h"
 #include "libs/config/key_file.h"
 #include "libs/config/schema.h"
 #include "libs/config/secrets.h"
@@ -19,13 +20,13 @@ constexpr char kUnseen = ' ', kShown = 's', kHidden = 'h';
 bool is_known(const std::string& name) {
     return !config::may_hold_key(name) && std::ranges::any_of(config::sections(), [&name](const config::Section& section) {
         return config::find_key(section.path, name) != nullptr ||
-               ("." + std::string(section.path) + ".").find("." + name + ".") != std::string::npos;
+               (formatted(".{}.", section.path)).find(formatted(".{}.", name)) != std::string::npos;
     });
 }
 
 bool is_harmless(const Element& setting, std::string_view written) {
     return !setting.name.empty() && is_known(setting.name) && written.size() < config::kKeyBytesMin &&
-           written.find('\n') == written.npos && !config::may_hold_key(setting.name + ": " + std::string(written));
+           written.find('\n') == written.npos && !config::may_hold_key(formatted("{}: {}", setting.name, written));
 }
 
 std::string verdicts_on(std::string_view text, const Document& document) {

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <map>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
 #include "libs/config/checks.h"
@@ -164,15 +165,16 @@ private:
     void store(const std::string& key, std::string value, const Place& at) {
         if (key.size() > config::kKeyMax) {
             problems_.fail(at, "",
-                           "the name of the key is longer than " + std::to_string(config::kKeyMax) + " bytes; shorten it");
+                           formatted("the name of the key is longer than {} bytes; shorten it", config::kKeyMax));
             return;
         }
         const auto before = places_.find(key);
         if (!yaml_ && before != places_.end() && snapshot_.get(key) && *snapshot_.get(key) != value)
-            problems_.warn(at, key,
-                           "stands in line " + std::to_string(before->second.line) +
-                               " too, with another value; the last one counts, as with Corosync" +
-                               (key.starts_with("nodelist.node.") ? ". Give each node a node section of its own" : ""));
+            problems_.warn(
+                at, key,
+                formatted("stands in line {} too, with another value; the last one counts, as with Corosync{}",
+                          before->second.line,
+                          key.starts_with("nodelist.node.") ? ". Give each node a node section of its own" : ""));
         snapshot_.set(key, std::move(value));
         places_.insert_or_assign(key, at);
     }
@@ -212,12 +214,12 @@ void Compiler::part(const Document& document, std::size_t index) {
     const Part& p = document.parts[index];
     std::string& prefix = prefixes_[index];
     if (p.path == "nodelist.node") {
-        prefix = "nodelist.node." + std::to_string(nodes_++) + ".";
+        prefix = formatted("nodelist.node.{}.", nodes_++);
         places_.try_emplace("nodelist", p.at);
         places_.insert_or_assign(prefix.substr(0, prefix.size() - 1), p.at);
         settings(p, p.path, prefix);
     } else if (p.path == "services") {
-        prefix = "services." + std::to_string(services_++) + ".";
+        prefix = formatted("services.{}.", services_++);
         places_.insert_or_assign(prefix.substr(0, prefix.size() - 1), p.at);
         settings(p, p.path, prefix);
     } else if (p.path == "totem.interface") {
@@ -265,9 +267,9 @@ void Compiler::setting(const Setting& s, const std::string& section, const std::
         if (key->type == config::Type::text) odd_text(s, full);
     } else if (!yaml_ && key->has(config::kLenient)) {
         store(full, std::string(key->fallback), s.at);
-        problems_.warn(s.at, full, value.error().text + "; taken as " + std::string(key->fallback) + ", as Corosync does");
+        problems_.warn(s.at, full, formatted("{}; taken as {}, as Corosync does", value.error().text, key->fallback));
     } else {
-        const std::string text = value.error().text + "; " + remedy(*key, s.value);
+        const std::string text = formatted("{}; {}", value.error().text, remedy(*key, s.value));
         const Substitute instead = problems_.tolerant ? substitute(*key, s.value) : Substitute();
         if (instead.kind == Substitute::Kind::refused) return problems_.fail(s.at, full, text);
         if (instead.kind == Substitute::Kind::ignored) return problems_.object(s.at, full, text, "the line is ignored");
@@ -279,12 +281,12 @@ void Compiler::setting(const Setting& s, const std::string& section, const std::
 
 // What makes the value a good one, where that can be seen.
 std::string Compiler::remedy(const Key& key, const std::string& value) const {
-    if (const auto odd = find_odd(value)) return "it has " + odd->what + ", remove that";
+    if (const auto odd = find_odd(value)) return formatted("it has {}, remove that", odd->what);
     if (!yaml_ && value.find('#') != value.npos) return "a comment needs a line of its own, put it there";
     if (is_quoted(value) && config::normalise(key, value.substr(1, value.size() - 2), yaml_))
         return "write it without quotes";
     if (const std::string small = in_small_letters(value); small != value && config::normalise(key, small, yaml_))
-        return "write " + small + ", in small letters";
+        return formatted("write {}, in small letters", small);
     return "correct it";
 }
 
@@ -293,8 +295,8 @@ void Compiler::odd_text(const Setting& s, const std::string& full) {
     if (full.ends_with("_addr") || full == "totem.key") return;  // nothing of a key is shown
     if (const auto odd = find_odd(s.value)) {
         problems_.warn(s.at, full,
-                       "\"" + visible(s.value.substr(0, 80)) + "\" has " + odd->what +
-                           "; remove that character unless it belongs to the value");
+                       formatted("\"{}\" has {}; remove that character unless it belongs to the value",
+                                 visible(s.value.substr(0, 80)), odd->what));
     } else if (const std::size_t foreign = first_foreign_byte(s.value); !yaml_ && foreign != s.value.npos) {
         problems_.warn(s.at, full, foreign_byte_message(s.value, foreign));
     } else if (!yaml_ && (s.value.find(" #") != s.value.npos || s.value.find("\t#") != s.value.npos)) {
@@ -326,8 +328,9 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
     // A name with an invisible character looks right, and what it was meant to set would be lost.
     if (const auto odd = find_odd(s.name)) {
         if (s.name.starts_with("x-"))
-            return problems_.warn(s.at, prefix + visible(s.name), "ignored: the name has " + odd->what + "; remove it");
-        problems_.fail(s.at, prefix + visible(s.name), "the name has " + odd->what + "; remove it");
+            return problems_.warn(s.at, prefix + visible(s.name),
+                                  formatted("ignored: the name has {}; remove it", odd->what));
+        problems_.fail(s.at, prefix + visible(s.name), formatted("the name has {}; remove it", odd->what));
         problems_.mark_broken(prefix + plain_letters(s.name));
         return;
     }
@@ -363,7 +366,7 @@ void Compiler::unknown(const Setting& s, const std::string& section, const std::
     if (s.name.find('.') != s.name.npos && config::find_key(full) != nullptr) {
         text += "; nest it: a dot in a name stands for a section, indent below it instead";
     } else if (!near.empty()) {
-        text += "; did you mean " + near + "?";
+        text += formatted("; did you mean {}?", near);
     } else {
         text += "; remove it, or begin the name of a key of your own with x- (keys: motet.yaml(5))";
     }
@@ -394,14 +397,14 @@ void Compiler::interface(const Part& p, std::string& prefix) {
             known = false;
         }
     }
-    prefix = "totem.interface." + std::to_string(link) + ".";
+    prefix = formatted("totem.interface.{}.", link);
     const std::string item = prefix.substr(0, prefix.size() - 1);
     if (!known) return;
     const auto [first, fresh] = places_.try_emplace(item, p.at);
     if (!fresh && yaml_)
-        problems_.fail(p.at, item,
-                       "link " + std::to_string(link) + " appears twice, first in line " +
-                           std::to_string(first->second.line) + "; put its keys into one item");
+        problems_.fail(
+            p.at, item,
+            formatted("link {} appears twice, first in line {}; put its keys into one item", link, first->second.line));
     for (const Setting& s : p.settings) {
         if (s.name == "linknumber" || (!yaml_ && s.name == "ringnumber")) continue;
         setting(s, "totem.interface", prefix);
@@ -411,10 +414,11 @@ void Compiler::interface(const Part& p, std::string& prefix) {
 void Compiler::member(const Part& p, const std::string& interface_prefix) {
     for (const Setting& s : p.settings) {
         if (s.name != "memberaddr") {
-            problems_.fail(s.at, interface_prefix + "member." + s.name, "only memberaddr may stand here; remove it");
+            problems_.fail(s.at, formatted("{}member.{}", interface_prefix, s.name),
+                           "only memberaddr may stand here; remove it");
             continue;
         }
-        store(interface_prefix + "member." + std::to_string(members_[interface_prefix]++), s.value, s.at);
+        store(formatted("{}member.{}", interface_prefix, members_[interface_prefix]++), s.value, s.at);
     }
 }
 
@@ -424,7 +428,7 @@ void Compiler::subsystem(const Part& p) {
         if (s.name == "subsys") subsys = s.value;
         if (s.name == "name" && p.path == "logging.logging_daemon") daemon = s.value;
     }
-    std::string section = "logging.logger_subsys", prefix = "logging.logger_subsys." + subsys + ".";
+    std::string section = "logging.logger_subsys", prefix = formatted("logging.logger_subsys.{}.", subsys);
     if (p.path == "logging.logging_daemon" && daemon == "corosync" && subsys.empty()) {
         section = "logging", prefix = "logging.";
     } else if (p.path == "logging.logging_daemon" && daemon != "corosync") {
@@ -445,7 +449,7 @@ void Compiler::subsystem(const Part& p) {
     if (!fresh && yaml_)
         problems_.fail(
             p.at, item,
-            "appears twice, first in line " + std::to_string(first->second.line) + "; put its keys into one item");
+            formatted("appears twice, first in line {}; put its keys into one item", first->second.line));
     for (const Setting& s : p.settings) {
         if (s.name == "name" && p.path == "logging.logging_daemon") continue;
         if (s.name == "subsys" && section == "logging") continue;
@@ -510,21 +514,22 @@ void Compiler::one_access(const Setting& s, const config::Rights& rights) {
     } else if (!s.value.empty() && s.value.size() <= kNameMax) {
         id = user ? names_.user(s.value) : names_.group(s.value);
         if (id)
-            snapshot_.set(std::string(config::kWrittenName) + "uidgid.config." + s.name + "." + std::to_string(*id),
+            snapshot_.set(formatted("{}uidgid.config.{}.{}", config::kWrittenName, s.name, *id),
                           s.value);
     }
     if (!id) {
         problems_.fail(s.at, "uidgid." + s.name,
-                       "The '" + s.value.substr(0, 60) + "' " + (user ? "user" : "group") + " is not found in " +
-                           (user ? "/etc/passwd" : "/etc/group") + "; create it or remove the line");
+                       formatted("The '{}' {} is not found in {}; create it or remove the line", s.value.substr(0, 60),
+                                 user ? "user" : "group", user ? "/etc/passwd" : "/etc/group"));
         return;
     }
     const auto which = user ? config::Roles::Of::user : config::Roles::Of::group;
     if (const config::Rights* before = roles_.find(which, *id); before != nullptr && before->role != rights.role)
-        problems_.warn(s.at, "uidgid." + s.name,
-                       "'" + s.value.substr(0, 60) + "' is listed as " + std::string(name(before->role)) + " and as " +
-                           std::string(name(rights.role)) +
-                           "; the higher role counts. Remove one of the items, which may be in uidgid.d");
+        problems_.warn(
+            s.at, "uidgid." + s.name,
+            formatted(
+                "'{}' is listed as {} and as {}; the higher role counts. Remove one of the items, which may be in uidgid.d",
+                s.value.substr(0, 60), name(before->role), name(rights.role)));
     roles_.add(which, *id, rights);
 }
 
@@ -533,7 +538,7 @@ void Compiler::tell(const Ignored& ignored, const char* before, const char* behi
     std::string list;
     for (const std::string& key : ignored.keys) list += (list.empty() ? "" : ", ") + key.substr(0, 80);
     if (ignored.count > ignored.keys.size())
-        list += " and " + std::to_string(ignored.count - ignored.keys.size()) + " more";
+        list += formatted(" and {} more", ignored.count - ignored.keys.size());
     problems_.warn(ignored.at, "", before + list + behind);
 }
 
@@ -590,9 +595,9 @@ void Compiler::addresses() {
     resolve(snapshot_, hosts, names_, input_.running ? &*input_.running : nullptr);
     if (!input_.running) return;
     for (const HostName& host : keep_addresses(*input_.running, snapshot_))
-        problems_.warn(
-            place(host.key()), host.key(),
-            "\"" + host.name.substr(0, 80) + "\" does not resolve now; its last address " + host.address + " stays in use");
+        problems_.warn(place(host.key()), host.key(),
+                       formatted("\"{}\" does not resolve now; its last address {} stays in use", host.name.substr(0, 80),
+                                 host.address));
 }
 
 // A peer's is only a link that is down. Where no node is this machine, any of the names may be the reason.
@@ -600,15 +605,16 @@ void Compiler::unresolved_names() {
     const auto local = snapshot_.number(config::kLocalPosition);
     for (const HostName& host : host_names(snapshot_)) {
         if (!host.address.empty()) continue;
-        const std::string name = "\"" + host.name.substr(0, 80) + "\"",
+        const std::string name = formatted("\"{}\"", host.name.substr(0, 80)),
                           remedy = "; correct it or add the name to /etc/hosts";
         if (local ? *local == host.node : !input_.anywhere)
             problems_.fail_for_now(place(host.key()), host.key(),
-                                   name + " is neither an IP address nor the name of a host" + remedy);
+                                   formatted("{} is neither an IP address nor the name of a host{}", name, remedy));
         else
-            problems_.warn(place(host.key()), host.key(),
-                           name + " does not resolve, and until the name resolves node " + std::to_string(host.id) +
-                               " counts as down on this link" + remedy);
+            problems_.warn(
+                place(host.key()), host.key(),
+                formatted("{} does not resolve, and until the name resolves node {} counts as down on this link{}", name,
+                          host.id, remedy));
     }
 }
 
@@ -617,7 +623,7 @@ void Compiler::node_ids() {
     const config::TotemSettings settings = config::derive(snapshot_);
     if (settings.transport != config::Transport::udpu && settings.transport != config::Transport::udp) return;
     for (std::size_t i = 0; i < settings.nodes.size(); ++i) {
-        const std::string key = "nodelist.node." + std::to_string(i) + ".nodeid";
+        const std::string key = formatted("nodelist.node.{}.nodeid", i);
         if (settings.nodes[i].id == 0 || snapshot_.number_or(key, 0) != 0) continue;
         snapshot_.set(key, std::to_string(settings.nodes[i].id));
         snapshot_.set(config::derived_id_key(i), "yes");
@@ -656,7 +662,7 @@ void Compiler::relations() {
 void Compiler::local_node() {
     const auto settings = config::totem_settings(snapshot_, input_.node_wanted, input_.host);
     if (settings && settings->self().addresses.empty()) {
-        const std::string key = "nodelist.node." + std::to_string(settings->local) + ".ring0_addr";
+        const std::string key = formatted("nodelist.node.{}.ring0_addr", settings->local);
         problems_.fail(place(key), key, "missing; give this node its address");
     } else if (settings) {
         snapshot_.set(std::string(config::kLocalPosition), std::to_string(settings->local));
@@ -670,7 +676,7 @@ void Compiler::local_node() {
     } else if (const auto first =
                    input_.node_wanted.empty() ? first_node_here(config::derive(snapshot_), input_.host) : std::nullopt) {
         problems_.object(place("nodelist"), "", settings.error().text,
-                         "this machine is node " + std::to_string(config::derive(snapshot_).nodes[*first].id));
+                         formatted("this machine is node {}", config::derive(snapshot_).nodes[*first].id));
         snapshot_.set(std::string(config::kLocalPosition), std::to_string(*first));
     } else {
         problems_.fail(place("nodelist"), "", settings.error().text);
@@ -685,7 +691,7 @@ void Compiler::await_address(const config::TotemSettings& settings) {
     if (std::ranges::any_of(
             own, [this](const std::string& text) { return !config::parse_address(text) || is_here(text, input_.host); }))
         return;
-    const std::string key = "nodelist.node." + std::to_string(settings.local) + ".ring0_addr";
+    const std::string key = formatted("nodelist.node.{}.ring0_addr", settings.local);
     problems_.fail_for_now(place(key), key,
                            own[0] + " is not an address of this machine yet; give it to an interface, or correct it");
 }
@@ -720,7 +726,7 @@ void Compiler::own_address() {
                                       [&](const std::string& own) { return config::parse_address(own) == address; });
         if (here || loopback) continue;
         const std::string key =
-            "nodelist.node." + std::to_string(settings->local) + ".ring" + std::to_string(link) + "_addr";
+            formatted("nodelist.node.{}.ring{}_addr", settings->local, link);
         // A link that is added is only down so long, which Health shows.
         const std::vector<std::string>& old = before->self().addresses;
         const bool added = std::ranges::all_of(old, [&](const std::string& own) {

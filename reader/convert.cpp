@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "libs/config/schema.h"
 #include "libs/config/totem_settings.h"
 #include "reader/canonical.h"
@@ -93,8 +94,8 @@ private:
         if (config::find_key(section, name) == nullptr && !name.starts_with("x-")) {
             std::string own = "x-" + name;
             while (!names.insert(own).second) own = "x-" + own;
-            out_.remarks.push_back((section.empty() ? name : section + "." + name) +
-                                   " means nothing to Motet and is now called " + own);
+            out_.remarks.push_back(formatted("{} means nothing to Motet and is now called {}",
+                                             section.empty() ? name : section + "." + name, own));
             name = own;
         }
         if (s.value.empty()) {
@@ -103,13 +104,15 @@ private:
         }
         const std::string value = understood(section, s, false), written = in_utf8(value);
         if (name != s.name && !name.starts_with("x-"))
-            out_.remarks.push_back(section + "." + name + " (line " + std::to_string(s.at.line) +
-                                   "): the name has letters of an old code page, which are now UTF-8");
+            out_.remarks.push_back(
+                formatted("{}.{} (line {}): the name has letters of an old code page, which are now UTF-8", section, name,
+                          s.at.line));
         if (written != value)
-            out_.remarks.push_back((section.empty() ? name : section + "." + name) + " (line " + std::to_string(s.at.line) +
-                                   ") has letters of an old code page, which are now UTF-8: another value than before, so "
-                                   "all nodes must change together");
-        out_.text += indent + yaml_scalar(name) + ": " + yaml_scalar(written) + "\n";
+            out_.remarks.push_back(
+                formatted("{} (line {}) has letters of an old code page, which are now UTF-8: another value than before, "
+                          "so all nodes must change together",
+                          section.empty() ? name : section + "." + name, s.at.line));
+        out_.text += formatted("{}{}: {}\n", indent, yaml_scalar(name), yaml_scalar(written));
     }
 
     void body(std::size_t part, const std::string& section, unsigned depth) {
@@ -120,9 +123,9 @@ private:
             if (names.insert(in_utf8(s.name)).second)
                 settings.push_back(s);
             else
-                out_.remarks.push_back(
-                    in_utf8(s.name) + " (line " + std::to_string(s.at.line) +
-                    ") is left out: an earlier line has the same name in another encoding; rename one of them");
+                out_.remarks.push_back(formatted(
+                    "{} (line {}) is left out: an earlier line has the same name in another encoding; rename one of them",
+                    in_utf8(s.name), s.at.line));
         }
         for (const Setting& s : settings) setting(section, s, indent, names);
         if (section == "totem")
@@ -207,7 +210,8 @@ private:
     }
 
     void line(const std::string& section, const std::string& name, const std::string& value, const std::string& indent) {
-        const std::string text = indent + name + ": " + value, full = section.empty() ? name : section + "." + name;
+        const std::string text = formatted("{}{}: {}", indent, name, value),
+                          full = section.empty() ? name : section + "." + name;
         if (text.find_first_of("\r\n") != text.npos) {
             out_.remarks.push_back(full.substr(0, full.find_first_of("\r\n")) + " has more than one line and is left out");
             return;
@@ -225,7 +229,7 @@ private:
 
     void section(std::size_t part, unsigned depth) {
         const std::string indent(depth, '\t');
-        out_.text += indent + last_name(in_.parts[part].path) + " {\n";
+        out_.text += formatted("{}{} {{\n", indent, last_name(in_.parts[part].path));
         const std::string& path = in_.parts[part].path;
         for (const Setting& s : in_.parts[part].settings) {
             const config::Key* key = config::find_key(path, s.name);
@@ -234,8 +238,9 @@ private:
             if (key != nullptr && value == (s.name == "role" ? "admin" : key->fallback) && only_here(path, s.name, value))
                 continue;
             if (only_here(path, s.name, value))
-                out_.remarks.push_back(path + "." + s.name + ": Corosync does not know " + value +
-                                       ", only Motet takes this file; --for-corosync says what to do");
+                out_.remarks.push_back(formatted(
+                    "{}.{}: Corosync does not know {}, only Motet takes this file; --for-corosync says what to do", path,
+                    s.name, value));
             line(path, s.name, value, indent + "\t");
         }
         if (path == "totem")

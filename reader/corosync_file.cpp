@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "libs/base/format.h"
 #include "libs/config/schema.h"
 #include "reader/document.h"
 #include "reader/text.h"
@@ -22,7 +23,8 @@ public:
 
     // False when nothing after this line could be understood.
     bool line(std::string_view raw, int number) {
-        if (raw.size() > kLineMax) return fail(number, 1, "Line too long: " + std::to_string(raw.size()) + " bytes, at most " + std::to_string(kLineMax) + "; shorten it");
+        if (raw.size() > kLineMax)
+            return fail(number, 1, formatted("Line too long: {} bytes, at most {}; shorten it", raw.size(), kLineMax));
         const std::string_view text = trimmed(raw);
         if (text.empty() || text[0] == '#') return true;
         const int column = static_cast<int>(text.data() - raw.data()) + 1;
@@ -38,7 +40,8 @@ public:
     void end(int last_line) {
         if (open_.size() == 1) return;
         const Part& part = out_.parts[open_.back()];
-        fail(last_line, 1, "Missing closing brace of the section \"" + part.path + "\" opened in line " + std::to_string(part.at.line) + "; add }");
+        fail(last_line, 1,
+             formatted("Missing closing brace of the section \"{}\" opened in line {}; add }}", part.path, part.at.line));
     }
 
 private:
@@ -65,7 +68,7 @@ private:
 
     static std::string remedy(std::string_view text) {
         if (is_fence(text)) return "it came along when the text was copied, remove it";
-        if (const auto odd = find_odd(text)) return "it has " + odd->what + ", remove that";
+        if (const auto odd = find_odd(text)) return formatted("it has {}, remove that", odd->what);
         return "write \"key: value\", \"section {\" or \"}\"";
     }
 
@@ -77,7 +80,8 @@ private:
         std::erase_if(plain, [](unsigned char c) { return c < ' ' || c > '~'; });
         plain = std::string(trimmed(plain));
         if (plain.empty()) plain = "_";
-        problems_.warn({file_, number, column + static_cast<int>(odd->at)}, "", "the name has " + odd->what + "; it is read as \"" + plain + "\". Remove that character");
+        problems_.warn({file_, number, column + static_cast<int>(odd->at)}, "",
+                       formatted("the name has {}; it is read as \"{}\". Remove that character", odd->what, plain));
         return plain;
     }
 
@@ -90,8 +94,10 @@ private:
         while (written.ends_with(':')) written = trimmed(written.substr(0, written.size() - 1));   // "quorum: {", as Corosync reads it
         const std::string name = meant(written, number, column);
         if (name.empty()) return fail(number, column, "a section without a name; write it before {");
-        if (open_.size() >= kDepthMax) return fail(number, column, "nested deeper than " + std::to_string(kDepthMax) + " levels; close sections before");
-        if (out_.parts.size() >= kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " sections; remove what is not needed");
+        if (open_.size() >= kDepthMax)
+            return fail(number, column, formatted("nested deeper than {} levels; close sections before", kDepthMax));
+        if (out_.parts.size() >= kSettingsMax)
+            return fail(number, column, formatted("more than {} sections; remove what is not needed", kSettingsMax));
         const std::string& outer = out_.parts[open_.back()].path;
         const std::size_t element = add_element(Element::Kind::lines, name, text, text.substr(brace));
         out_.outline[element].path = outer.empty() ? name : outer + "." + name;
@@ -116,7 +122,8 @@ private:
             problems_.object({file_, number, column}, "", "a value without a key; write the key before the colon", "the line is ignored");
             return problems_.tolerant;
         }
-        if (++settings_ > kSettingsMax) return fail(number, column, "more than " + std::to_string(kSettingsMax) + " keys; remove what is not needed");
+        if (++settings_ > kSettingsMax)
+            return fail(number, column, formatted("more than {} keys; remove what is not needed", kSettingsMax));
         const std::string_view value = trimmed(text.substr(colon + 1));
         const std::size_t element = add_element(Element::Kind::value, name, text, value);
         out_.outline[element].value = value;

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "reader/text.h"
 
 namespace motet::reader {
@@ -21,7 +22,8 @@ bool is_utf16(std::string_view text) {
 // Without what no configuration contains; false and one problem otherwise.
 bool plausible(const std::string& file, std::string& text, Problems& problems) {
     if (text.size() > kFileMax) {
-        problems.fail({file}, "", "larger than " + std::to_string(kFileMax) + " bytes; this is not a configuration file, name the right one");
+        problems.fail({file}, "",
+                      formatted("larger than {} bytes; this is not a configuration file, name the right one", kFileMax));
         return false;
     }
     if (is_utf16(text)) {

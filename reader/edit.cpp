@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/schema.h"
 #include "reader/canonical.h"
@@ -91,7 +92,7 @@ public:
 private:
     Error failure(const std::string& what,
                   const char* why = "the edited file would not have the wanted settings; change the file by hand") const {
-        return Error{printable(file_ + ": " + what + " cannot be changed: " + why)};
+        return Error{printable(formatted("{}: {} cannot be changed: {}", file_, what, why))};
     }
 
     bool step(const std::function<void(Splices&)>& plan) {
@@ -140,7 +141,7 @@ private:
         const std::string& name = of_node ? key->name : full;
         bool done = true;
         if (value) {
-            if (key->section == kSubsystems) keys[key->section + "." + key->item + ".subsys"] = key->item;
+            if (key->section == kSubsystems) keys[formatted("{}.{}.subsys", key->section, key->item)] = key->item;
             keys[name] = *value;
             done = step([&](Splices& splices) { set(splices, *key, *value); });
         } else if (keys.erase(name) != 0) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "reader/families.h"
 
@@ -135,9 +136,7 @@ void revise_families(config::Snapshot& running, ByteView down, std::size_t local
 
 }  // namespace
 
-std::string HostName::key() const {
-    return "nodelist.node." + std::to_string(node) + ".ring" + std::to_string(link) + "_addr";
-}
+std::string HostName::key() const { return formatted("nodelist.node.{}.ring{}_addr", node, link); }
 
 std::vector<HostName> host_names(const config::Snapshot& snapshot) {
     const std::vector<config::NodeSettings> nodes = config::derive(snapshot).nodes;
@@ -218,18 +217,18 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
     std::vector<std::string> out;
     for (const HostName& host : host_names(after))
         if (const auto was = last.find(host.name); was != last.end() && was->second != host.address)
-            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
-                          "): " + shown(was->second) + " -> " + shown(host.address));
+            out.push_back(formatted("{} (node {}, link {}): {} -> {}", host.name, host.id, host.link, shown(was->second),
+                                    shown(host.address)));
     for (const HostName& host : out.empty() ? host_names(after) : std::vector<HostName>())
         if (const std::string key = config::other_address_key(host.node, host.link);
             after.get(key) && after.get(key) != before.get(key))
-            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
-                          "): " + std::string(after.get_or(key, "")) + " in the other family, which is not in use");
+            out.push_back(formatted("{} (node {}, link {}): {} in the other family, which is not in use", host.name,
+                                    host.id, host.link, after.get_or(key, "")));
     for (const HostName& host : host_names(after))
         if (const std::string key = config::found_address_key(host.node, host.link);
             after.get(key) && after.get(key) != before.get_or(key, host.address))
-            out.push_back(host.name + " (node " + std::to_string(host.id) + ", link " + std::to_string(host.link) +
-                          "): " + std::string(after.get_or(key, "")) + ", to be tried while the link is down");
+            out.push_back(formatted("{} (node {}, link {}): {}, to be tried while the link is down", host.name, host.id,
+                                    host.link, after.get_or(key, "")));
     const auto differs = [&](std::string_view key) { return after.get(key) != before.get(key); };
     if (differs(config::kWitnessAddresses) || differs(config::kWitnessAddress))
         out.push_back("the witness: " + std::string(after.get_or(config::kWitnessAddresses, "")));

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "libs/base/format.h"
 #include "libs/config/key_file.h"
 #include "libs/config/keys.h"
 #include "reader/host_names.h"
@@ -19,7 +20,7 @@ using config::Finding;
 void key(const config::Snapshot& snapshot, bool strict, std::vector<Finding>& out) {
     const std::string path(snapshot.get_or(config::kKeyfile, ""));
     if (path.empty()) return;  // none is needed, or it stands in the file itself
-    struct stat file {};
+    struct stat file{};
     const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     const int failure = errno;
     if (fd < 0 && failure == EACCES && geteuid() != 0) {
@@ -38,16 +39,16 @@ void key(const config::Snapshot& snapshot, bool strict, std::vector<Finding>& ou
 // The node starts without a log file, so this is a warning.
 void log_file(const std::string& name, const std::string& path, std::vector<Finding>& out) {
     const auto warn = [&](const std::string& text) {
-        out.push_back({.warning = true, .key = name, .text = path + " cannot be written: " + text});
+        out.push_back({.warning = true, .key = name, .text = formatted("{} cannot be written: {}", path, text)});
     };
     if (path.empty()) return;
     if (access((path + "/.").c_str(), F_OK) == 0) return warn("it is a directory; name a file in it");
     if (access(path.c_str(), W_OK) == 0) return;
     const std::string folder = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
     if (errno != ENOENT) return warn(std::string(std::strerror(errno)) + "; correct its permissions");
-    if (access(folder.c_str(), F_OK) != 0) return warn("the folder " + folder + " does not exist; make it");
+    if (access(folder.c_str(), F_OK) != 0) return warn(formatted("the folder {} does not exist; make it", folder));
     if (access(folder.c_str(), W_OK) != 0)
-        warn(folder + ": " + std::strerror(errno) + "; correct the folder's permissions");
+        warn(formatted("{}: {}; correct the folder's permissions", folder, std::strerror(errno)));
 }
 
 void log_files(const config::Snapshot& snapshot, std::vector<Finding>& out) {
@@ -76,19 +77,21 @@ std::vector<Finding> look_at_machine(const config::Snapshot& snapshot, const con
     if (!named && !addressed) {
         out.push_back({.warning = true,
                        .key = "",
-                       .text = "node " + (self.name.empty() ? std::to_string(self.id) : self.name) +
-                               " is another machine: its key, log files and addresses are looked at by a check there"});
+                       .text = formatted(
+                           "node {} is another machine: its key, log files and addresses are looked at by a check there",
+                           self.name.empty() ? std::to_string(self.id) : self.name)});
         return out;
     }
     for (std::size_t link = 0; link < self.addresses.size(); ++link) {
         if (self.addresses[link].empty() || is_here(self.addresses[link], host)) continue;
         const bool can_wait =
             settings.transport == config::Transport::knet || (settings.transport == config::Transport::udps && addressed);
-        out.push_back({.warning = can_wait || !strict,
-                       .key = "nodelist.node." + std::to_string(local) + ".ring" + std::to_string(link) + "_addr",
-                       .text = self.addresses[link] + " is not an address of this machine now; " +
-                               (can_wait ? "the node is alone on this link until an interface has the address"
-                                         : "give it to an interface first, the node cannot join without the address")});
+        out.push_back(
+            {.warning = can_wait || !strict,
+             .key = formatted("nodelist.node.{}.ring{}_addr", local, link),
+             .text = formatted("{} is not an address of this machine now; {}", self.addresses[link],
+                               can_wait ? "the node is alone on this link until an interface has the address"
+                                        : "give it to an interface first, the node cannot join without the address")});
     }
     key(snapshot, strict, out);
     log_files(snapshot, out);
@@ -110,8 +113,8 @@ std::vector<Finding> look_at_machine_for_corosync(const config::Snapshot& snapsh
     if (!state.empty() && access((state + "/.").c_str(), W_OK) != 0)
         out.push_back({.warning = false,
                        .key = "system.state_dir",
-                       .text = "Corosync cannot keep its state in " + state + ": " + std::strerror(errno) +
-                               "; make the directory, or remove the key"});
+                       .text = formatted("Corosync cannot keep its state in {}: {}; make the directory, or remove the key",
+                                         state, std::strerror(errno))});
     return out;
 }
 

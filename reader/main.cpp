@@ -22,6 +22,7 @@
 #include <string>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "libs/base/result.h"
 #include "libs/base/version.h"
 #include "libs/config/default_file.h"
@@ -148,7 +149,9 @@ bool write_all(int fd, const void* data, std::size_t size) {
 // One byte more than the limit, so that the parser sees the file was too large.
 Result<std::string> read_file(const std::string& path, std::size_t limit) {
     const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);   // a FIFO must not make us wait
-    if (fd < 0) return Error{"cannot be read: " + std::string(std::strerror(errno)) + "; name an existing file or correct its permissions"};
+    if (fd < 0)
+        return Error{
+            formatted("cannot be read: {}; name an existing file or correct its permissions", std::strerror(errno))};
     struct stat status{};
     std::string text;
     if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
@@ -162,7 +165,7 @@ Result<std::string> read_file(const std::string& path, std::size_t limit) {
         if (n < 0) {
             const int why = errno;
             close(fd);
-            return Error{"cannot be read: " + std::string(std::strerror(why)) + "; check the disk that holds the file"};
+            return Error{formatted("cannot be read: {}; check the disk that holds the file", std::strerror(why))};
         }
         if (n == 0) break;
         text.append(buffer, static_cast<std::size_t>(n));
@@ -190,7 +193,8 @@ Result<std::vector<Source>> read_access_files(const std::string& folder, Backups
         if (names.size() > kAccessFilesMax) break;
     }
     closedir(directory);
-    if (names.size() > kAccessFilesMax) return Error{folder + ": more than " + std::to_string(kAccessFilesMax) + " files; remove what is not needed"};
+    if (names.size() > kAccessFilesMax)
+        return Error{formatted("{}: more than {} files; remove what is not needed", folder, kAccessFilesMax)};
     std::sort(names.begin(), names.end());
     std::size_t total = 0;
     for (const std::string& name : names) {
@@ -203,7 +207,8 @@ Result<std::vector<Source>> read_access_files(const std::string& folder, Backups
             continue;
         }
         total += text->size();
-        if (total > kAccessBytesMax) return Error{folder + ": more than " + std::to_string(kAccessBytesMax) + " bytes; remove what is not needed"};
+        if (total > kAccessBytesMax)
+            return Error{formatted("{}: more than {} bytes; remove what is not needed", folder, kAccessBytesMax)};
         files.push_back({path, *text});
     }
     return files;
@@ -295,7 +300,7 @@ int convert(const Input& input, const std::string& path, Names& names) {
     for (const std::string& line : problems.lines()) lines += line + "\n";
     Converted converted;
     if (problems.ok() && !document.parts.empty()) converted = document.yaml ? to_corosync(document, path) : to_yaml(document, path);
-    for (const std::string& remark : converted.remarks) lines += input.main.name + ": warning: " + remark + "\n";
+    for (const std::string& remark : converted.remarks) lines += formatted("{}: warning: {}\n", input.main.name, remark);
     write_all(STDERR_FILENO, lines.data(), lines.size());
     if (!problems.ok()) return kBadConfiguration;
     warn_unless_it_starts(input, converted.text, !document.yaml, names);
@@ -506,7 +511,8 @@ int go_back(Options options) {
     std::vector<Source> unreadable;
     auto access_files = read_access_files(kCorosyncAccessFolder, Backups::read, unreadable);
     if (!access_files) return complain({access_files.error().text}), kBadConfiguration;
-    if (!unreadable.empty()) return complain({unreadable[0].name + ": " + unreadable[0].text}), kBadConfiguration;
+    if (!unreadable.empty())
+        return complain({formatted("{}: {}", unreadable[0].name, unreadable[0].text)}), kBadConfiguration;
     options.corosync_access = std::move(*access_files);
     const int output = memfd_create("motet-converted", MFD_CLOEXEC);
     config::Snapshot snapshot;

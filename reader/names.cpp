@@ -23,6 +23,9 @@
 #include <tuple>
 #include <utility>
 
+#include "libs/base/format.h"
+#include "libs/base/text.h"
+
 namespace motet::reader {
 namespace {
 
@@ -69,8 +72,7 @@ std::optional<std::string> look_up_all(const std::string& host) {
     }
     freeaddrinfo(list);
     while (found.size() > config::kWitnessAddressesMax) found.erase(std::prev(found.end()));
-    std::string all;
-    for (const std::string& one : found) all += (all.empty() ? "" : " ") + one;
+    const std::string all = joined(std::vector(found.begin(), found.end()), " ");
     return all.empty() ? std::nullopt : std::optional(all);
 }
 
@@ -194,9 +196,9 @@ void serve_names(int socket, Names& names, std::size_t questions_max) {
             } else if (plain && question[0] == 'H' && detail == '*') {
                 if (const auto found = names.all_addresses(name)) answer = "+" + *found;
             } else if (plain && question[0] == 'u') {
-                if (const auto found = names.user(name)) answer = "+" + std::to_string(*found);
+                if (const auto found = names.user(name)) answer = formatted("+{}", *found);
             } else if (plain && question[0] == 'g') {
-                if (const auto found = names.group(name)) answer = "+" + std::to_string(*found);
+                if (const auto found = names.group(name)) answer = formatted("+{}", *found);
             }
             if (question[0] == 'H') answer.append(1, '\0').append(question.data(), static_cast<std::size_t>(size));
         }

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/explain.h"
 #include "libs/config/live.h"
 #include "libs/config/schema.h"
@@ -55,21 +57,13 @@ std::string brief(const Key& key) {
         if (key.type != Type::word || key.unit.size() > 60) return "";
         std::string words(key.unit);
         std::replace(words.begin(), words.end(), ' ', '|');
-        return " [" + words + "]";
+        return formatted(" [{}]", words);
     }
     const std::string unit = key.unit.empty() ? "" : " " + std::string(key.unit);
-    if (key.max >= 86'400'000) return key.min == 0 ? (unit.empty() ? "" : " [" + unit.substr(1) + "]") : " [" + (unit.empty() ? "" : unit.substr(1) + ", ") + std::to_string(key.min) + " or more]";
-    return " [" + std::to_string(key.min) + " to " + std::to_string(key.max) + unit + "]";
-}
-
-std::vector<std::string> components(std::string_view path) {
-    std::vector<std::string> result;
-    while (!path.empty()) {
-        const std::size_t end = std::min(path.find('.'), path.size());
-        result.emplace_back(path.substr(0, end));
-        path.remove_prefix(std::min(end + 1, path.size()));
-    }
-    return result;
+    if (key.max >= 86'400'000)
+        return key.min == 0 ? (unit.empty() ? "" : formatted(" [{}]", unit.substr(1)))
+                            : formatted(" [{}{} or more]", unit.empty() ? "" : unit.substr(1) + ", ", key.min);
+    return formatted(" [{} to {}{}]", key.min, key.max, unit);
 }
 
 std::string wrapped(std::string_view text, const std::string& lead, std::size_t width) {
@@ -109,7 +103,7 @@ public:
 
 private:
     void headings(const Section& section) {
-        const auto path = components(section.in_file);
+        const auto path = words_of(section.in_file, '.');
         std::size_t common = 0;
         while (common < path.size() && common < open_.size() && path[common] == open_[common]) ++common;
         if (common == 0) text += "\n";
@@ -163,7 +157,7 @@ std::string changes(config::Reload reload) {
     case config::Reload::reload: return "";
     case config::Reload::restart: return " Takes effect after a restart.";
     case config::Reload::never: return " Changes at a restart only.";
-    default: return " Changes: " + std::string(config::when(reload)) + ".";
+    default: return formatted(" Changes: {}.", config::when(reload));
     }
 }
 
@@ -178,16 +172,17 @@ std::string manual_key(const Key& key) {
         constexpr std::string_view kNumber = "a number ";
         const std::string expected = config::expectation(key);
         facts = " Value: " + expected.substr(expected.starts_with(kNumber) ? kNumber.size() : 0);
-        facts += key.fallback.empty() ? "." : "; default " + std::string(key.fallback) + ".";
+        facts += key.fallback.empty() ? "." : formatted("; default {}.", key.fallback);
     } else if (!key.fallback.empty()) {
-        facts = " Default: " + std::string(key.fallback) + ".";
+        facts = formatted(" Default: {}.", key.fallback);
     }
     if (key.has(config::kRequired)) facts += " Required.";
     facts += key.has(config::kInert) ? " Accepted, without effect." : changes(key.reload);
     if (key.has(config::kLater)) facts += " Without effect in Motet.";
     if (key.has(config::kRefused)) facts += " Refused by Motet.";
     if (!config::only_with(key).empty()) facts += " " + std::string(config::only_with(key));
-    return ".TP\n\\fB" + name + "\\fR\n" + roff(key.about) + "\n" + (facts.empty() ? "" : ".br\n" + roff(facts.substr(1)) + "\n");
+    return formatted(".TP\n\\fB{}\\fR\n{}\n{}", name, roff(key.about),
+                     facts.empty() ? "" : formatted(".br\n{}\n", roff(facts.substr(1))));
 }
 
 // The sections are named as motet.yaml or as corosync.conf has them.
@@ -196,7 +191,7 @@ std::string manual_keys(bool yaml) {
     for (const Section& section : config::sections()) {
         std::string title = section.path.empty() ? "Top of the file" : std::string(yaml ? section.in_file : section.path);
         if (section.list) title += yaml ? " (list)" : " (may be repeated)";
-        out += ".SS " + roff(title) + "\n" + roff(section.about) + "\n";
+        out += formatted(".SS {}\n{}\n", roff(title), roff(section.about));
         for (const Key& key : config::keys())
             if (key.section == section.path) out += manual_key(key);
     }

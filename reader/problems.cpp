@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/secrets.h"
 
@@ -43,7 +44,8 @@ void Problems::object(const Place& at, const std::string& key, std::string text,
 std::string Problems::objections() const {
     std::vector<std::string> all;
     append(all, objections_, "");
-    if (more_objections_ > 0) all.push_back("the configuration has " + std::to_string(more_objections_) + " more faults; see motetctl config check");
+    if (more_objections_ > 0)
+        all.push_back(formatted("the configuration has {} more faults; see motetctl config check", more_objections_));
     std::string text;
     for (const std::string& line : all) text += line + "\n";
     return text;
@@ -55,9 +57,9 @@ void Problems::append(std::vector<std::string>& out, std::vector<Problem> proble
     });
     for (const Problem& p : problems) {
         std::string line = p.at.file;
-        if (p.at.line > 0) line += ":" + std::to_string(p.at.line) + ":" + std::to_string(p.at.column);
+        if (p.at.line > 0) line += formatted(":{}:{}", p.at.line, p.at.column);
         line += std::string(": ") + mark;
-        line += config::without_random_words(p.key.empty() ? p.text : p.key + ": " + p.text);
+        line += config::without_random_words(p.key.empty() ? p.text : formatted("{}: {}", p.key, p.text));
         // A key or value of the file may stand in the text: nothing of it may start a new line.
         out.push_back(printable(line));
     }
@@ -66,9 +68,9 @@ void Problems::append(std::vector<std::string>& out, std::vector<Problem> proble
 std::vector<std::string> Problems::lines() const {
     std::vector<std::string> out;
     append(out, warnings_, "warning: ");
-    if (more_warnings_ > 0) out.push_back("and " + std::to_string(more_warnings_) + " more warnings");
+    if (more_warnings_ > 0) out.push_back(formatted("and {} more warnings", more_warnings_));
     append(out, errors_, "");
-    if (more_errors_ > 0) out.push_back("and " + std::to_string(more_errors_) + " more errors; correct the ones above first");
+    if (more_errors_ > 0) out.push_back(formatted("and {} more errors; correct the ones above first", more_errors_));
     return out;
 }
 

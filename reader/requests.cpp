@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <exception>
 
+#include "libs/base/format.h"
 #include "libs/sandbox/sandbox.h"
 #include "reader/censor.h"
 #include "reader/compile.h"
@@ -26,7 +27,7 @@ Result<std::string> answer_censor(const std::string& file, const std::string& in
     const Censored censored = censor(file, input);
     std::string answer;
     for (const std::string& secret : censored.secrets) answer += secret + "\n";
-    return answer + "\n" + censored.text;
+    return formatted("{}\n{}", answer, censored.text);
 }
 
 Result<std::string> in_sandbox(Request request, const std::string& file) {
@@ -38,7 +39,7 @@ Result<std::string> in_sandbox(Request request, const std::string& file) {
     try {
         return request(file, input);
     } catch (const std::exception& e) {
-        return Error{file + ": could not be parsed: " + e.what() + "; check it for damage"};
+        return Error{formatted("{}: could not be parsed: {}; check it for damage", file, e.what())};
     }
 }
 

@@ -1,5 +1,6 @@
 #include "reader/running.h"
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/changes.h"
 #include "libs/config/key_access.h"
@@ -30,7 +31,7 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     for (const config::Change& change : config::changes(*running, public_part)) lines.push_back(config::describe(change));
     if (const std::size_t all = lines.size(); all > kChangesShown) {
         lines.resize(kChangesShown);
-        lines.push_back("and " + std::to_string(all - kChangesShown) + " more changes");
+        lines.push_back(formatted("and {} more changes", all - kChangesShown));
     }
     return report;
 }
@@ -42,8 +43,8 @@ config::Snapshot with_client_changes(config::Snapshot running, ByteView messages
         if (changes)
             std::erase_if(*changes, [&errors](const auto& change) {
                 if (config::may_take_effect_from_client(change.first)) return false;
-                errors.push_back("a client's change of " + printable(change.first) +
-                                 " is refused: it comes from the configuration file only");
+                errors.push_back(formatted("a client's change of {} is refused: it comes from the configuration file only",
+                                           printable(change.first)));
                 return true;
             });
         Result<config::Snapshot> fresh = changes ? config::with_changes(running, *changes) : error("it does not decode");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "reader/text.h"
 
 namespace motet::reader {
@@ -85,10 +86,10 @@ std::string Splices::in_brackets(const Entry& entry) const {
 // `model`: the entry before it, if there is one.
 std::string Splices::in_lines(const Entry& entry, const std::string& indent, const Element* model) const {
     const std::string head = indent + (yaml_ ? yaml_scalar(entry.name) : entry.name);
-    if (entry.value) return head + ": " + scalar(*entry.value) + newline_;
+    if (entry.value) return formatted("{}: {}{}", head, scalar(*entry.value), newline_);
     const bool item = entry.name.empty();
     if (item && (entry.entries.empty() || (model != nullptr && model->kind == Kind::brackets)))
-        return indent + "- " + in_brackets(entry) + newline_;
+        return formatted("{}- {}{}", indent, in_brackets(entry), newline_);
 
     std::string deeper = indent + (item ? "  " : step(entry.is_list()));
     if (model != nullptr && (item || !yaml_) && !model->children.empty())
@@ -201,7 +202,9 @@ void Splices::remove(std::size_t index) {
         cut(element.begin, text_.find_first_not_of(' ', end));
 }
 
-void Splices::add_comment(const std::string& comment) { insert_lines(text_.size(), "# " + comment + newline_); }
+void Splices::add_comment(const std::string& comment) {
+    insert_lines(text_.size(), formatted("# {}{}", comment, newline_));
+}
 
 void Splices::quote_value_before(std::size_t at) {
     if (!careful_) return;

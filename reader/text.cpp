@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdio>
+
+#include "libs/base/format.h"
 
 namespace motet::reader {
 namespace {
@@ -34,25 +35,25 @@ Decoded decode(std::string_view text, std::size_t at) {
 
 struct Kind {
     std::uint32_t first, last;
-    const char* what;
+    std::format_string<const std::uint32_t&> what;
 };
 
 constexpr Kind kOdd[] = {
-    {0x00a0, 0x00a0, "a no-break space (U+%04X), which looks like a blank"},
-    {0x00ad, 0x00ad, "a soft hyphen (U+%04X), which is invisible"},
-    {0x0085, 0x0085, "a line break of old machines (U+%04X)"},
-    {0x1680, 0x1680, "a wide blank (U+%04X)"},
-    {0x2000, 0x200a, "a wide or narrow blank (U+%04X)"},
-    {0x200b, 0x200f, "an invisible character (U+%04X)"},
-    {0x2010, 0x2015, "a dash (U+%04X) that is not the one of the keyboard"},
-    {0x2018, 0x201f, "a typographic quote (U+%04X)"},
-    {0x2028, 0x2029, "an invisible line break (U+%04X)"},
-    {0x202a, 0x202e, "an invisible character (U+%04X)"},
-    {0x202f, 0x202f, "a narrow no-break space (U+%04X), which looks like a blank"},
-    {0x205f, 0x2064, "an invisible character (U+%04X)"},
-    {0x3000, 0x3000, "a wide blank (U+%04X)"},
-    {0xfeff, 0xfeff, "a byte-order mark (U+%04X), which is invisible"},
-    {0xff01, 0xff5e, "a full-width letter or sign (U+%04X)"},
+    {0x00a0, 0x00a0, "a no-break space (U+{:04X}), which looks like a blank"},
+    {0x00ad, 0x00ad, "a soft hyphen (U+{:04X}), which is invisible"},
+    {0x0085, 0x0085, "a line break of old machines (U+{:04X})"},
+    {0x1680, 0x1680, "a wide blank (U+{:04X})"},
+    {0x2000, 0x200a, "a wide or narrow blank (U+{:04X})"},
+    {0x200b, 0x200f, "an invisible character (U+{:04X})"},
+    {0x2010, 0x2015, "a dash (U+{:04X}) that is not the one of the keyboard"},
+    {0x2018, 0x201f, "a typographic quote (U+{:04X})"},
+    {0x2028, 0x2029, "an invisible line break (U+{:04X})"},
+    {0x202a, 0x202e, "an invisible character (U+{:04X})"},
+    {0x202f, 0x202f, "a narrow no-break space (U+{:04X}), which looks like a blank"},
+    {0x205f, 0x2064, "an invisible character (U+{:04X})"},
+    {0x3000, 0x3000, "a wide blank (U+{:04X})"},
+    {0xfeff, 0xfeff, "a byte-order mark (U+{:04X}), which is invisible"},
+    {0xff01, 0xff5e, "a full-width letter or sign (U+{:04X})"},
 };
 
 constexpr std::string_view kBlank = " \t\r\v\f";
@@ -76,12 +77,7 @@ std::optional<Odd> find_odd(std::string_view text) {
         const auto* kind = std::find_if(std::begin(kOdd), std::end(kOdd), [&c](const Kind& k) {
             return c.size > 1 && c.code >= k.first && c.code <= k.last;
         });
-        if (kind != std::end(kOdd)) {
-            char what[96];
-            std::snprintf(what, sizeof what, kind->what,
-                          c.code);  // NOLINT(clang-diagnostic-format-nonliteral): of the table above
-            return Odd{at, c.size, what};
-        }
+        if (kind != std::end(kOdd)) return Odd{at, c.size, formatted(kind->what, c.code)};
         at += std::max<std::size_t>(c.size, 1);
     }
     return std::nullopt;
@@ -90,9 +86,7 @@ std::optional<Odd> find_odd(std::string_view text) {
 std::string visible(std::string_view text) {
     std::string out;
     while (const std::optional<Odd> odd = find_odd(text)) {
-        char code[16];
-        std::snprintf(code, sizeof code, "<U+%04X>", decode(text, odd->at).code);
-        out += std::string(text.substr(0, odd->at)) + code;
+        out += formatted("{}<U+{:04X}>", text.substr(0, odd->at), decode(text, odd->at).code);
         text.remove_prefix(odd->at + odd->size);
     }
     return out + std::string(text);
@@ -108,10 +102,8 @@ std::size_t first_foreign_byte(std::string_view text) {
 }
 
 std::string foreign_byte_message(std::string_view text, std::size_t at) {
-    char out[96];
-    std::snprintf(out, sizeof out, "not UTF-8: the byte 0x%02x, a letter of an old code page; save the file as UTF-8",
-                  static_cast<unsigned char>(text[at]));
-    return out;
+    return formatted("not UTF-8: the byte 0x{:02x}, a letter of an old code page; save the file as UTF-8",
+                     static_cast<unsigned char>(text[at]));
 }
 
 std::string_view trimmed(std::string_view text) {
@@ -136,13 +128,11 @@ std::string yaml_quoted(std::string_view value) {
     std::string out = "\"";
     for (const char c : value) {
         const auto byte = static_cast<unsigned char>(c);
-        char code[8];
-        std::snprintf(code, sizeof code, "\\u%04x", byte);
         if (c == '"' || c == '\\') out += '\\';
         if (c == '\r' || c == '\n')
             out += c == '\r' ? "\\r" : "\\n";
         else if ((byte < ' ' && c != '\t') || byte == 0x7f)
-            out += code;
+            out += formatted("\\u{:04x}", byte);
         else
             out += c;
     }

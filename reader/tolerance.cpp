@@ -5,6 +5,7 @@
 #include <charconv>
 #include <set>
 
+#include "libs/base/text.h"
 #include "libs/config/address.h"
 
 namespace motet::reader {
@@ -80,9 +81,7 @@ std::vector<config::Finding> tolerate(config::Snapshot& snapshot) {
 
 std::string consequence_of(const config::Finding& finding) {
     if (finding.ignored.empty()) return "the node runs with this fault";
-    std::string keys;
-    for (const std::string& key : finding.ignored) keys += (keys.empty() ? "" : " and ") + key;
-    return keys + (finding.ignored.size() == 1 ? " is ignored" : " are ignored");
+    return joined(finding.ignored, " and ") + (finding.ignored.size() == 1 ? " is ignored" : " are ignored");
 }
 
 std::optional<std::size_t> first_node_here(const config::TotemSettings& settings, const config::Host& host) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "libs/config/roles.h"
 #include "libs/config/schema.h"
@@ -66,7 +67,8 @@ public:
         std::string sections;
         for (const Part& part : document.parts)
             for (const Setting& setting : part.settings)
-                if (names_somebody(setting)) sections += "\nuidgid {\n\t" + setting.name + ": " + setting.value + "\n}\n";
+                if (names_somebody(setting))
+                    sections += formatted("\nuidgid {{\n\t{}: {}\n}}\n", setting.name, setting.value);
         return sections;
     }
 
@@ -88,8 +90,9 @@ public:
                     problems_.fail(setting.at, setting.name, "Corosync takes only uid and gid in this file; remove it");
                 else if (names_somebody(setting) && limit_of(part) == nullptr && !is_admin(setting))
                     problems_.fail(setting.at, "uidgid." + setting.name,
-                                   "Corosync would give " + setting.value +
-                                       " all rights, and Motet does not read this file; remove the line or the file");
+                                   formatted("Corosync would give {} all rights, and Motet does not read this file; remove "
+                                             "the line or the file",
+                                             setting.value));
             }
         }
     }
@@ -108,7 +111,7 @@ private:
         std::size_t node = 0;
         for (const Part& part : document.parts) {
             const bool is_node = part.path == "nodelist.node";
-            const std::string prefix = is_node ? part.path + "." + std::to_string(node++) + "." : prefix_of(part);
+            const std::string prefix = is_node ? formatted("{}.{}.", part.path, node++) : prefix_of(part);
             places_.try_emplace(prefix, part.at);
             for (const Setting& setting : part.settings) places_.insert_or_assign(prefix + setting.name, setting.at);
         }
@@ -193,7 +196,7 @@ private:
             if (who.first != config::Roles::Of::group || rights.role != config::Role::admin) continue;
             const std::string number = std::to_string(who.second);
             const std::string name(
-                in_force_.get_or(std::string(config::kWrittenName) + "uidgid.config.gid." + number, number));
+                in_force_.get_or(formatted("{}uidgid.config.gid.{}", config::kWrittenName, number), number));
             groups += (groups.empty() ? "" : " or ") + name;
         }
         return groups;
@@ -209,8 +212,9 @@ private:
                     "line";
                 const std::string groups = groups_with_all_rights();
                 if (!groups.empty() && std::ranges::count(part.settings, "uid", &Setting::name) != 0)
-                    text += ". Its user then has all rights while running as the group " + groups +
-                            ", so keep the user out of that group";
+                    text += formatted(
+                        ". Its user then has all rights while running as the group {}, so keep the user out of that group",
+                        groups);
                 problems_.fail(limit->at, "uidgid.role", text);
             } else if (role != part.settings.end() && !document.yaml) {
                 problems_.fail(role->at, "uidgid.role", "Corosync has no roles; remove this line, as admin is the default");
@@ -221,14 +225,13 @@ private:
     void own_keys(bool yaml) {
         for (const OwnWord& own : kOwnWords)
             if (in_force_.get(own.key) == own.word)
-                fail(std::string(own.key),
-                     "Corosync does not have " + std::string(own.word) + "; " + std::string(own.remedy));
+                fail(std::string(own.key), formatted("Corosync does not have {}; {}", own.word, own.remedy));
         if (settings_.witness.configured())
             fail("quorum.witness", "Corosync would not count its vote; run motetctl witness remove");
         // The conversion from YAML leaves these out.
         for (const auto& [key, word] : {std::pair{"system.sched_rr", "auto"}, {"totem.knet_compression_model", "none"}})
             if (!yaml && in_force_.get(key) == word)
-                fail(key, "Corosync does not have " + std::string(word) + "; remove the line, as that is Motet's default");
+                fail(key, formatted("Corosync does not have {}; remove the line, as that is Motet's default", word));
         if (in_force_.get("services.0.name"))
             problems_.warn(place("services"), "services", "Corosync does not run these programs");
         if (in_force_.get("metrics.listen"))
@@ -237,8 +240,9 @@ private:
 
     void links() {
         for (const auto& [link, family] : settings_.families)
-            fail("totem.ip_version", "Corosync could choose another family for link " + std::to_string(link) +
-                                         " than the nodes use; write ip_version: " + family);
+            fail("totem.ip_version",
+                 formatted("Corosync could choose another family for link {} than the nodes use; write ip_version: {}",
+                           link, family));
         if (settings_.needs_key() && in_force_.get("totem.key") && in_force_.get("totem.keyfile"))
             fail("totem.keyfile", "Corosync would take this file instead of totem.key; remove one of the two");
         for (std::size_t link = 0; link < config::kLinksMax; ++link) interface(link);
@@ -246,7 +250,7 @@ private:
 
     // Motet ignores what a link does not use.
     void interface(std::size_t link) {
-        const std::string name = "totem.interface." + std::to_string(link);
+        const std::string name = formatted("totem.interface.{}", link);
         const auto has_link = [link](const config::NodeSettings& node) {
             return link < node.addresses.size() && !node.addresses[link].empty();
         };
@@ -266,13 +270,15 @@ private:
     void nodes() {
         for (const HostName& host : host_names(in_force_))
             if (host.address.empty())
-                fail(host.key(), "Corosync does not start while " + host.name +
-                                     " does not resolve; correct it or add the name to /etc/hosts");
+                fail(
+                    host.key(),
+                    formatted("Corosync does not start while {} does not resolve; correct it or add the name to /etc/hosts",
+                              host.name));
         const auto local = in_force_.number(config::kLocalPosition);
         if (!local) fail("nodelist", "no node is this machine; run this command on each node of the cluster");
         for (std::size_t i = 0; i < settings_.nodes.size(); ++i) {
             const config::NodeSettings& node = settings_.nodes[i];
-            const std::string key = "nodelist.node." + std::to_string(i) + ".name";
+            const std::string key = formatted("nodelist.node.{}.name", i);
             const bool has_first_address = !node.addresses.empty() && is_here(node.addresses[0], input_.host);
             if (node.name.empty() && node.addresses.size() > 1)
                 fail(key, "Corosync needs it where there is another link than link 0; write the node's host name");
@@ -284,9 +290,9 @@ private:
     void votes() {
         if (!settings_.votequorum) return;
         if (settings_.expected_votes > kVotesMax)
-            fail("quorum.expected_votes", "Corosync counts at most " + std::to_string(kVotesMax) +
-                                              " votes, and there are " + std::to_string(settings_.expected_votes) +
-                                              "; give the nodes fewer");
+            fail("quorum.expected_votes",
+                 formatted("Corosync counts at most {} votes, and there are {}; give the nodes fewer", kVotesMax,
+                           settings_.expected_votes));
         const auto is_on = [this](const char* key) { return in_force_.flag(key); };
         if (is_on("quorum.auto_tie_breaker") && is_on("quorum.last_man_standing") && settings_.expected_votes % 2 == 1 &&
             !is_on("quorum.wait_for_all"))

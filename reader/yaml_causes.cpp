@@ -4,6 +4,7 @@
 #include <cctype>
 #include <vector>
 
+#include "libs/base/format.h"
 #include "libs/config/secrets.h"
 #include "reader/text.h"
 
@@ -81,7 +82,7 @@ std::string misplaced(const std::vector<std::string_view>& lines, std::size_t in
             if (first_below.empty()) return "";
             text = first_below;
         }
-        return "stands in another column than the lines it belongs to; begin it below \"" + shown(text) + "\"";
+        return formatted("stands in another column than the lines it belongs to; begin it below \"{}\"", shown(text));
     }
     return "";
 }
@@ -109,7 +110,7 @@ std::string missing_blank(std::string_view text) {
     text = text.substr(0, text.find('\n'));
     if (text.size() > 1 && text[0] == '-' && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
         text.find(':') != text.npos)
-        return "a blank is missing behind the dash; write \"- " + shown(text.substr(1)) + "\"";
+        return formatted("a blank is missing behind the dash; write \"- {}\"", shown(text.substr(1)));
     if (text.starts_with("- ")) text.remove_prefix(2);
     const std::size_t colon = text.find(':');
     if (colon == text.npos || colon + 1 >= text.size() || text[colon + 1] == ' ' || !is_name(text.substr(0, colon)))
@@ -117,8 +118,8 @@ std::string missing_blank(std::string_view text) {
     // The parser joins such lines with blanks: the value ends where the next name begins.
     std::string_view value = text.substr(colon + 1);
     if (const std::size_t next = value.find(':'); next != value.npos) value = value.substr(0, value.rfind(' ', next));
-    return "a blank is missing behind the colon; write \"" + std::string(text.substr(0, colon)) + ": " +
-           std::string(config::may_hold_key(text) ? config::kLeftOut : value.substr(0, 40)) + "\"";
+    return formatted("a blank is missing behind the colon; write \"{}: {}\"", text.substr(0, colon),
+                     config::may_hold_key(text) ? config::kLeftOut : value.substr(0, 40));
 }
 
 }  // namespace motet::reader

@@ -9,6 +9,7 @@
 #include <map>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/config/schema.h"
 #include "reader/document.h"
 #include "reader/text.h"
@@ -120,14 +121,17 @@ private:
         if (!tag.empty() && ((tag != "?" && tag != "!") || lines_.at_tag(mark))) problems_.fail(place(mark), "", "a tag (!name) is not allowed here; remove it");
     }
     std::size_t add(Node::Kind kind, const YAML::Mark& mark) {
-        if (nodes.size() >= kNodesMax) throw Unacceptable{mark, "more than " + std::to_string(kNodesMax) + " values; remove what is not needed"};
+        if (nodes.size() >= kNodesMax)
+            throw Unacceptable{mark, formatted("more than {} values; remove what is not needed", kNodesMax)};
         const std::size_t index = nodes.size();
         nodes.push_back({kind, place(mark), {}, {}, static_cast<std::size_t>(std::max(mark.pos, 0))});
         if (!open_.empty()) nodes[open_.back()].items.push_back(index);
         return index;
     }
     void open(Node::Kind kind, const YAML::Mark& mark, YAML::EmitterStyle::value style) {
-        if (open_.size() >= kDepthMax) throw Unacceptable{mark, "nested deeper than " + std::to_string(kDepthMax) + " levels; no section goes that deep, remove it"};
+        if (open_.size() >= kDepthMax)
+            throw Unacceptable{mark,
+                               formatted("nested deeper than {} levels; no section goes that deep, remove it", kDepthMax)};
         open_.push_back(add(kind, mark));
         nodes.back().flow = style == YAML::EmitterStyle::Flow;
     }
@@ -168,7 +172,8 @@ private:
             }
             const auto [first, fresh] = seen.emplace(key.text, key.at.line);
             if (!fresh) {
-                problems_.fail(key.at, under(shown, key.text), "appears twice, first in line " + std::to_string(first->second) + "; remove one");
+                problems_.fail(key.at, under(shown, key.text),
+                               formatted("appears twice, first in line {}; remove one", first->second));
                 continue;
             }
             entry(part, key, value, shown);
@@ -233,7 +238,8 @@ private:
         for (std::size_t i = 0; i < value.items.size(); ++i) {
             const Node& item = nodes_[value.items[i]];
             // A node's or a service's number is its place in the list, so its name in the map is known already.
-            const std::string shown = path == "nodelist.node" || path == "services" ? path + "." + std::to_string(i) : full + "[" + std::to_string(i) + "]";
+            const std::string shown =
+                path == "nodelist.node" || path == "services" ? formatted("{}.{}", path, i) : formatted("{}[{}]", full, i);
             out_.parts.push_back({path, parent, item.at, {}, item.element});   // also when broken: positions must stay true
             if (item.kind == Node::Kind::mapping) {
                 mapping(out_.parts.size() - 1, item, shown);
@@ -273,7 +279,7 @@ Document parse_yaml(const std::string& file, const std::string& text, Problems& 
         const Place at = e.mark.is_null() ? Place{file, 1, 1} : builder.place(e.mark);
         const Cause cause = find_cause(text, at.line);
         if (cause.line > 0) problems.fail({file, cause.line, cause.column}, "", "not valid YAML: " + cause.text);
-        else problems.fail(at, "", "not valid YAML: " + e.msg + "; correct this place or the line before it");
+        else problems.fail(at, "", formatted("not valid YAML: {}; correct this place or the line before it", e.msg));
         return document;
     }
     if (builder.nodes[0].kind == Node::Kind::nothing) {

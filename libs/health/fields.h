@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/health/answer.h"
 
@@ -47,14 +48,14 @@ inline Json list_of(const Json& object, const char* key) {
 
 inline std::string duration(std::int64_t ms) {
     const std::int64_t s = ms / 1000;
-    if (s < 120) return std::to_string(s) + " s";
-    if (s < 7200) return std::to_string(s / 60) + " min";
-    if (s < 172'800) return std::to_string(s / 3600) + " h";
-    return std::to_string(s / 86'400) + " d";
+    if (s < 120) return formatted("{} s", s);
+    if (s < 7200) return formatted("{} min", s / 60);
+    if (s < 172'800) return formatted("{} h", s / 3600);
+    return formatted("{} d", s / 86'400);
 }
 
 inline std::string counted(std::int64_t count, const char* what) {
-    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
+    return formatted("{} {}{}", count, what, count == 1 ? "" : "s");
 }
 
 }  // namespace motet::health

@@ -4,6 +4,7 @@
 #include <array>
 #include <span>
 
+#include "libs/base/format.h"
 #include "libs/base/status_words.h"
 
 namespace motet::health {
@@ -11,7 +12,6 @@ namespace {
 
 using status::Membership;
 using status::Supervisor;
-using std::to_string;
 
 // A link that has been up for this long has had the time to carry a join.
 constexpr std::int64_t kJoinMs = 5000;
@@ -23,17 +23,18 @@ std::span<const Membership::Link> links_of(const Membership& ring) {
 }
 
 std::string called(const Membership::Member& member) {
-    return "node " + to_string(member.id) + (member.name.empty() ? "" : " " + member.name);
+    return formatted("node {}{}", member.id, member.name.empty() ? "" : " " + member.name);
 }
 
-std::string tenths(std::int64_t count) { return to_string(count / 10) + "." + to_string(count % 10); }
+std::string tenths(std::int64_t count) { return formatted("{}.{}", count / 10, count % 10); }
 
 // Why a node is not in the ring, as far as its links show. No ring forms across different keys or node lists, so the nodes
 // cannot compare those.
 Trouble about_absent(const Membership& ring, const Membership::Member& member) {
     const std::string node = called(member);
     const auto differs = [&node](TroubleName name, const char* how) {
-        return Trouble{name, node + how + "; run motetctl apply on a node with the right files, usually a quorate one"};
+        return Trouble{
+            name, formatted("{}{}; run motetctl apply on a node with the right files, usually a quorate one", node, how)};
     };
     if (has(ring.peers_alone, member.id))
         return {"node-absent", node + " stays alone, as some of its processes have hung; motetctl why"};
@@ -45,7 +46,8 @@ Trouble about_absent(const Membership& ring, const Membership::Member& member) {
         alone = alone && !up;
         if (link.node != member.id) continue;
         if (link.unresolved == true)
-            return {"node-unresolved", node + " is not in the ring: " + link.cause + "; correct that, or remove the node"};
+            return {"node-unresolved",
+                    formatted("{} is not in the ring: {}; correct that, or remove the node", node, link.cause)};
         if (up && answers && has(ring.peers_with_bad_links, member.id))
             return {"node-not-joining",
                     node + " answers but does not join the ring, as packets get lost; see motetctl links"};
@@ -64,19 +66,21 @@ Trouble about_absent(const Membership& ring, const Membership::Member& member) {
             "key-differs",
             " does not answer, though packets of other nodes arrive: this node's key may be outdated, or their nodelist "
             "lacks this node");
-    return {"node-absent",
-            node + (never ? " has not been in the ring since this node started" : " has left the ring") + "; motetctl why"};
+    return {"node-absent", formatted("{}{}; motetctl why", node,
+                                     never ? " has not been in the ring since this node started" : " has left the ring")};
 }
 
 void add_of_ring(const Membership& ring, Troubles& out) {
     if (!ring.not_in_force.empty())
         out.push_back({"reload-failed", "the last reload is not in force on this node: " + ring.not_in_force});
-    if (ring.state != "operational") out.push_back({"ring-forming", "the ring is being formed (" + ring.state + ")"});
+    if (ring.state != "operational")
+        out.push_back({"ring-forming", formatted("the ring is being formed ({})", ring.state)});
     if (ring.wait && !ring.wait->text.empty())
         out.push_back({"ring-waits", ring.wait->text + "; it goes on by itself"});
     else if (ring.syncing_ms > kHangNoticeMs && !ring.stays_alone)
-        out.push_back({"ring-forming", "the new ring has waited for " + duration(ring.syncing_ms) +
-                                           " for the services of a member; see motetctl cluster status"});
+        out.push_back({"ring-forming",
+                       formatted("the new ring has waited for {} for the services of a member; see motetctl cluster status",
+                                 duration(ring.syncing_ms))});
     if (ring.stays_alone) {
         out.push_back(
             {"stays-alone", "this node stays alone for 30 s, as some of its processes have hung; it then joins by itself"});
@@ -86,7 +90,7 @@ void add_of_ring(const Membership& ring, Troubles& out) {
     for (const Membership::Link& link : links_of(ring)) {
         if (link.closed != true || has(closed, link.link)) continue;
         closed.push_back(link.link);
-        out.push_back({"link-closed", "link " + to_string(link.link) + " is closed: " + link.cause});
+        out.push_back({"link-closed", formatted("link {} is closed: {}", link.link, link.cause)});
     }
     for (const Membership::Member& member : ring.members) {
         if (member.state == "joined") continue;
@@ -95,19 +99,16 @@ void add_of_ring(const Membership& ring, Troubles& out) {
     }
     for (const Membership::Link& link : links_of(ring))
         if (!link.connected && link.closed != true && !has(away, link.node))
-            out.push_back({"link-down", "link " + to_string(link.link) + " to node " + to_string(link.node) +
-                                            " is down: " + link.cause});
+            out.push_back({"link-down", formatted("link {} to node {} is down: {}", link.link, link.node, link.cause)});
     for (const Membership::Family& family : ring.families)
-        out.push_back(
-            {"address-family",
-             "link " + to_string(family.link) + " has " + family.ip_version +
-                 " addresses, as the other nodes have, but a start can take the other family from the host names; set "
-                 "totem.ip_version to " +
-                 family.ip_version + ", or correct the names"});
+        out.push_back({"address-family",
+                       formatted("link {} has {} addresses, as the other nodes have, but a start can take the other family "
+                                 "from the host names; set totem.ip_version to {}, or correct the names",
+                                 family.link, family.ip_version, family.ip_version)});
     for (const NodeId node : ring.bad_links_to)
-        out.push_back(
-            {"link-lossy", "packets to or from node " + to_string(node) +
-                               " get lost, and the next change of the ring may put a node out; see motetctl links"});
+        out.push_back({"link-lossy", formatted("packets to or from node {} get lost, and the next change of the ring may "
+                                               "put a node out; see motetctl links",
+                                               node)});
 }
 
 // Why knet does not reach a member that udps reaches. Empty if it does, or if the member has no udps.
@@ -133,9 +134,9 @@ void add_of_lost(const Membership& ring, Troubles& out) {
     }
     if (back.empty()) return;
     const bool one = back.size() == 1;
-    out.push_back({"node-lost", back[0] + (one ? " is" : " and " + to_string(back.size() - 1) + " more are") +
-                                    " back, but " + (one ? "was" : "were") + " lost unannounced " + duration(ms_ago) +
-                                    " ago; motetctl why --all"});
+    out.push_back({"node-lost", formatted("{}{} back, but {} lost unannounced {} ago; motetctl why --all", back[0],
+                                          one ? " is" : formatted(" and {} more are", back.size() - 1),
+                                          one ? "was" : "were", duration(ms_ago))});
 }
 
 // What costs no node now.
@@ -146,25 +147,26 @@ void add_early_warnings(const Supervisor& supervisor, const Membership& ring, bo
                 {"member-not-quorate", called(member) + " is in the ring, but has no quorum; see motetctl quorum there"});
     for (const Membership::Member& member : ring.members)
         if (const std::string why = why_only_udps(ring, member); !why.empty())
-            out.push_back({"no-fallback", called(member) + " is reached over udps only, as knet is down: " + why});
+            out.push_back(
+                {"no-fallback", formatted("{} is reached over udps only, as knet is down: {}", called(member), why)});
     for (const Membership::Loss& loss : ring.losses)
-        out.push_back({"packet-loss", "link " + to_string(loss.link) + " to node " + to_string(loss.node) + " has lost " +
-                                          tenths(loss.loss_permille) + " % of its round trips in the last minute" +
-                                          (ring.links ? "; see motetctl links" : "")});
+        out.push_back(
+            {"packet-loss", formatted("link {} to node {} has lost {} % of its round trips in the last minute{}", loss.link,
+                                      loss.node, tenths(loss.loss_permille), ring.links ? "; see motetctl links" : "")});
     const std::string timeout = tenths(ring.timeout_ms / 100) + " s";
     if (supervisor.pmxcfs && ring.timeout_ms >= kPmxcfsTimeoutMs)
-        out.push_back({"timeout-too-long",
-                       "token and consensus add up to " + timeout +
-                           ", so after one failure the watchdog of Proxmox VE may reset all nodes; bring the sum below " +
-                           duration(kPmxcfsTimeoutMs)});
+        out.push_back({"timeout-too-long", formatted("token and consensus add up to {}, so after one failure the watchdog "
+                                                     "of Proxmox VE may reset all nodes; bring the sum below {}",
+                                                     timeout, duration(kPmxcfsTimeoutMs))});
     if (const std::int64_t slew = ring.slew_ppm.value_or(0) / 1000; slew != 0)
-        out.push_back({"clock-slewed", "the clock runs " + tenths(std::abs(slew)) + " % " + (slew < 0 ? "slow" : "fast") +
-                                           ", so a node that is cut off may keep quorum for too long"});
+        out.push_back(
+            {"clock-slewed", formatted("the clock runs {} % {}, so a node that is cut off may keep quorum for too long",
+                                       tenths(std::abs(slew)), slew < 0 ? "slow" : "fast")});
     add_of_lost(ring, out);
     const auto add_miss = [&](const std::optional<Membership::NearMiss>& miss, TroubleName name, const char* what) {
         if (miss)
-            out.push_back({name, what + tenths(miss->ms / 100) + " s, " + duration(miss->ms_ago) + " ago; a silence of " +
-                                     timeout + " costs a node its place"});
+            out.push_back({name, formatted("{}{} s, {} ago; a silence of {} costs a node its place", what,
+                                           tenths(miss->ms / 100), duration(miss->ms_ago), timeout)});
     };
     add_miss(ring.pause, "node-paused", "this node stood still for ");
     add_miss(ring.late_token, "token-late", "the token stayed away for ");
@@ -192,11 +194,10 @@ void add_of_files(const Supervisor& supervisor, const status::Confdb& confdb, Tr
                                            "run motetctl apply on another node, or restore the file"});
     // With an unchanged file it is a host name that has another address.
     else if (confdb.cut_off && confdb.cut_off_by.value_or("") == supervisor.changed_file.value_or(""))
-        out.push_back(
-            {"file-refused", supervisor.config +
-                                 " was refused, and a node that restarts with it may be cut off: " + *confdb.cut_off +
-                                 (changed ? "; fix that and reload, or put the old file back"
-                                          : "; fix that or the host names, and reload")});
+        out.push_back({"file-refused", formatted("{} was refused, and a node that restarts with it may be cut off: {}{}",
+                                                 supervisor.config, *confdb.cut_off,
+                                                 changed ? "; fix that and reload, or put the old file back"
+                                                         : "; fix that or the host names, and reload")});
     else if (changed)
         out.push_back(
             {"file-changed",
@@ -213,20 +214,21 @@ void add_of_files(const Supervisor& supervisor, const status::Confdb& confdb, Tr
             replaced = "motet-membership";
     if (!keys.empty())
         out.push_back({"restart-needed",
-                       "changed in the file, in force after a restart: " + keys + "; run motetctl cluster restart"});
+                       formatted("changed in the file, in force after a restart: {}; run motetctl cluster restart", keys)});
     if (!replaced.empty())
-        out.push_back({"restart-needed", "updated on the disk, in force after a restart: " + replaced +
-                                             (supervisor.pmxcfs ? "; restart Motet on one node after the other"
-                                                                : "; run motetctl cluster restart")});
+        out.push_back({"restart-needed", formatted("updated on the disk, in force after a restart: {}{}", replaced,
+                                                   supervisor.pmxcfs ? "; restart Motet on one node after the other"
+                                                                     : "; run motetctl cluster restart")});
 }
 
 void add_of_processes(const Answer& answer, const Supervisor& supervisor, const Membership& ring, Troubles& out) {
     for (const auto& [name, body] : answer)
         if (!body.body.empty() && body.age_ms > kHangNoticeMs)
-            out.push_back({"process-hangs",
-                           name + " has not answered for " + duration(body.age_ms) + "; its values here are that old"});
+            out.push_back({"process-hangs", formatted("{} has not answered for {}; its values here are that old", name,
+                                                      duration(body.age_ms))});
     for (const status::Child& child : supervisor.children)
-        if (child.state != "ready") out.push_back({"process-not-ready", child.name + " is not ready: " + child.state});
+        if (child.state != "ready")
+            out.push_back({"process-not-ready", formatted("{} is not ready: {}", child.name, child.state)});
     for (const std::string& late : ring.late_workers)
         if (std::ranges::none_of(out, [&](const Trouble& one) { return one.text.starts_with(late + " "); }))
             out.push_back({"process-hangs", late + " does not do its part in a change of the ring"});
@@ -248,9 +250,9 @@ void add_of_quorum(const status::Quorum& quorum, const Membership::Witness& witn
 
 void add_slow_readers(const char* service, const Json& page, Troubles& out) {
     for (const status::Clients::SlowReader& slow : read<status::Clients>(page).slow_readers)
-        out.push_back({"slow-reader", "process " + to_string(slow.pid) + " (" + slow.process + ", user " +
-                                          to_string(slow.uid) + ") reads its events of " + service +
-                                          " too slowly: " + to_string(slow.waiting_bytes >> 20) + " MiB are waiting"});
+        out.push_back(
+            {"slow-reader", formatted("process {} ({}, user {}) reads its events of {} too slowly: {} MiB are waiting",
+                                      slow.pid, slow.process, slow.uid, service, slow.waiting_bytes >> 20)});
 }
 
 std::optional<status::Cpg::Group> controllers_among(const status::Cpg& cpg) {
@@ -318,7 +320,8 @@ Diagnosis diagnose(const Answer& answer) {
     for (const Trouble& one : all) out.health = std::max(out.health, one.name.row().gravity);
     out.unseen = unseen_in(read<status::Findings>(section(answer, "motetctl")),
                            controllers_among(read<status::Cpg>(cpg)).has_value(), quorum);
-    out.summary = counted(std::ssize(ring.members), "node") + " in the ring, " + quorum.why.value_or("no quorum service");
+    out.summary = formatted("{} in the ring, {}", counted(std::ssize(ring.members), "node"),
+                            quorum.why.value_or("no quorum service"));
     return out;
 }
 
@@ -341,10 +344,10 @@ std::string Diagnosis::unseen_text() const {
 std::string Diagnosis::line() const {
     constexpr std::array kNames{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     std::string text = troubles.empty() ? summary : troubles[0].line();
-    if (troubles.size() > 1) text += " (and " + std::to_string(troubles.size() - 1) + " more: motetctl status)";
-    if (!unseen.empty() && health < Health::critical) text += " (" + unseen_text() + ")";
+    if (troubles.size() > 1) text += formatted(" (and {} more: motetctl status)", troubles.size() - 1);
+    if (!unseen.empty() && health < Health::critical) text += formatted(" ({})", unseen_text());
     std::ranges::replace(text, '|', '?');
-    return std::string(kNames.at(static_cast<std::size_t>(health))) + ": " + printable(text);
+    return formatted("{}: {}", kNames.at(static_cast<std::size_t>(health)), printable(text));
 }
 
 }  // namespace motet::health
