@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "libs/base/format.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/create.h"
@@ -438,7 +439,7 @@ CommandLine read_command_line(const std::vector<std::string>& words) {
     rest.insert(rest.end(), operands.begin() + 1, operands.end());
     const bool dashed = line.command->dashed_operands;
     const std::vector<std::string> first = parse(rest, options, 1, dashed).operands;
-    const Command* const verb = first.empty() ? nullptr : find_command(operands[0] + " " + first[0]);
+    const Command* const verb = first.empty() ? nullptr : find_command(formatted("{} {}", operands[0], first[0]));
     if (verb != nullptr) line.command = verb;
     const std::size_t verbatim_from = line.command->verbatim_from;
     line.given =

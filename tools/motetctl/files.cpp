@@ -13,6 +13,7 @@
 #include <map>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/base/unique_fd.h"
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
@@ -26,7 +27,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kKeyBytes = 256;
 
-Error failure(const std::string& path) { return Error{path + ": " + std::strerror(errno)}; }
+Error failure(const std::string& path) { return Error{formatted("{}: {}", path, std::strerror(errno))}; }
 
 std::string from_environment(const char* name) {
     const char* value = secure_getenv(name);
@@ -44,11 +45,11 @@ Status put_file(const std::string& path, std::string_view contents, mode_t mode,
     if (problem) target = path;
     if (mkdir(target.parent_path().c_str(), 0755) != 0 && errno != EEXIST) return failure(target.parent_path());
     // Always the same name, so that an interrupted attempt leaves nothing that the next does not take away.
-    const std::string fresh = target.parent_path() / ("." + target.filename().string() + ".new");
+    const std::string fresh = target.parent_path() / (formatted(".{}.new", target.filename().string()));
     (void)unlink(fresh.c_str());
     const UniqueFd file(open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    struct stat old {};
-    struct stat around {};
+    struct stat old{};
+    struct stat around{};
     const bool had = keep != Keep::nothing && stat(target.c_str(), &old) == 0 &&
                      (!secret || (stat(target.parent_path().c_str(), &around) == 0 && around.st_uid == old.st_uid));
     if (!file || (had && fchown(file.get(), old.st_uid, secret ? getegid() : old.st_gid) != 0) ||
@@ -72,8 +73,7 @@ std::string from_unit(const std::string& option, const std::string& letter = "")
         std::istringstream lines(text ? *text : "");
         for (std::string name, value; std::getline(lines >> std::ws, value);) {
             name = value.substr(0, value.find_first_of("= \t"));
-            std::ranges::replace_if(
-                value, [](char c) { return c == '"' || c == '\'' || c == '='; }, ' ');
+            std::ranges::replace_if(value, [](char c) { return c == '"' || c == '\'' || c == '='; }, ' ');
             variables[name] = value;
         }
     }
@@ -97,7 +97,7 @@ Result<std::string> read_with(int flags, const std::string& path, std::size_t mo
     const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | flags));
     if (!file && errno == ELOOP && flags == O_NOFOLLOW)
         return Error{path + ": a link, which another user could have placed; put the file itself there"};
-    struct stat status {};
+    struct stat status{};
     if (!file || fstat(file.get(), &status) != 0) return failure(path);
     if (!S_ISREG(status.st_mode)) return Error{path + ": not a regular file"};
     std::string text(std::min(static_cast<std::size_t>(status.st_size), most), '\0');

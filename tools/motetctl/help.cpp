@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/base/trouble.h"
 #include "libs/config/schema.h"
 #include "tools/motetctl/fields.h"
@@ -29,7 +30,7 @@ Words split_at(char separator, const std::string& text) {
 
 std::string entry(const std::string& term, const std::string& about) {
     const std::string begun = "  " + term;
-    if (begun.size() + 2 > kHelpColumn) return begun + "\n" + hanging(std::string(kHelpColumn, ' '), about);
+    if (begun.size() + 2 > kHelpColumn) return formatted("{}\n{}", begun, hanging(std::string(kHelpColumn, ' '), about));
     return hanging(begun + std::string(kHelpColumn - begun.size(), ' '), about);
 }
 
@@ -42,7 +43,7 @@ std::string option_entries(const std::vector<Option>& options) {
     std::string out;
     for (const Option& one : listed_options(options)) {
         const std::string letter = one.letter == 0 ? "" : std::string{'-', one.letter, ',', ' '};
-        out += entry(letter + "--" + one.name + (one.value.empty() ? "" : " " + one.value), one.about);
+        out += entry(formatted("{}--{}{}", letter, one.name, one.value.empty() ? "" : " " + one.value), one.about);
     }
     return out;
 }
@@ -64,7 +65,7 @@ std::string usage_of(const Command& command, const std::string& options = "") {
 }
 
 std::string example_of(const Command& command) {
-    return "  motetctl " + command.name + (command.example.empty() ? "" : " " + command.example) + "\n";
+    return formatted("  motetctl {}{}\n", command.name, command.example.empty() ? "" : " " + command.example);
 }
 
 std::string for_troff(const std::string& text) {
@@ -169,13 +170,14 @@ std::string help_page(const Command* command) {
     }
     std::string about = command->about + ".";
     about[0] = static_cast<char>(std::toupper(about[0]));
-    std::string out = "Usage: motetctl " + usage_of(*command, " [OPTION]...") + "\n" + hanging("", about);
+    std::string out = formatted("Usage: motetctl {}\n{}", usage_of(*command, " [OPTION]..."), hanging("", about));
     if (!command->details.empty()) out += "\n" + hanging("", command->details);
     if (!below.empty())
-        return out + "\n" + below + "\nExamples:\n" + examples + "\nmotetctl help " + command->name +
-               " VERB shows the options of a verb.\n";
+        return out + formatted("\n{}\nExamples:\n{}\nmotetctl help {} VERB shows the options of a verb.\n", below, examples,
+                               command->name);
     if (const std::string options = option_entries(command->options); !options.empty()) out += "\nOptions:\n" + options;
-    return out + "\nExample:\n" + example_of(*command) + "\nmotetctl help shows the options that all commands have.\n";
+    return out +
+           formatted("\nExample:\n{}\nmotetctl help shows the options that all commands have.\n", example_of(*command));
 }
 
 int run_help(const Invocation& invocation) {
@@ -190,10 +192,10 @@ int run_synopsis(const Invocation&) {
     std::string out;
     for (const Command& command : commands()) {
         if (command.about.empty() || command.run == nullptr) continue;
-        out += ".TP\n.B motetctl " + for_troff(usage_of(command)) + "\n" + for_troff(command.about) + "\n";
+        out += formatted(".TP\n.B motetctl {}\n{}\n", for_troff(usage_of(command)), for_troff(command.about));
         std::string options;
         for (const Option& one : listed_options(command.options)) options.append(" --").append(one.name);
-        if (!options.empty()) out += ".br\nOptions:" + for_troff(options) + "\n";
+        if (!options.empty()) out += formatted(".br\nOptions:{}\n", for_troff(options));
     }
     return print_text(out);
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/format.h"
 #include "libs/base/version.h"
 #include "tools/motetctl/commands.h"
 #include "tools/motetctl/help.h"
@@ -34,7 +35,7 @@ std::string misfit_of(const Command& command, const Arguments& given) {
     if (command.run == nullptr) return given.operands[0] + ": no such verb";
     for (const auto& [name, value] : given.options)
         if (!is_among(command.options, name) && !is_among(common_options(), name))
-            return "--" + name + " is an option of another verb";
+            return formatted("--{} is an option of another verb", name);
     if (command.counts_operands) return "";
     std::size_t most = 0;
     std::istringstream names(command.operands);
@@ -70,7 +71,8 @@ int main(int argc, char** argv) {
         char* end = nullptr;
         const double seconds = std::strtod(text.c_str(), &end);
         if (*end != '\0' || !(seconds > 0 && seconds <= 3600))
-            return bad_usage(invocation, "--timeout " + text + ": a number of seconds from above 0 to 3600 is needed");
+            return bad_usage(invocation,
+                             formatted("--timeout {}: a number of seconds from above 0 to 3600 is needed", text));
         invocation.limit_ms = static_cast<int>(seconds * 1000);
     }
     if (common.has("version")) return std::printf("motetctl %s\n", motet::version()) < 0 ? kNoAnswer : kOk;

@@ -9,6 +9,8 @@
 #include <limits>
 #include <memory>
 
+#include "libs/base/format.h"
+
 namespace motet::ctl::pacemaker {
 namespace {
 
@@ -207,7 +209,7 @@ Result<ClusterStatus> read_status(std::string_view xml) {
         out.resources.push_back(resource_in(one));
     for (const Element one : children(first_child(status, "failures"), "failure")) {
         const std::string key = property(one, "op_key"), action = property(one, "task");  // as in db_start_0
-        out.failures.push_back({key.substr(0, key.rfind("_" + action + "_")), action});
+        out.failures.push_back({key.substr(0, key.rfind(formatted("_{}_", action))), action});
     }
     return out;
 }
@@ -217,7 +219,8 @@ Result<OperationHistory> read_operations(std::string_view xml) {
     if (!document) return document.error();
     OperationHistory out;
     for (const Element one : descendants(root_of(document), "lrm_rsc_op"))
-        out.transitions[property(one, "id") + " " + property(one, "on_node")] = property(one, "transition-key");
+        out.transitions[formatted("{} {}", property(one, "id"), property(one, "on_node"))] =
+            property(one, "transition-key");
     for (const Element one : descendants(root_of(document), "nvpair"))
         out.attributes.emplace(property(one, "name"), property(one, "value"));
     return out;

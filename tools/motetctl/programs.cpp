@@ -14,6 +14,7 @@
 #include <cstring>
 #include <span>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
 
@@ -41,8 +42,9 @@ Running start(const Program& program, Outcome& outcome) {
         failed = errno;
     UniqueFd output(ends[0]);
     const UniqueFd theirs(ends[1]);
-    const Result<pid_t> pid = failed == 0 ? spawn(program.words, input.get(), theirs.get(), running.errors.get())
-                                          : Error{program.words[0] + " cannot be started: " + std::strerror(failed)};
+    const Result<pid_t> pid = failed == 0
+                                  ? spawn(program.words, input.get(), theirs.get(), running.errors.get())
+                                  : Error{formatted("{} cannot be started: {}", program.words[0], std::strerror(failed))};
     if (pid) {
         running.pid = *pid;
         running.output = std::move(output);
@@ -56,7 +58,7 @@ void finish(Running& running, Outcome& outcome, const char* why_ended) {
     running.output = UniqueFd();
     if (why_ended != nullptr) kill(running.pid, SIGKILL);
     const Outcome end = collect(running.pid, running.errors.get());
-    outcome.errors = why_ended == nullptr ? end.errors : end.errors + "\n" + why_ended;
+    outcome.errors = why_ended == nullptr ? end.errors : formatted("{}\n{}", end.errors, why_ended);
     if (why_ended == nullptr) outcome.status = end.status;
 }
 
@@ -66,7 +68,7 @@ void take(Running& running, Outcome& outcome, std::size_t most) {
     if (size < 0 && errno == EINTR) return;
     if (size <= 0) return finish(running, outcome, nullptr);
     if (outcome.output.size() + static_cast<std::size_t>(size) > most)
-        return finish(running, outcome, ("the answer is longer than " + std::to_string(most >> 20) + " MiB").c_str());
+        return finish(running, outcome, (formatted("the answer is longer than {} MiB", most >> 20)).c_str());
     outcome.output.append(bytes.data(), static_cast<std::size_t>(size));
 }
 
@@ -75,12 +77,11 @@ void run_together(std::span<const Program> programs, std::span<Outcome> outcomes
     running.reserve(programs.size());
     for (std::size_t i = 0; i < programs.size(); ++i) running.push_back(start(programs[i], outcomes[i]));
     const auto until = std::chrono::steady_clock::now() + limit;
-    const std::string late = "no answer within " + std::to_string(limit.count()) + " s";
+    const std::string late = formatted("no answer within {} s", limit.count());
     while (std::ranges::any_of(running, [](const Running& one) { return one.output.get() >= 0; })) {
         std::vector<pollfd> waiting(running.size());
-        std::ranges::transform(running, waiting.begin(), [](const Running& one) {
-            return pollfd{one.output.get(), POLLIN, 0};
-        });
+        std::ranges::transform(running, waiting.begin(),
+                               [](const Running& one) { return pollfd{one.output.get(), POLLIN, 0}; });
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
         const int ready = left.count() > 0 ? poll(waiting.data(), waiting.size(), static_cast<int>(left.count())) : 0;
         if (ready < 0 && errno == EINTR) continue;
@@ -104,7 +105,7 @@ Result<pid_t> spawn(std::vector<std::string> words, int input, int output, int e
     pid_t pid = 0;
     const int failed = posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
     posix_spawn_file_actions_destroy(&actions);
-    return failed == 0 ? Result<pid_t>(pid) : Error{words[0] + " cannot be started: " + std::strerror(failed)};
+    return failed == 0 ? Result<pid_t>(pid) : Error{formatted("{} cannot be started: {}", words[0], std::strerror(failed))};
 }
 
 Outcome collect(pid_t pid, int errors) {
@@ -119,7 +120,7 @@ Outcome collect(pid_t pid, int errors) {
 
 std::string Outcome::complaint() const {
     const std::string said = errors.substr(0, errors.find_last_not_of("\r\n ") + 1);
-    return said.empty() ? "it ended with status " + std::to_string(status) : printable(said.substr(said.rfind('\n') + 1));
+    return said.empty() ? formatted("it ended with status {}", status) : printable(said.substr(said.rfind('\n') + 1));
 }
 
 std::vector<Outcome> run_all(const std::vector<Program>& programs, std::chrono::seconds limit) {
@@ -162,7 +163,7 @@ std::string quoted(const std::string& word) {
 }
 
 std::string scp_target(const std::string& host, const std::string& path) {
-    return quoted("root@" + (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + path);
+    return quoted(formatted("root@{}:{}", host.find(':') == std::string::npos ? host : formatted("[{}]", host), path));
 }
 
 }  // namespace motet::ctl

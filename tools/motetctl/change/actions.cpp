@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/programs.h"
 
@@ -9,7 +10,7 @@ namespace motet::change {
 namespace act {
 namespace {
 
-void start(State& state, bool Units::*unit, Boot boot) {
+void start(State& state, bool Units::* unit, Boot boot) {
     state.running.*unit = true;
     if (boot != Boot::as_before) state.enabled.*unit = boot == Boot::enabled;
 }
@@ -17,7 +18,7 @@ void start(State& state, bool Units::*unit, Boot boot) {
 // A reset has disabled all units, so those that were enabled are enabled again.
 void print_start(Script& script, const std::string& unit, Boot boot, bool was_enabled) {
     const bool enables = boot == Boot::enabled || (boot == Boot::as_before && was_enabled);
-    script.run((enables ? "systemctl enable " + unit + " && " : "") + "systemctl start " + unit);
+    script.run(formatted("{}systemctl start {}", enables ? formatted("systemctl enable {} && ", unit) : "", unit));
 }
 
 void print_device_start(Script& script, Boot boot) {
@@ -102,7 +103,7 @@ void Forget::print(Script& script) const {
 
 void Retire::print(Script& script) { script.run("motetctl node reset"); }
 
-void Purge::print(Script& script) { script.run("rm -f " + ctl::quoted(script.key_file()) + ".old*"); }
+void Purge::print(Script& script) { script.run(formatted("rm -f {}.old*", ctl::quoted(script.key_file()))); }
 
 }  // namespace act
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/wanted.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"
@@ -40,8 +41,8 @@ void Script::run_on(Index machine, const std::string& command, const char* remar
 void Script::carry(const std::string& source, const std::string& host, const std::string& place, const std::string& taker) {
     const std::string file = kCarried;
     put(survey_[kHere].called(),
-        "sudo " + source + " | ssh " + ctl::quoted(host) + " 'umask 077 && rm -f " + file + " && cat >" + file + "'");
-    put(place, "test -s " + file + " && sudo " + taker + " && rm " + file);
+        formatted("sudo {} | ssh {} 'umask 077 && rm -f {} && cat >{}'", source, ctl::quoted(host), file, file));
+    put(place, formatted("test -s {} && sudo {} && rm {}", file, taker, file));
 }
 
 void Script::introduce(const std::string& host) {
@@ -51,14 +52,15 @@ void Script::introduce(const std::string& host) {
 }
 
 void Script::copy(const std::string& from, const std::string& to, unsigned mode) {
-    if (is_here()) return run_here("cp -p " + ctl::quoted(from) + " " + ctl::quoted(to));
+    if (is_here()) return run_here(formatted("cp -p {} {}", ctl::quoted(from), ctl::quoted(to)));
     const std::string host = survey_[machine_].node.first_address();
-    if (!by_sudo_) return run_here("scp -p " + ctl::quoted(from) + " " + ctl::scp_target(host, to));
+    if (!by_sudo_) return run_here(formatted("scp -p {} {}", ctl::quoted(from), ctl::scp_target(host, to)));
     std::ostringstream install;
     install << "install -m " << std::oct << mode << " ";
     if (companions_.contains(from) && companions_.at(from).empty())
-        return run(install.str() + "/dev/null " + ctl::quoted(to));
-    carry("cat " + ctl::quoted(from), host, survey_[machine_].called(), install.str() + kCarried + " " + ctl::quoted(to));
+        return run(formatted("{}/dev/null {}", install.str(), ctl::quoted(to)));
+    carry("cat " + ctl::quoted(from), host, survey_[machine_].called(),
+          formatted("{}{} {}", install.str(), kCarried, ctl::quoted(to)));
 }
 
 void Script::copy_files(const std::string& key, bool is_new) {
@@ -78,7 +80,7 @@ void Script::copy_companions() {
         std::istringstream(access) >> owner[0] >> owner[1] >> mode;
         copy(path, path, mode);
         if (!owner[1].empty() && owner != Words{"root", "root"})
-            run("chown " + ctl::quoted(joined(owner, ":")) + " " + ctl::quoted(path));
+            run(formatted("chown {} {}", ctl::quoted(joined(owner, ":")), ctl::quoted(path)));
     }
 }
 
@@ -124,8 +126,8 @@ Words steps_by_hand(const Survey& survey, const Request& request, const Plan& pl
         script.lines.emplace_back("# first set up sbd on the new nodes, and enable it");
     for (const Stage& stage : plan.stages())
         for (const Step& step : stage.steps) script.add(step);
-    script.run_here("rm -f " + ctl::quoted(file.path + ".proposed") +
-                    (file.key_path.empty() ? "" : " " + ctl::quoted(file.key_path + ".proposed")));
+    script.run_here(formatted("rm -f {}{}", ctl::quoted(file.path + ".proposed"),
+                              file.key_path.empty() ? "" : " " + ctl::quoted(file.key_path + ".proposed")));
     script.add(plan.last);
     if (plan.moves_to_udps) script.lines.emplace_back("# then write \"transport: udps\" again, and remove transport_next");
     if (plan.continues) script.lines.emplace_back("# then this command again, on a node of the cluster");

@@ -1,5 +1,6 @@
 // A plan as commands for an administrator whose ssh does not reach the nodes. Pure.
 #pragma once
+#include "libs/base/format.h"
 #include "tools/motetctl/change/plan.h"
 
 namespace motet::change {
@@ -24,7 +25,9 @@ public:
     void copy_companions();
 
 private:
-    void put(const std::string& place, const std::string& command) { lines.push_back(command + "     # on " + place); }
+    void put(const std::string& place, const std::string& command) {
+        lines.push_back(formatted("{}     # on {}", command, place));
+    }
     void run_on(Index machine, const std::string& command, const char* remark = "");
     void carry(const std::string& source, const std::string& host, const std::string& place, const std::string& taker);
     void introduce(const std::string& host);

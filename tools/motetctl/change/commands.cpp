@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/create.h"
 #include "tools/motetctl/change/run.h"
 #include "tools/motetctl/change/witness.h"
@@ -117,7 +118,7 @@ int run_change_command(const Invocation& invocation, Verb verb) {
         request.witness_port = given.value("port", "");
         request.prefer = given.value("prefer", "");
         for (const char* option : {"port", "prefer"})
-            if (given.has(option)) request.words.push_back(std::string("--") + option + "=" + given.value(option, ""));
+            if (given.has(option)) request.words.push_back(formatted("--{}={}", option, given.value(option, "")));
     }
     for (std::size_t i = 0; i < words.size() && verb != Verb::witness && verb != Verb::apply; ++i) {
         if (verb == Verb::remove || (verb == Verb::replace && i == 0)) {

@@ -13,6 +13,7 @@
 #include <cstring>
 #include <memory>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "libs/config/host.h"
 #include "libs/config/new_cluster.h"
@@ -71,10 +72,10 @@ bool has_address(const config::NewNode& node, const config::Host& host) {
 
 std::string next_steps(const config::NewCluster& cluster, const std::string& directory, std::size_t here) {
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
-    std::string out = "Cluster " + cluster.name + ": " + std::to_string(cluster.nodes.size()) +
-                      (cluster.nodes.size() == 1 ? " node" : " nodes") + ", transport " + cluster.transport +
-                      ", encrypted.\n  " + printable(file) + "\n  " + printable(key) +
-                      "   the cluster's key: whoever has it can join\n\n";
+    std::string out =
+        formatted("Cluster {}: {}{}, transport {}, encrypted.\n  {}\n  {}   the cluster's key: whoever has it can join\n\n",
+                  cluster.name, cluster.nodes.size(), cluster.nodes.size() == 1 ? " node" : " nodes", cluster.transport,
+                  printable(file), printable(key));
     if (cluster.nodes.size() > 1) {
         out += here < cluster.nodes.size() ? "Copy both to the other nodes:\n" : "Copy both to every node:\n";
         for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
@@ -86,13 +87,16 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
         if (secure_getenv("SUDO_USER") != nullptr)
             out += "Where root cannot log in, run this command again with --replace --start, which copies them by sudo.\n";
         const std::size_t links = cluster.nodes[0].addresses.size();
-        out += "Their firewalls must let UDP port 5405" +
-               (links > 1 ? " to " + std::to_string(5405 + links - 1) : std::string()) + " through between the nodes.\n\n";
+        out += formatted("Their firewalls must let UDP port 5405{} through between the nodes.\n\n",
+                         links > 1 ? formatted(" to {}", 5405 + links - 1) : std::string());
     }
-    return out + "Start " + (cluster.nodes.size() > 1 ? "every node" : "it") +
-           ", and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n" +
-           (cluster.witness.empty() ? ""
-                                    : "\nThen give the witness its key:\n  motetctl witness add " + cluster.witness + "\n");
+    return out + formatted(
+                     "Start {}, and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n"
+                     "{}",
+                     cluster.nodes.size() > 1 ? "every node" : "it",
+                     cluster.witness.empty()
+                         ? ""
+                         : formatted("\nThen give the witness its key:\n  motetctl witness add {}\n", cluster.witness));
 }
 
 int start(const CreateOptions& options, const Invocation& invocation, const std::string& text) {
@@ -134,10 +138,9 @@ int create(const CreateOptions& options, const Invocation& invocation) {
     const auto own = std::find_if(cluster.nodes.begin(), cluster.nodes.end(),
                                   [&host](const config::NewNode& node) { return has_address(node, host); });
     if (own == cluster.nodes.end() && !elsewhere)
-        return complain(kFailed,
-                        "this machine (" + host.name +
-                            ") has none of these addresses; run this command on one of the nodes, or name a folder for the "
-                            "files with --directory");
+        return complain(kFailed, formatted("this machine ({}) has none of these addresses; run this command on one of the "
+                                           "nodes, or name a folder for the files with --directory",
+                                           host.name));
 
     if (const Status named = cluster.witness.empty() ? Done{} : take_witness(cluster); !named)
         return complain(kFailed, named.error().text);
@@ -161,7 +164,7 @@ int create(const CreateOptions& options, const Invocation& invocation) {
     Status made = secret ? Status(Done{}) : secret.error();
     for (const std::string& path : {key, file})
         if (made && rename(path.c_str(), (path + ".old").c_str()) != 0 && errno != ENOENT)
-            made = Error{path + ": " + std::strerror(errno)};
+            made = Error{formatted("{}: {}", path, std::strerror(errno))};
     if (made) made = write_secret(key, *secret, true);
     if (made) made = replace_file(file, text, 0644);
     if (!made) return complain(kFailed, made.error().text);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "libs/base/format.h"
 #include "libs/config/keys.h"
 #include "tools/motetctl/change/witness.h"
 
@@ -25,7 +26,7 @@ std::uint64_t watchdog_s(const Survey& survey) {
 }
 
 std::string times_for(std::uint64_t watchdog) {
-    return "quorum.device.sync_timeout and timeout of at most " + std::to_string(watchdog * 1000);
+    return formatted("quorum.device.sync_timeout and timeout of at most {}", watchdog * 1000);
 }
 
 // Without its settings the daemon fails again and again.
@@ -34,7 +35,7 @@ std::optional<Stage> retire_device(const Survey& survey, const Indexes& machines
         survey.those(machines, [](const Machine& one) { return one.seen.qdevice.active || one.seen.qdevice.enabled; });
     if (used.empty()) return std::nullopt;
     return Stage{.steps = {step_for(used, act::StopDevice{.disables = true}, "Stopping the quorum device",
-                                    "The quorum device is stopped and disabled: " + survey.names(used) + ".")}};
+                                    formatted("The quorum device is stopped and disabled: {}.", survey.names(used)))}};
 }
 
 void count_without_device(const Survey& survey, const Indexes& running, const Settings& after, Plan& plan) {
@@ -64,7 +65,7 @@ std::string about_tie_at_start(const Settings& settings) {
     if (!has_arbiter(settings) || settings.nodes().size() != 2 || !(algorithm.empty() || algorithm == "ffsplit")) return {};
     const auto is = [&](const char* word) { return strcasecmp(settings.get(key).c_str(), word) == 0; };
     if (!is("off") && !is("no") && !is("0")) return {};  // as corosync-qdevice reads it
-    return "the arbiter may take its vote from the working node, as " + key + " is off; set it to on";
+    return formatted("the arbiter may take its vote from the working node, as {} is off; set it to on", key);
 }
 
 // All stop before any starts: two nodes that ask different arbiters can both get a vote.
@@ -85,7 +86,7 @@ std::optional<Stage> device_stage(const Survey& survey, const Indexes& machines,
     if (renewed && has_arbiter(before)) count_without_device(survey, machines, after, plan);
     Step start =
         step_for(starting, act::StartDevice{}, "Waiting for the arbiter's vote",
-                 "The quorum device asks " + after.get("quorum.device.net.host") + ": " + survey.names(starting) + ".");
+                 formatted("The quorum device asks {}: {}.", after.get("quorum.device.net.host"), survey.names(starting)));
     start.goal = {.watched = survey.those(
                       starting, [&](const Machine& one) { return survey.quorate() && survey.is_member(one.index); }),
                   .device_votes = true};

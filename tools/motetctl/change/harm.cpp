@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/witness.h"
 
 namespace motet::change {
@@ -14,8 +15,7 @@ std::string loss_of(const Seen& was, const Seen& is, const std::map<NodeId, cons
     if (!is.reached()) return "cannot be looked at any more: " + is.problem;
     if (!is.running) return "does not run Motet any more; see systemctl status motet there";
     for (const auto& [peer, seen] : peers)
-        if (!is.ring.contains(peer))
-            return "has lost node " + std::to_string(peer) + " from its ring; see motetctl why there";
+        if (!is.ring.contains(peer)) return formatted("has lost node {} from its ring; see motetctl why there", peer);
     if (was.quorate && !is.quorate) return "has lost quorum; see motetctl quorum there";
     if (was.device_votes && !is.device_votes && ctl::rule_of(is.loaded.snapshot()).device_votes != 0)
         return has_witness(is.loaded) ? "has lost the vote of the witness; see motetctl status there"
@@ -24,8 +24,7 @@ std::string loss_of(const Seen& was, const Seen& is, const std::map<NodeId, cons
     for (const auto& [link, up] : is.links)
         if (!up && peers.contains(link.first) && was.links.contains(link) && was.links.at(link) &&
             agree(is.in_force, peers.at(link.first)->in_force))
-            return "has lost link " + std::to_string(link.second) + " to node " + std::to_string(link.first) +
-                   "; see motetctl links there";
+            return formatted("has lost link {} to node {}; see motetctl links there", link.second, link.first);
     return "";
 }
 
@@ -46,8 +45,8 @@ void add_lost_instances(const Managed& was, const Managed& is, const NodeIds& st
             nodes, [&](NodeId node) { return node == 0 || (staying.contains(node) && !is.standby.contains(node)); });
         const auto runs = is.instances.contains(name) ? std::ssize(is.instances.at(name)) : 0;
         if ((runs > 0 && runs >= kept) || is.disabled.contains(name) || std::ranges::count(allowed, name) != 0) continue;
-        out.push_back(name + (runs == 0 ? " runs nowhere any more" : " runs on fewer nodes than before") +
-                      "; see crm_mon -1, fix the cause, and run crm_resource --cleanup");
+        out.push_back(formatted("{}{}; see crm_mon -1, fix the cause, and run crm_resource --cleanup", name,
+                                runs == 0 ? " runs nowhere any more" : " runs on fewer nodes than before"));
     }
 }
 
@@ -77,7 +76,7 @@ Harm harm_between(const Survey& before, const Survey& after, const Indexes& stay
     Harm harm;
     for (const Index machine : members)
         if (const std::string loss = loss_of(before[machine].seen, after[machine].seen, peers); !loss.empty())
-            harm.to_ring.push_back(before[machine].called() + " " + loss);
+            harm.to_ring.push_back(formatted("{} {}", before[machine].called(), loss));
     // What Pacemaker does without quorum is allowed with it.
     if (allowed.loss_of_quorum &&
         !after.those(members, [](const Machine& one) { return one.seen.running && !one.seen.quorate; }).empty())
@@ -94,7 +93,8 @@ Harm harm_between(const Survey& before, const Survey& after, const Indexes& stay
         return harm;
     }
     for (const auto& [id, name] : was->online)
-        if (ids.contains(id) && !is->online.contains(id)) out.push_back("Pacemaker has lost " + name + "; see crm_mon -1");
+        if (ids.contains(id) && !is->online.contains(id))
+            out.push_back(formatted("Pacemaker has lost {}; see crm_mon -1", name));
     for (const std::string& name : is->unclean)
         if (!was->unclean.contains(name) && !allowed.fencing) out.push_back(about_unclean(name));
     harm.pacemaker_works = is->activity == Activity::working;

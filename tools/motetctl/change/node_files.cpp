@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "libs/config/changes.h"
 
 namespace motet::change {
@@ -14,7 +15,7 @@ std::string some_of(Words words) {
     if (words.size() <= kShownMax) return joined(words, "; ");
     const std::size_t more = words.size() - kShownMax;
     words.resize(kShownMax);
-    return joined(words, "; ") + "; and " + std::to_string(more) + " more";
+    return formatted("{}; and {} more", joined(words, "; "), more);
 }
 
 Words differences_but_version(Settings from, const Settings& to) {
@@ -43,7 +44,7 @@ Settings NodeFiles::as_seen_by(Index machine, Settings settings) const {
         const std::optional<Node> common = before_.node(own.id);
         const bool hears_it = survey_.is_member(machine) && survey_.ring().contains(own.id);
         for (std::size_t link = 0; common && link < std::min(own.written.size(), common->written.size()); ++link) {
-            const std::string key = node_key(own.id, "ring" + std::to_string(link) + "_addr");
+            const std::string key = node_key(own.id, formatted("ring{}_addr", link));
             const auto has = [&](const Node& node) {
                 return std::ranges::count(seen.addresses, node.addresses[link]) != 0;
             };
@@ -73,7 +74,7 @@ void NodeFiles::guard_origin(Plan& plan) const {
     const std::string other = survey_[survey_.reference].called();
     plan.dangers.push_back(
         {Risk::overwrite,
-         behind ? other + " has a newer file (config_version " + std::to_string(before_.version()) + ")"
+         behind ? formatted("{} has a newer file (config_version {})", other, before_.version())
                 : "this node is outside the quorate ring, and the change would replace that ring's settings or key",
          Advice{survey_.reference, {"apply"}}});
 }
@@ -102,8 +103,8 @@ void NodeFiles::guard(Plan& plan) const {
         const bool is_applied = request_.verb == Verb::apply && &disk == &source_of(survey_, request_);
         if (!one.usable() || disk.path.empty() || is_applied) continue;
         if (!disk.settings) {
-            plan.dangers.push_back(
-                {Risk::overwrite, "the file on " + one.called() + " has a fault, and would be replaced: " + disk.fault});
+            plan.dangers.push_back({Risk::overwrite, formatted("the file on {} has a fault, and would be replaced: {}",
+                                                               one.called(), disk.fault)});
             continue;
         }
         const auto is_it = [&](const Settings& settings) { return agree(*disk.settings, as_seen_by(index, settings)); };
@@ -115,9 +116,10 @@ void NodeFiles::guard(Plan& plan) const {
         if (!edited && (version < before_.version() || (version == before_.version() && overruled))) continue;
         Danger danger{
             Risk::overwrite,
-            (edited ? "the file on " + one.called() + " has changes that are not in force"
-                    : one.called() + (version > before_.version() ? " has a newer file" : " has other settings")) +
-                " (" + some_of(differences_but_version(edited ? one.seen.loaded : before_, *disk.settings)) + ")"};
+            formatted("{} ({})",
+                      edited ? formatted("the file on {} has changes that are not in force", one.called())
+                             : one.called() + (version > before_.version() ? " has a newer file" : " has other settings"),
+                      some_of(differences_but_version(edited ? one.seen.loaded : before_, *disk.settings)))};
         const bool may_lead = survey_.quorate() ? survey_.is_member(index) : index == survey_.reference;
         if (edited && may_lead && !brings_edits && agree(one.seen.loaded, as_seen_by(index, before_)))
             danger.instead = Advice{index, {"apply"}};
@@ -174,21 +176,22 @@ std::optional<Contents> NodeFiles::next(Index machine, const Wanted& wanted, Wor
     const bool replaced = machine == kHere || !has_own || request_.allows(Risk::overwrite) || !editable;
     if (applies && first && replaced && (disk.yaml == source.yaml || !editable)) {
         if (has_own && machine != kHere)
-            plan.dangers.push_back({Risk::overwrite, one.called() + " would lose settings of its own (" +
-                                                         some_of(differences(contents.settings, target)) + ")"});
+            plan.dangers.push_back({Risk::overwrite, formatted("{} would lose settings of its own ({})", one.called(),
+                                                               some_of(differences(contents.settings, target)))});
         contents.text = source.text;
         contents.settings = target;
     } else if (applies && first && has_own) {
         Words kept = differing_keys(contents.settings, target);
         for (std::string& key : kept) key = target.as_written(own.settings.as_written(key));
-        lines.push_back(one.called() + " keeps its own " + some_of(kept));
+        lines.push_back(formatted("{} keeps its own {}", one.called(), some_of(kept)));
     }
     if (applies && first && &disk == &source && !one.seen.settled()) contents.old_text = text_in_force_here();
 
     const Settings common = as_seen_by(machine, &wanted == course_.data() ? before_ : earlier);
     const bool catches_up = !agree(own.settings, common) && !agree(own.settings, contents.settings);
     if ((catches_up || (missed_users && own.settings != contents.settings)) && &disk != &source)
-        lines.push_back("on " + one.called() + ": " + some_of(differences_but_version(own.settings, contents.settings)));
+        lines.push_back(
+            formatted("on {}: {}", one.called(), some_of(differences_but_version(own.settings, contents.settings))));
     written_[machine] = {contents.settings, fingerprint_of(wanted.key)};
     const bool has_comments = std::ranges::all_of(comments, [&](const std::string& comment) {
         return contents.text.value_or(disk.text).find(comment) != std::string::npos;

@@ -1,5 +1,6 @@
 #include "tools/motetctl/change/planners.h"
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/reloads.h"
 #include "tools/motetctl/change/stack_guards.h"
@@ -26,19 +27,20 @@ void plan_create(const Survey& survey, const Request& request, Plan& plan) {
     for (const Index machine : plan.renewed = all.joining) {
         const Machine& one = survey[machine];
         if (!one.seen.unused())
-            plan.dangers.push_back({Risk::overwrite, one.called() + " has the file of a cluster, " + one.seen.disk.path});
+            plan.dangers.push_back(
+                {Risk::overwrite, formatted("{} has the file of a cluster, {}", one.called(), one.seen.disk.path)});
         if (one.seen.ring.size() > 1)
             plan.dangers.push_back({Risk::stop_members, one.called() + " is a member of a ring, and stops"});
         all.guard_resources_of(one);
     }
     guard_file_under_sbd(survey, none, wanted.settings, all.named.size(), plan);
     const ctl::Rule rule = ctl::rule_of(wanted.settings.snapshot());
-    stage.quorum = std::to_string(rule.threshold(rule.expected_in_ring()).votes) + " of " +
-                   std::to_string(rule.expected_in_ring()) + " votes will be needed";
+    stage.quorum =
+        formatted("{} of {} votes will be needed", rule.threshold(rule.expected_in_ring()).votes, rule.expected_in_ring());
 
     const Step reload{.doing = "Reloading", .reload = all.staying};
     stage.undo = {
-        plan.undoing_of(step_for(all.joining, act::Join{}, ""), "Putting " + survey.names(all.joining) + " back")};
+        plan.undoing_of(step_for(all.joining, act::Join{}, ""), formatted("Putting {} back", survey.names(all.joining)))};
     all.write({}, true, stage);
     stage.steps.push_back(reload);
     stage.undo.push_back(reload);
@@ -76,7 +78,7 @@ void restart_for_file(const Survey& survey, const Request& request, bool edits, 
         Request restarting = request;
         restarting.restart = true;
         plan.dangers.push_back({Risk::stop_members,
-                                "a node that restarts for " + joined(keys) + " would not work with the other nodes",
+                                formatted("a node that restarts for {} would not work with the other nodes", joined(keys)),
                                 Advice{kHere, restarting.with_options()}});
     }
     if (!request.restart) return;

@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "libs/base/format.h"
 #include "libs/config/totem_settings.h"
 
 namespace motet::ctl {
@@ -33,8 +34,8 @@ bool is_quorum(const Rule& rule, const NodeIds& nodes, bool with_device) {
 
 std::string count_of(const Rule& rule, const NodeIds& nodes, bool with_device) {
     if (needed(rule) == 0) return "no provider decides";
-    return std::to_string(votes_of(rule, nodes, with_device)) + " of " + std::to_string(rule.expected_in_ring()) +
-           " votes present, " + std::to_string(needed(rule)) + " needed";
+    return formatted("{} of {} votes present, {} needed", votes_of(rule, nodes, with_device), rule.expected_in_ring(),
+                     needed(rule));
 }
 
 std::string danger_of(const QuorumStep& step) {
@@ -50,8 +51,10 @@ std::string danger_of(const QuorumStep& step) {
     const std::uint64_t missed = votes_of(step.before, step.missed, step.after.device_votes == 0);
     if ((!count_alike(step.before, step.after) || step.new_key) && !step.missed.empty() && needed(step.before) != 0 &&
         !held_back && missed >= needed_at_start(step.before))
-        return "the nodes that were not reached could be quorate by their old file beside the other nodes: " +
-               std::to_string(missed) + " votes, " + std::to_string(needed_at_start(step.before)) + " needed";
+        return formatted(
+            "the nodes that were not reached could be quorate by their old file beside the other nodes: {} votes, {} "
+            "needed",
+            missed, needed_at_start(step.before));
     return {};
 }
 

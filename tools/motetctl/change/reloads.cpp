@@ -1,5 +1,6 @@
 #include "tools/motetctl/change/reloads.h"
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
@@ -68,7 +69,7 @@ void Reloads::guard(Transition& next) {
         if (name.empty()) name = one.seen.host_name;
         if (!can_be_fenced(name, survey_.sights(kHere)))
             plan_.dangers.push_back(
-                {Risk::allow_fencing, "no device can fence " + name + "; add it to a fence device first"});
+                {Risk::allow_fencing, formatted("no device can fence {}; add it to a fence device first", name)});
     }
 }
 
@@ -88,8 +89,8 @@ void Reloads::count_votes(const Transition& next, Stage& stage) {
     const Indexes coming =
         survey_.those(next.named, [&](const Machine& one) { return present_.insert(next.ids.at(one.index)).second; });
     if (!coming.empty())
-        stage.quorum += "; with " + survey_.names(coming) + " " +
-                        std::to_string(ctl::votes_of(step.after, present_, step.device)) + " are present";
+        stage.quorum +=
+            formatted("; with {} {} are present", survey_.names(coming), ctl::votes_of(step.after, present_, step.device));
     if (const std::string why = danger_of(step); !why.empty()) plan_.dangers.push_back({Risk::lose_quorum, why});
 }
 
@@ -109,8 +110,9 @@ Goal Reloads::plan_trial(const Transition& next) {
     if (!loses_link || goal.with.size() < 2) return {};
     const Indexes unable = survey_.those(goal.watched, [](const Machine& one) { return !one.seen.tries_links; });
     if (!unable.empty())
-        plan_.notes.push_back("Links change, and are not tried, because " + survey_.names(unable) +
-                              " runs a membership process of an earlier release.");
+        plan_.notes.push_back(
+            formatted("Links change, and are not tried, because {} runs a membership process of an earlier release.",
+                      survey_.names(unable)));
     else if (goal.watched.size() < goal.with.size())
         plan_.notes.emplace_back("Links change, and are not tried before the reload, because a member was not reached.");
     else if (plan_.trial.orders.empty())
@@ -123,8 +125,8 @@ Goal Reloads::plan_trial(const Transition& next) {
 // While the resources move no file has changed, so a start calls the removal off.
 Step Reloads::stop_leaving(const Transition& next) const {
     const std::string names = survey_.names(next.leaving);
-    Step stop = step_for(next.leaving, act::StopEngine{}, "Moving the resources off " + names + " and stopping it",
-                         "Stopped: " + names + ".");
+    Step stop = step_for(next.leaving, act::StopEngine{}, formatted("Moving the resources off {} and stopping it", names),
+                         formatted("Stopped: {}.", names));
     stop.emptied = pacemaker_names(survey_, next.leaving);
     for (const Index machine : next.leaving)
         if (survey_.is_member(machine)) stop.goal.without.insert(survey_[machine].seen.id);
@@ -138,7 +140,8 @@ bool Reloads::reload(Transition& next, bool is_first) {
     const std::string key = fingerprint_of(wanted.key);
     Stage stage{.changes = differences(next.before, wanted.settings)};
     if (!key_.empty() && !key.empty() && key != key_)
-        stage.changes.push_back("the key: " + key_ + " -> " + (wanted.rotated && request_.dry_run ? "a new one" : key));
+        stage.changes.push_back(
+            formatted("the key: {} -> {}", key_, wanted.rotated && request_.dry_run ? "a new one" : key));
     for (const Node& node : next.gone) {
         comments_.push_back(removal_comment(node));
         removed_.push_back(node);
@@ -162,7 +165,7 @@ bool Reloads::reload(Transition& next, bool is_first) {
 
     // A machine that leaves and joins gets its files back with those that leave, so here it only stops.
     stage.undo = {
-        plan_.undoing_of(step_for(only_coming, act::Join{}, ""), "Putting " + survey_.names(only_coming) + " back"),
+        plan_.undoing_of(step_for(only_coming, act::Join{}, ""), formatted("Putting {} back", survey_.names(only_coming))),
         plan_.undoing_of(step_for(reused, act::StartEngine{}, ""), "Stopping " + survey_.names(reused))};
     if (!next.joining.empty())
         stage.steps.push_back(step_for({survey_.reference}, act::Fetch{}, "Fetching the keys of other programs"));
@@ -176,7 +179,7 @@ bool Reloads::reload(Transition& next, bool is_first) {
     stage.steps.push_back(
         next.start(boots ? Boot::enabled : Boot::disabled, survey_.quorate() && !request_.allows(Risk::lose_quorum)));
     stage.undo.push_back({.doing = "Reloading", .reload = next.staying});
-    stage.undo.push_back(plan_.undoing_of(stop, "Starting " + survey_.names(next.leaving) + " again"));
+    stage.undo.push_back(plan_.undoing_of(stop, formatted("Starting {} again", survey_.names(next.leaving))));
     plan_.append(stage);
 
     Presence presence{present_, present_};
@@ -211,18 +214,18 @@ void Reloads::start_pacemakers(Transition& last_one, bool ends_course) {
     for (const Index machine : last_one.named) {
         const Machine& one = survey_[machine];
         if (managed && !one.seen.pacemaker.installed)
-            plan_.left.emplace_back("Pacemaker is not installed on " + one.called() + "; install it there",
+            plan_.left.emplace_back(formatted("Pacemaker is not installed on {}; install it there", one.called()),
                                     Advice{kHere, {"cluster", "start"}});
         if (!managed && one.seen.pacemaker.active && among(last_one.joining, machine))
-            plan_.notes.push_back("Pacemaker stays stopped on " + one.called() +
-                                  ", as the cluster does not run Pacemaker.");
+            plan_.notes.push_back(
+                formatted("Pacemaker stays stopped on {}, as the cluster does not run Pacemaker.", one.called()));
     }
     if (!ends_course || (last_one.named.empty() && last_one.gone.empty())) return;
     const Settings& file = last_one.wanted.settings;
     if (file.nodes().size() == 2 && file.get("quorum.device.model").empty() && !has_witness(file) &&
         anywhere([](const Machine& one) { return one.seen.diskless_sbd; }))
-        plan_.notes.emplace_back("sbd has no disk, and resets a node of a pair as soon as the other is gone; " +
-                                 arbiter_advice(survey_) + ".");
+        plan_.notes.emplace_back(formatted("sbd has no disk, and resets a node of a pair as soon as the other is gone; {}.",
+                                           arbiter_advice(survey_)));
     last_one.note_odd_ffsplit();
 }
 
@@ -254,9 +257,9 @@ Step Reloads::forget_removed(const Indexes& nodes) {
         if (teller || (can_edit && !stored.empty() && among(retiring_, survey_.machine_of(*node))))
             names.push_back(name);
         else if (!stored.empty() && (!removed_.empty() || !request_.leaving.empty()))
-            plan_.left.emplace_back("Pacemaker still knows " + name +
-                                        ", and may fence it at its start; it can be told only while it runs, so run "
-                                        "motetctl cluster start first",
+            plan_.left.emplace_back(formatted("Pacemaker still knows {}, and may fence it at its start; it can be told "
+                                              "only while it runs, so run motetctl cluster start first",
+                                              name),
                                     Advice{kHere, {"node", "remove", std::to_string(id)}});
     }
     if (names.empty()) return {};
@@ -276,15 +279,16 @@ void Reloads::clean_up() {
          !survey_.those(nodes, [&](const Machine& one) { return one.seen.disk.key_fingerprint != key_; }).empty()))
         stage.steps.push_back(step_for(nodes, act::Purge{}, "Deleting earlier keys"));
     for (const Index machine : retiring_)
-        (machine == kHere ? plan_.last : stage.steps.emplace_back()) =
-            step_for({machine}, act::Retire{}, "Putting the files aside", "Retired: " + survey_[machine].called() + ".");
+        (machine == kHere ? plan_.last : stage.steps.emplace_back()) = step_for(
+            {machine}, act::Retire{}, "Putting the files aside", formatted("Retired: {}.", survey_[machine].called()));
     plan_.append(stage);
     plan_.proposed = files_.whole(kHere, course_[0], comments_);
 
     for (const Node& node : removed_) {
         const Machine& one = survey_[survey_.machine_of(node)];
         if (!one.seen.reached())
-            plan_.missed.push_back("Not reached: " + one.called() + ". If it comes back, run motetctl node reset there.");
+            plan_.missed.push_back(
+                formatted("Not reached: {}. If it comes back, run motetctl node reset there.", one.called()));
         if (one.stranger()) plan_.notes.push_back(one.called() + " serves another cluster now, and is not touched.");
     }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libs/base/assert.h"
+#include "libs/base/format.h"
 #include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/change/harm.h"
 #include "tools/motetctl/change/planners.h"
@@ -45,13 +46,14 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
     std::string trouble;
     for (std::size_t i = 0; i < seen.troubles.size(); ++i)
         if (i == 0 || i >= seen.trouble_names.size() || !is_forewarning(seen.trouble_names[i]))
-            trouble = " (" + seen.troubles[i] + ")";
+            trouble = formatted(" ({})", seen.troubles[i]);
     if (!seen.running) return "Motet does not run; see systemctl status motet";
     Words missing;
     for (const NodeId id : goal.with)
         if (!seen.ring.contains(id)) missing.push_back(std::to_string(id));
     if (!missing.empty())
-        return "its ring lacks node " + joined(missing) + "; does Motet run there, and are the firewalls open?" + trouble;
+        return formatted("its ring lacks node {}; does Motet run there, and are the firewalls open?{}", joined(missing),
+                         trouble);
     if (goal.quorate && !seen.quorate) return "the node is not quorate";
     if (goal.device_votes && !seen.device_votes)
         return has_witness(seen.loaded) ? "the node gets no vote of the witness; does it reach the witness's UDP port?"
@@ -135,7 +137,7 @@ void Run::show() const {
         if (stage.changes.empty()) continue;
         console_.say(List::heading, reloads == 1 ? "Changes:" : std::exchange(first, false) ? "First:" : "Then:");
         for (const std::string& line : stage.changes) console_.say(List::changes, line);
-        if (!stage.quorum.empty()) console_.say(List::quorum, "Quorum: " + stage.quorum + ".");
+        if (!stage.quorum.empty()) console_.say(List::quorum, formatted("Quorum: {}.", stage.quorum));
     }
 }
 
@@ -144,10 +146,10 @@ Verdict Run::leave_to_hand() {
     const std::string why = plan_.refusal.value_or("");
     const Survey assumed = assume_reached(survey_, request_);
     plan_ = plan_for(assumed, request_);
-    if (plan_.refusal) return end(Kind::refused, why + "\n" + *plan_.refusal);
+    if (plan_.refusal) return end(Kind::refused, formatted("{}\n{}", why, *plan_.refusal));
     predict();
     if (std::optional<Verdict> refusal = get_permission(false)) {
-        refusal->error = why + "\n" + refusal->error;
+        refusal->error = formatted("{}\n{}", why, refusal->error);
         return *refusal;
     }
     if (request_.dry_run) {
@@ -158,7 +160,7 @@ Verdict Run::leave_to_hand() {
     Status good = plan_.witness ? introduce(*plan_.witness) : Done{};
     if (good) good = take(step_for({kHere}, act::Fetch{}, "Reading"));
     if (good) good = take(step_for({kHere}, act::Propose{plan_.proposed.value_or(Contents())}, "Writing"));
-    if (!good) return end(Kind::refused, why + "\n" + good.error().text);
+    if (!good) return end(Kind::refused, formatted("{}\n{}", why, good.error().text));
     console_.say(List::heading,
                  "If the addresses are right, these steps do the same by hand (the files can travel in any way):");
     for (const std::string& line : steps_by_hand(assumed, request_, plan_, fetched_)) console_.say(List::steps, line);
@@ -181,8 +183,8 @@ Status Run::resources_move(const Step& step) {
         return Error{obstacle};
     }
     if (replies->at(0).names.empty()) return Done{};
-    return Error{"without " + joined(step.emptied) + " these resources " + (step.returns ? "" : "are not managed or ") +
-                 "can run on no other node: " + joined(replies->at(0).names)};
+    return Error{formatted("without {} these resources {}can run on no other node: {}", joined(step.emptied),
+                           step.returns ? "" : "are not managed or ", joined(replies->at(0).names))};
 }
 
 // --drop-resources is for what the refusal has named: one pinned resource must not cost a primary its replica.
@@ -235,8 +237,10 @@ void Run::predict() {
             }
             if (step.emptied.empty()) continue;
             if (outdated)
-                return console_.say(List::notes, "Whether the resources can leave " + joined(step.emptied) +
-                                                     " is checked only when Pacemaker runs on the other nodes.");
+                return console_.say(
+                    List::notes,
+                    formatted("Whether the resources can leave {} is checked only when Pacemaker runs on the other nodes.",
+                              joined(step.emptied)));
             const Status good = resources_move(step);
             if (!good) plan_.dangers.push_back({Risk::drop_resources, good.error().text});
             told = told && (good || !stranded_.empty());
@@ -253,7 +257,7 @@ std::optional<Verdict> Run::get_permission(bool may_ask) {
     const bool only_stops = std::ranges::all_of(
         plan_.dangers, [&](const Danger& one) { return !is_open(one) || one.risk == Risk::stop_members; });
     for (const Danger& danger : plan_.dangers) {
-        if (!is_open(danger) && !danger.asked_for) console_.say(List::notes, "Allowed: " + danger.why + ".");
+        if (!is_open(danger) && !danger.asked_for) console_.say(List::notes, formatted("Allowed: {}.", danger.why));
         if (is_open(danger) && std::ranges::count(asked, danger.why) == 0) asked.push_back(danger.why);
         if (!is_open(danger) || danger.asked_for || std::ranges::count(refused, danger.why) != 0) continue;
         refused.push_back(danger.why);
@@ -294,7 +298,8 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
     for (std::size_t i = 0; i < replies.size(); ++i)
-        if (!replies[i].error.empty()) errors.push_back(survey_[step.orders[i].first].called() + ": " + replies[i].error);
+        if (!replies[i].error.empty())
+            errors.push_back(formatted("{}: {}", survey_[step.orders[i].first].called(), replies[i].error));
     if (!errors.empty()) return Error{joined(errors, "\n")};
     return replies;
 }
@@ -313,11 +318,13 @@ Status Run::introduce(const Contents& files) {
             now_.those(members, [](const Machine& one) { return one.seen.running && one.seen.witness_lacks_key; });
         if (lacking.empty()) break;
         if (agents_.now() > until)
-            good = Error{"a witness answers as " + files.settings.get(kWitnessHost) + " with the new key, but " +
-                         now_.names(lacking) +
-                         " does not use that key; the node does not reach it, or knows another machine as the witness"};
+            good =
+                Error{formatted("a witness answers as {} with the new key, but {} does not use that key; the node does not "
+                                "reach it, or knows another machine as the witness",
+                                files.settings.get(kWitnessHost), now_.names(lacking))};
     }
-    if (good) console_.say(List::done, "The witness " + files.settings.get(kWitnessHost) + " has its key, and answers.");
+    if (good)
+        console_.say(List::done, formatted("The witness {} has its key, and answers.", files.settings.get(kWitnessHost)));
     return good;
 }
 
@@ -381,7 +388,8 @@ Status Run::reload(const Step& step) {
     for (const Index machine : behind) {
         std::string why;
         for (int tries = 0; tries < kReloadTries && is_behind(now_[machine]); ++tries) {
-            if (!now_[machine].seen.reached()) return Error{now_[machine].called() + ": " + now_[machine].seen.problem};
+            if (!now_[machine].seen.reached())
+                return Error{formatted("{}: {}", now_[machine].called(), now_[machine].seen.problem)};
             if (tries > 0) agents_.pause(kReloadPause, step.doing);
             const bool untried = request_.allows(Risk::lose_quorum) && !links_carry_;
             const auto replies = ask(step_for({machine}, act::Reload{untried}, step.doing));
@@ -392,7 +400,7 @@ Status Run::reload(const Step& step) {
         }
         if (is_behind(now_[machine])) return Error{why};
     }
-    if (!behind.empty() && !quiet_) console_.say(List::done, "In force: " + now_.names(behind) + ".");
+    if (!behind.empty() && !quiet_) console_.say(List::done, formatted("In force: {}.", now_.names(behind)));
     return Done{};
 }
 
@@ -404,7 +412,7 @@ Status Run::await(const Step& step) {
         bool lost = false;
         for (const Index machine : step.goal.watched) {
             if (const std::string why = shortfall(now_[machine].seen, step.goal); !why.empty())
-                open.push_back(now_[machine].called() + ": " + why);
+                open.push_back(formatted("{}: {}", now_[machine].called(), why));
             lost = lost || now_[machine].failure == Reply::Failure::ssh;
         }
         if (open.empty()) return Done{};
@@ -447,12 +455,13 @@ void Run::tell_forgotten(const Words& names, const Words& kept) {
     const bool removes = !request_.leaving.empty() || plan_.nodes.size() < survey_.settings().nodes().size();
     for (const std::string& name : names) {
         if (std::ranges::count(kept, name) == 0)
-            console_.say(List::done, "Pacemaker has forgotten " + name + ".");
+            console_.say(List::done, formatted("Pacemaker has forgotten {}.", name));
         else if (removes)
             plan_.left.emplace_back(about_unclean(name), Advice{kHere, {"node", "remove", name}});
         else
-            plan_.notes.push_back("Pacemaker has not seen " + name + " stop. When it is fenced, run motetctl node remove " +
-                                  ctl::quoted(name) + ".");
+            plan_.notes.push_back(
+                formatted("Pacemaker has not seen {} stop. When it is fenced, run motetctl node remove {}.", name,
+                          ctl::quoted(name)));
     }
 }
 
@@ -493,13 +502,12 @@ Status Run::mark(bool finished, bool undone) {
     const bool was_moving = earlier.find(kMovesToUdps) != std::string::npos && !back;
     const bool move_stays = was_moving && (!request_.restart || survey_.ring().empty());
     if (move_stays && !finished && !undone) return Done{};
-    const std::string identity = "\n" + line_of(request_.words) + "\n", line = line_of(request_.with_options());
-    const std::string own =
-        "\"" + (line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line) + "\" on " +
-        survey_[kHere].called() +
-        " has not finished; unless it still runs, run it there again, or remove that node if it is lost" +
-        (request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off") +
-        std::string(plan_.moves_to_udps || was_moving ? kMovesToUdps : "") + identity;
+    const std::string identity = formatted("\n{}\n", line_of(request_.words)), line = line_of(request_.with_options());
+    const std::string own = formatted(
+        "\"{}\" on {} has not finished; unless it still runs, run it there again, or remove that node if it is lost{}{}{}",
+        line.size() > kMarkedCommandMax ? line.substr(0, kMarkedCommandMax) + "..." : line, survey_[kHere].called(),
+        request_.leaving.empty() ? "" : ". While no file has changed, motetctl cluster start calls it off",
+        plan_.moves_to_udps || was_moving ? kMovesToUdps : "", identity);
     const bool loose = finished && has_loose_ends(now_, plan_.nodes);
     const bool stays = undone || move_stays || (loose && !earlier.ends_with(identity));
     Step step{"Marking the change"};
@@ -521,19 +529,19 @@ Status Run::look_back() {
     for (const Index machine : own) {
         const Machine &was = survey_[machine], &is = now_[machine];
         if (!is.seen.reached()) {
-            errors.push_back(is.called() + ": " + is.seen.problem);
+            errors.push_back(formatted("{}: {}", is.called(), is.seen.problem));
             continue;
         }
         State expected = plan_.state_of(machine);
         if (!has_arbiter(was.seen.loaded) && was.seen.running) expected.running.qdevice = true;
         // A loop that a repeated command finds may be the work of its first run.
-        const bool bears_loop =
-            !was.seen.unfinished.ends_with("\n" + line_of(request_.words) + "\n") || request_.allows(Risk::drop_resources);
+        const bool bears_loop = !was.seen.unfinished.ends_with(formatted("\n{}\n", line_of(request_.words))) ||
+                                request_.allows(Risk::drop_resources);
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
             const bool borne = flaw.kind == Flaw::Kind::pacemaker || (flaw.kind == Flaw::Kind::loop && bears_loop) ||
                                (flaw.kind == Flaw::Kind::files && request_.verb == Verb::stop) ||
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
-            (borne ? flaws_ : errors).push_back(is.called() + ": " + flaw.text);
+            (borne ? flaws_ : errors).push_back(formatted("{}: {}", is.called(), flaw.text));
         }
         if (request_.verb == Verb::stop && (is.seen.running || is.seen.pacemaker.active))
             errors.push_back(is.called() + ": something has started Motet or Pacemaker again; see journalctl -u corosync");
@@ -560,15 +568,17 @@ Verdict Run::take_back(const Stage& stage, bool is_first, const std::string& why
     quiet_ = true;
     for (const Step& step : stage.undo)
         if (const Status back = take(step); !back)
-            return end(Kind::unfinished, why + "\nThe change could not be taken back: " + back.error().text, again);
+            return end(Kind::unfinished, formatted("{}\nThe change could not be taken back: {}", why, back.error().text),
+                       again);
     for (const Step& step : stage.undo)
         for (const auto& [machine, order] : step.orders)
             if (const auto* const undo = std::get_if<act::Undo>(&order); undo != nullptr && undo->contents)
-                console_.say(List::notes, "The file that was not in force on " + survey_[machine].called() +
-                                              " is kept as " + survey_[machine].seen.disk.path + ".old.");
+                console_.say(List::notes, formatted("The file that was not in force on {} is kept as {}.old.",
+                                                    survey_[machine].called(), survey_[machine].seen.disk.path));
     if (!is_first) return end(Kind::unfinished, why + "\nThe last step was taken back.", again);
     if (const Status good = judge(survey_.all(), {}); !good)
-        return end(Kind::unfinished, why + "\nThe change was taken back, but this remains: " + good.error().text, again);
+        return end(Kind::unfinished,
+                   formatted("{}\nThe change was taken back, but this remains: {}", why, good.error().text), again);
     return mark(false, true) ? end(Kind::undone, why) : end(Kind::unfinished, why + "\nThe change was taken back.", again);
 }
 
@@ -606,10 +616,12 @@ void Run::tell_failures() {
     }
     Words stopped, moved;
     for (const std::string& name : status->failed) (status->instances.contains(name) ? moved : stopped).push_back(name);
-    if (!moved.empty()) plan_.notes.push_back("These resources run, but have failed on a node: " + joined(moved) + ".");
+    if (!moved.empty())
+        plan_.notes.push_back(formatted("These resources run, but have failed on a node: {}.", joined(moved)));
     if (!stopped.empty())
-        plan_.left.emplace_back("the nodes are started, but these resources have failed and run nowhere: " +
-                                    joined(stopped) + "; see crm_mon -1, fix the cause, and run crm_resource --cleanup",
+        plan_.left.emplace_back(formatted("the nodes are started, but these resources have failed and run nowhere: {}; see "
+                                          "crm_mon -1, fix the cause, and run crm_resource --cleanup",
+                                          joined(stopped)),
                                 Advice{kHere, request_.with_options()});
 }
 
@@ -633,8 +645,8 @@ void Run::tell_rest() {
         const Seen& seen = one.seen;
         const bool device = !seen.loaded.get("quorum.device.model").empty() && !seen.device_votes && !seen.qdevice.active;
         if (!seen.reached())
-            console_.say(List::missed, "Not reached: " + one.called() + ": " + seen.problem +
-                                           (services ? "" : "\nWhen the node can be reached, run motetctl apply."));
+            console_.say(List::missed, formatted("Not reached: {}: {}{}", one.called(), seen.problem,
+                                                 services ? "" : "\nWhen the node can be reached, run motetctl apply."));
         else if (survey_[machine].stranger())
             console_.say(
                 List::missed,
@@ -643,13 +655,13 @@ void Run::tell_rest() {
         else if (acted && seen.unused() && machine != kHere)
             console_.say(List::notes, one.called() + " does not have the cluster's files: motetctl apply");
         else if (acted && !seen.running)
-            console_.say(List::notes, "Motet does not run on " + one.called() + ": motetctl cluster start");
+            console_.say(List::notes, formatted("Motet does not run on {}: motetctl cluster start", one.called()));
         else if (acted && device)
-            console_.say(List::notes, "The quorum device does not run on " + one.called() +
-                                          (seen.qdevice.installed ? ": " : "; set up corosync-qdevice there, then: ") +
-                                          "motetctl cluster start");
+            console_.say(List::notes,
+                         formatted("The quorum device does not run on {}{}motetctl cluster start", one.called(),
+                                   seen.qdevice.installed ? ": " : "; set up corosync-qdevice there, then: "));
         else if (acted && is_unwell(one) && !seen.troubles.empty())
-            console_.say(List::notes, "Health of " + one.called() + ": " + seen.troubles[0]);
+            console_.say(List::notes, formatted("Health of {}: {}", one.called(), seen.troubles[0]));
     }
     const auto tells = [&](const Machine& one) {
         return one.seen.managed && std::ranges::count(plan_.renewed, one.index) == 0;
@@ -695,7 +707,7 @@ Verdict Run::go() {
     if (plan_.left.size() == 1 && verdict.kind == Kind::done)
         return end(Kind::unfinished, plan_.left[0].first, {plan_.left[0].second});
     Words left;
-    for (const auto& [what, advice] : plan_.left) left.push_back(what + "\nThen run " + line_of(advice.words));
+    for (const auto& [what, advice] : plan_.left) left.push_back(formatted("{}\nThen run {}", what, line_of(advice.words)));
     if (verdict.kind == Kind::done) return end(Kind::unfinished, joined(left, "\n"), {plan_.left.back().second});
     if (verdict.kind == Kind::unfinished) verdict.error += "\n" + joined(std::exchange(left, {}), "\n");
     for (const std::string& line : left) console_.say(List::notes, line);

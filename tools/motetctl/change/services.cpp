@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/device.h"
 
 namespace motet::change {
@@ -27,9 +28,10 @@ std::vector<Step> stop_steps(const Survey& survey, const Request& request, const
     for (const Index machine : managed) ids.push_back(std::to_string(survey[machine].seen.id));
     Step pacemaker =
         step_for(managed, act::StopPacemaker{ids, request.allows(Risk::drop_resources)},
-                 "Stopping the resources and Pacemaker", "Pacemaker is stopped: " + survey.names(managed) + ".");
+                 "Stopping the resources and Pacemaker", formatted("Pacemaker is stopped: {}.", survey.names(managed)));
     pacemaker.shut_down = pacemaker_names(survey, managed);
-    return {pacemaker, step_for(running, act::StopEngine{}, "Stopping Motet", "Stopped: " + survey.names(running) + ".")};
+    return {pacemaker,
+            step_for(running, act::StopEngine{}, "Stopping Motet", formatted("Stopped: {}.", survey.names(running)))};
 }
 
 // No Pacemaker starts before all are in the ring, or it would fence those that it has not seen.
@@ -49,7 +51,7 @@ std::vector<Step> start_steps(const Survey& survey, const std::vector<Restarting
     const ctl::Rule rule = ctl::rule_of(nodes.at(0).file.snapshot());
     start.goal.quorate =
         rule.wait_for_all ? start.goal.with.size() == rule.nodes.size() : ctl::is_quorum(rule, start.goal.with, false);
-    start.done = "Started and in the ring: " + survey.names(started) + ".";
+    start.done = formatted("Started and in the ring: {}.", survey.names(started));
     std::vector<Step> steps{start};
     append(steps, pacemaker_steps(survey, managed, Boot::as_before));
     // Last, as they may need quorum, or pull Pacemaker in.
@@ -80,7 +82,7 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
     }
     stage.steps.push_back(others_stay);
     stage.steps.push_back(step_for(self, act::RestartEngine{}, "Restarting " + one.called()));
-    Step back = step_for(self, engine_with_device(one, node.file), "Waiting for " + one.called() + " to come back");
+    Step back = step_for(self, engine_with_device(one, node.file), formatted("Waiting for {} to come back", one.called()));
     back.goal = {.watched = self, .with = ring, .quorate = survey.quorate(), .device_votes = one.seen.device_votes};
     back.goal.well = survey.quorate();
     stage.steps.push_back(back);
@@ -88,7 +90,8 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
         stage.steps.push_back(step_for(self, act::StartPacemaker{}, "Starting Pacemaker on " + one.called()));
         stage.steps.push_back(step_for(self, act::Settle{.idle = true}, "Waiting for the resources"));
     }
-    stage.steps.push_back({.doing = "Looking at the cluster", .done = "Restarted: " + one.called() + ".", .judged = true});
+    stage.steps.push_back(
+        {.doing = "Looking at the cluster", .done = formatted("Restarted: {}.", one.called()), .judged = true});
     return stage;
 }
 
@@ -116,7 +119,7 @@ bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& pla
         return !agree(own, ours);
     });
     if (odd.empty()) return false;
-    plan.refusal = "the file or key on " + survey.names(odd) + " differs from the cluster's";
+    plan.refusal = formatted("the file or key on {} differs from the cluster's", survey.names(odd));
     const bool edited_here = std::ranges::count(odd, kHere) != 0 && (survey.is_member(kHere) || !reference.running) &&
                              survey.here().disk.settings && survey.here().disk.settings->version() >= ours.version();
     plan.advice.push_back({edited_here ? kHere : survey.reference, {"apply"}});
@@ -159,12 +162,11 @@ void plan_start(const Survey& survey, Plan& plan) {
     const bool undecided = survey.those(active, [](const Machine& one) { return one.seen.quorate; }).empty();
     if (undecided && !absent.empty() && !survey.those(present, may_run_pacemaker).empty())
         plan.dangers.push_back(
-            {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
+            {Risk::allow_fencing, formatted("Pacemaker would fence {}, which cannot be started", survey.names(absent))});
     else if (undecided && !active.empty() && stopped.size() > 1)
         plan.dangers.push_back({Risk::allow_fencing,
-                                "Pacemaker on " + survey.names(active) +
-                                    " waits for quorum, and could fence whichever of " + survey.names(stopped) +
-                                    " comes last",
+                                formatted("Pacemaker on {} waits for quorum, and could fence whichever of {} comes last",
+                                          survey.names(active), survey.names(stopped)),
                                 Advice{kHere, {"cluster", "restart"}}});
     Stage start{.steps = start_steps(survey, nodes, false, managed)};
     const Indexes able = survey.those(managed, [](const Machine& one) { return one.seen.pacemaker_tools; });
@@ -210,9 +212,9 @@ bool refuse_unreached(const Survey& survey, const Indexes& needed, bool whole_ri
             missing.push_back(index);
     Words lines;
     for (const Index index : missing)
-        lines.push_back(survey[index].called() + " cannot be reached: " +
-                        (survey[index].seen.reached() ? "ssh leads to another machine than the one in the ring"
-                                                      : survey[index].seen.problem));
+        lines.push_back(formatted("{} cannot be reached: {}", survey[index].called(),
+                                  survey[index].seen.reached() ? "ssh leads to another machine than the one in the ring"
+                                                               : survey[index].seen.problem));
     if (!missing.empty()) plan.refusal = joined(lines, "\n");
     return !missing.empty();
 }
@@ -229,10 +231,10 @@ Step await_resources(const Survey& survey, const Indexes& staying) {
 
 std::vector<Step> pacemaker_steps(const Survey& survey, const Indexes& machines, Boot boot) {
     const Indexes watched = survey.those(machines, [](const Machine& one) { return one.seen.pacemaker_tools; });
-    return {
-        step_for(machines, act::StartPacemaker{boot}, "Starting Pacemaker",
-                 watched == machines ? "" : "Pacemaker is started: " + survey.names(machines) + "."),
-        step_for(watched, act::Settle{}, "Waiting for Pacemaker", "Pacemaker is online: " + survey.names(watched) + ".")};
+    return {step_for(machines, act::StartPacemaker{boot}, "Starting Pacemaker",
+                     watched == machines ? "" : formatted("Pacemaker is started: {}.", survey.names(machines))),
+            step_for(watched, act::Settle{}, "Waiting for Pacemaker",
+                     formatted("Pacemaker is online: {}.", survey.names(watched)))};
 }
 
 bool go_one_by_one(const std::vector<Restarting>& nodes) {
@@ -272,8 +274,8 @@ std::vector<Stage> restart_stages(const Survey& survey, const Request& request, 
                  "a restarted node would not work with the other nodes, so all nodes and their resources stop together"});
         if (const Indexes absent = survey.those(plan.nodes, [](const Machine& one) { return !one.seen.reached(); });
             !absent.empty() && !managed.empty())
-            plan.dangers.push_back(
-                {Risk::allow_fencing, "Pacemaker would fence " + survey.names(absent) + ", which cannot be started"});
+            plan.dangers.push_back({Risk::allow_fencing,
+                                    formatted("Pacemaker would fence {}, which cannot be started", survey.names(absent))});
         Stage stage{.steps = stop_steps(survey, request, all)};
         append(stage.steps, start_steps(survey, nodes, true, managed));
         return {stage};
@@ -295,10 +297,10 @@ std::vector<Stage> restart_stages(const Survey& survey, const Request& request, 
         ring.erase(node.id);
         if (node.member && survey.quorate() && rule.nodes.size() > 1 && !ctl::is_quorum(rule, ring, device) &&
             !std::exchange(endangered, true))
-            plan.dangers.push_back(
-                {Risk::lose_quorum,
-                 "restarting " + survey[node.machine].called() + " would cost quorum: " + ctl::count_of(rule, ring, device),
-                 start});
+            plan.dangers.push_back({Risk::lose_quorum,
+                                    formatted("restarting {} would cost quorum: {}", survey[node.machine].called(),
+                                              ctl::count_of(rule, ring, device)),
+                                    start});
         if (const std::string why = about_tie_at_start(node.file); !why.empty() && !std::exchange(endangered, true))
             plan.dangers.push_back({Risk::lose_quorum, "a restart could cost quorum: " + why});
         Seen restarted = survey[node.machine].seen;
@@ -364,7 +366,7 @@ void guard_held_mounts(const Survey& survey, Plan& plan) {
         return;
     for (const Machine& one : survey.machines)
         if (one.ours && !one.seen.held_mounts.empty() && !plan.refusal)
-            plan.refusal = "on " + one.called() + ", " + one.seen.held_mounts;
+            plan.refusal = formatted("on {}, {}", one.called(), one.seen.held_mounts);
 }
 
 bool has_loose_ends(const Survey& survey, const Indexes& nodes) {

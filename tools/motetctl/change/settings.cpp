@@ -5,6 +5,7 @@
 #include <charconv>
 #include <set>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
@@ -39,7 +40,7 @@ std::array<std::string, 3> parts_of_access(const std::string& key) {
     return {key.substr(0, id), key.substr(id, rest - id), key.substr(rest)};
 }
 
-std::string link_key(std::size_t link) { return "ring" + std::to_string(link) + "_addr"; }
+std::string link_key(std::size_t link) { return formatted("ring{}_addr", link); }
 
 bool is_bookkeeping(std::string_view key) { return key == "totem.config_version" || key == "totem.outdated_node"; }
 
@@ -312,7 +313,7 @@ Words differences(const Settings& before, const Settings& after) {
             Words words = node.addresses;
             words.insert(words.begin(), node.name);
             std::erase(words, "");
-            nodes[node.id] = joined(words, " ") + (node.votes == 1 ? "" : ", " + std::to_string(node.votes) + " votes");
+            nodes[node.id] = joined(words, " ") + (node.votes == 1 ? "" : formatted(", {} votes", node.votes));
         }
         return nodes;
     };
@@ -320,9 +321,9 @@ Words differences(const Settings& before, const Settings& after) {
     const auto was = by_id(before), is = by_id(after);
     for (const auto& [id, text] : was)
         if (!is.contains(id) || is.at(id) != text)
-            out.push_back("node " + std::to_string(id) + ": " + text + (is.contains(id) ? " -> " + is.at(id) : " (gone)"));
+            out.push_back(formatted("node {}: {}{}", id, text, is.contains(id) ? " -> " + is.at(id) : " (gone)"));
     for (const auto& [id, text] : is)
-        if (!was.contains(id)) out.push_back("node " + std::to_string(id) + ": " + text + " (new)");
+        if (!was.contains(id)) out.push_back(formatted("node {}: {} (new)", id, text));
     const Settings alike = before.with_ids_of(after);
     for (config::Change& one : config::changes(alike.snapshot(), after.snapshot())) {
         one.key = (one.after ? after : alike).as_written(one.key);
@@ -334,7 +335,7 @@ Words differences(const Settings& before, const Settings& after) {
 }
 
 std::string removal_comment(const Node& node) {
-    return printable(std::string(kRemoved) + std::to_string(node.id) + " " + node.name + " " + node.first_address());
+    return printable(formatted("{}{} {} {}", kRemoved, node.id, node.name, node.first_address()));
 }
 
 std::vector<Node> removed_in(std::string_view text) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 
 namespace motet::change {
@@ -20,14 +21,15 @@ void add_of_units(const Seen& node, const State& expected, std::vector<Flaw>& ou
                                              {expected.enabled.qdevice, node.qdevice, "corosync-qdevice"}})
         if (wanted && unit.installed && !unit.enabled)
             out.push_back(
-                {Kind::disabled, {}, std::string(name) + " would not start at boot; run systemctl enable " + name});
+                {Kind::disabled, {}, formatted("{} would not start at boot; run systemctl enable {}", name, name)});
 }
 
 void add_of_device(const Seen& node, const State& expected, std::vector<Flaw>& out) {
     for (const std::string& key : stale_device_keys(node, node.loaded))
         out.push_back({Kind::device, "device-outdated",
-                       "corosync-qdevice still runs with quorum.device." + key + " " + node.device.at(key) +
-                           "; run motetctl apply, and restart no node before that"});
+                       formatted("corosync-qdevice still runs with quorum.device.{} {}; run motetctl apply, and restart no "
+                                 "node before that",
+                                 key, node.device.at(key))});
     if (expected.running.qdevice && !node.qdevice.active && !node.device_votes)
         out.push_back({Kind::device,
                        {},
@@ -37,7 +39,7 @@ void add_of_device(const Seen& node, const State& expected, std::vector<Flaw>& o
 
 // This is also said while a sound fencing is under way, so it advises nothing.
 std::string until_fenced(const std::string& name) {
-    return "Pacemaker starts no resource, and stops no clone, until " + name + " is fenced";
+    return formatted("Pacemaker starts no resource, and stops no clone, until {} is fenced", name);
 }
 
 // A member that Pacemaker has not met yet is unclean, too. So are all absent nodes to a node without quorum, though
@@ -68,9 +70,9 @@ Troubles stalls_of(const Seen& node) {
     for (const Node& member : node.loaded.nodes())
         if (node.ring.contains(member.id) && !node.managed->online.contains(member.id) &&
             !node.managed->standby.contains(member.id))
-            out.push_back({"pacemaker-offline",
-                           "Pacemaker does not have " + (member.name.empty() ? member.first_address() : member.name) +
-                               " online, although that node is in the ring; see systemctl status pacemaker there"});
+            out.push_back({"pacemaker-offline", formatted("Pacemaker does not have {} online, although that node is in the "
+                                                          "ring; see systemctl status pacemaker there",
+                                                          member.name.empty() ? member.first_address() : member.name)});
     return out;
 }
 
@@ -86,8 +88,10 @@ std::string about_other_name(const Seen& node) {
     // The first coordinator after a full stop writes the new name.
     if (node.managed && node.managed->starting && node.managed->activity <= Managed::Activity::electing) return "";
     if (!node.pacemaker.active || own.empty() || known == node.cib_nodes.end() || known->second == own) return "";
-    return "Pacemaker knows " + own + " as " + known->second +
-           ", and would stall at this node's next start; put the old name back, or run motetctl cluster stop and start";
+    return formatted(
+        "Pacemaker knows {} as {}, and would stall at this node's next start; put the old name back, or run motetctl "
+        "cluster stop and start",
+        own, known->second);
 }
 
 std::string about_unclean(const std::string& name) { return until_fenced(name) + "; see motetctl explain node-unclean"; }
@@ -98,7 +102,7 @@ Words removal_from_stored_cib(const std::string& name) {
             "/usr/sbin/cibadmin",
             "--delete-all",
             "--force",
-            "--xpath=/cib/configuration/nodes/node[@uname=\"" + name + "\"]"};
+            formatted("--xpath=/cib/configuration/nodes/node[@uname=\"{}\"]", name)};
 }
 
 std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const State& expected) {
@@ -109,9 +113,9 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const State&
     if (!node.running) return out;
     if (const auto name = node.cib_nodes.find(node.id);
         name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
-        out.push_back(
-            {Kind::fencing, "no-fence-device",
-             "no device can fence " + name->second + ", so its resources would not fail over; add it to a fence device"});
+        out.push_back({Kind::fencing, "no-fence-device",
+                       formatted("no device can fence {}, so its resources would not fail over; add it to a fence device",
+                                 name->second)});
     if (const std::string text = about_other_name(node); !text.empty())
         out.push_back({Kind::pacemaker, "pacemaker-other-name", text});
     if (node.managed) add_of_pacemaker(node, *node.managed, out);

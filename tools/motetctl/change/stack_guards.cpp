@@ -2,15 +2,17 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::change {
 
 std::string about_lockspaces(const Machine& machine) {
     if (machine.seen.lockspaces.empty()) return "";
-    return machine.called() + " would be fenced, as DLM ends with Motet and has the lockspaces " +
-           joined(machine.seen.lockspaces) +
-           "; first unmount GFS2 and stop lvmlockd there, until dlm_tool ls shows nothing";
+    return formatted(
+        "{} would be fenced, as DLM ends with Motet and has the lockspaces {}; first unmount GFS2 and stop lvmlockd there, "
+        "until dlm_tool ls shows nothing",
+        machine.called(), joined(machine.seen.lockspaces));
 }
 
 void guard_lockspaces(const Survey& survey, Plan& plan) {
@@ -32,18 +34,20 @@ void guard_names(const Survey& survey, const Settings& before, const Settings& a
         const std::string &host = survey[survey.machine_of(node)].seen.host_name, name = pacemaker_name(node, host);
         if (name.empty() || (old && pacemaker_name(*old, host) == name)) continue;
         if (std::ranges::count(cib.remote_nodes, name) != 0)
-            plan.dangers.push_back({Risk::drop_resources, "Pacemaker has a remote or guest node " + name +
-                                                              ", and would stall beside a member of that name; first "
-                                                              "delete that connection, and run crm_node --force --remove " +
-                                                              ctl::quoted(name)});
+            plan.dangers.push_back(
+                {Risk::drop_resources,
+                 formatted("Pacemaker has a remote or guest node {}, and would stall beside a member of that name; first "
+                           "delete that connection, and run crm_node --force --remove {}",
+                           name, ctl::quoted(name))});
         // It goes on with the old name, until the node's next start.
         const auto listed = cib.cib_nodes.find(node.id);
         if (old && !running.empty() && listed != cib.cib_nodes.end() && listed->second != name)
-            plan.dangers.push_back({Risk::drop_resources,
-                                    "Pacemaker cannot rename " + listed->second + " to " + name +
-                                        " while it runs, and would stall at that node's next start; run motetctl "
-                                        "cluster stop, this command, and motetctl cluster start",
-                                    Advice{kHere, {"cluster", "stop"}}});
+            plan.dangers.push_back(
+                {Risk::drop_resources,
+                 formatted("Pacemaker cannot rename {} to {} while it runs, and would stall at that node's next start; run "
+                           "motetctl cluster stop, this command, and motetctl cluster start",
+                           listed->second, name),
+                 Advice{kHere, {"cluster", "stop"}}});
     }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/address.h"
 
@@ -264,14 +265,14 @@ void Survey::reach(Agents& agents) {
                 one.seen.problem = reply.error;
             } else if (!one.host) {
                 if (one.failure == Reply::Failure::none || one.failure == Reply::Failure::ssh) one.failure = reply.failure;
-                const std::string cause = answered
-                                              ? "ssh " + calls[i].host + " leads to the machine " + reply.seen.host_name +
-                                                    ", which does not have the address " + one.node.first_address()
-                                              : reply.error;
+                const std::string cause =
+                    answered ? formatted("ssh {} leads to the machine {}, which does not have the address {}",
+                                         calls[i].host, reply.seen.host_name, one.node.first_address())
+                             : reply.error;
                 Words& known = causes[open[i]];
                 if (std::ranges::count(known, cause) == 0)
                     one.seen.problem =
-                        known.empty() ? cause : one.seen.problem + " (and as " + calls[i].host + ": " + cause + ")";
+                        known.empty() ? cause : formatted("{} (and as {}: {})", one.seen.problem, calls[i].host, cause);
                 known.push_back(cause);
             }
             if (!right && attempt + 1 < hosts_of(one.node).size()) next.push_back(open[i]);
@@ -331,12 +332,12 @@ void Survey::classify(const Request& request) {
 Status Survey::lock(Agents& agents, const Request& request, const Indexes& which) {
     Indexes order = which;
     std::ranges::sort(order, {}, [&](Index index) { return machines[index].node.first_address(); });
-    const std::string holder = "motetctl " + joined(request.words, " ") + " on " + machines[kHere].called();
+    const std::string holder = formatted("motetctl {} on {}", joined(request.words, " "), machines[kHere].called());
     for (const Index index : order) {
         Machine& one = machines[index];
         const Reply reply = agents.ask({{one.host.value_or(""), act::Lock{holder}}},
                                        "Waiting for another change to end on " + one.called())[0];
-        if (!reply.error.empty()) return Error{one.called() + ": " + reply.error};
+        if (!reply.error.empty()) return Error{formatted("{}: {}", one.called(), reply.error)};
         one.locked = true;
     }
     const Indexes locked = those(all(), [](const Machine& one) { return one.locked; });

@@ -1,5 +1,7 @@
 #include "tools/motetctl/change/transition.h"
 
+#include "libs/base/format.h"
+
 namespace motet::change {
 
 bool refuse_machines(const Survey& survey, const std::vector<Wanted>& course, bool whole_ring, Plan& plan) {
@@ -63,7 +65,7 @@ void Transition::write(const Words& comments, bool is_first, Stage& stage) {
         (machine == kHere ? here : others).orders.emplace_back(machine, action);
         written.push_back(machine);
     }
-    (others.orders.empty() ? here : others).done = "Written: " + survey_.names(written) + ".";
+    (others.orders.empty() ? here : others).done = formatted("Written: {}.", survey_.names(written));
     stage.steps.insert(stage.steps.end(), {here, others});
     stage.undo.push_back(plan_.undoing_of(all, "Putting the files back"));
     if (stage.changes.empty())
@@ -78,13 +80,14 @@ std::vector<Step> Transition::join(const Words& comments) {
         plan_.checks.orders.emplace_back(machine, act::Check{action.node, action.contents, true});
         (machine == kHere ? here : others).orders.emplace_back(machine, action);
         if (!survey_[machine].seen.resources.empty() && !among(leaving, machine))
-            plan_.notes.push_back("The CIB of " + survey_[machine].called() + " is kept in /var/lib/pacemaker/cib.old-*.");
+            plan_.notes.push_back(
+                formatted("The CIB of {} is kept in /var/lib/pacemaker/cib.old-*.", survey_[machine].called()));
     }
     return {here, others};
 }
 
 Step Transition::start(Boot boot, bool quorate) const {
-    Step step{.doing = "Waiting for " + survey_.names(named) + " to join the ring",
+    Step step{.doing = formatted("Waiting for {} to join the ring", survey_.names(named)),
               .goal = {.watched = named, .quorate = quorate}};
     Indexes started;
     for (const Index machine : named) {
@@ -98,15 +101,16 @@ Step Transition::start(Boot boot, bool quorate) const {
     }
     for (const Index machine : staying)
         if (survey_.is_member(machine)) step.goal.with.insert(ids.at(machine));
-    step.done = "Started and in the ring: " + survey_.names(started) + ".";
+    step.done = formatted("Started and in the ring: {}.", survey_.names(started));
     return step;
 }
 
 void Transition::guard_resources_of(const Machine& joining_one) {
     if (joining_one.seen.resources.empty()) return;
-    plan_.dangers.push_back({Risk::drop_resources, "Pacemaker on " + joining_one.called() + " has resources of its own (" +
-                                                       joined(joining_one.seen.resources) +
-                                                       "), which would be stopped and put aside"});
+    plan_.dangers.push_back(
+        {Risk::drop_resources,
+         formatted("Pacemaker on {} has resources of its own ({}), which would be stopped and put aside",
+                   joining_one.called(), joined(joining_one.seen.resources))});
 }
 
 std::vector<Restarting> Transition::restarting() const {
@@ -127,8 +131,9 @@ Words Transition::keys_waiting() const {
 
 bool Transition::refuse_early_join() {
     if (joining.empty() || go_one_by_one(restarting())) return false;
-    plan_.refusal = "a new node would not work with the other nodes before they have restarted for " +
-                    joined(keys_waiting()) + "; change one thing at a time";
+    plan_.refusal = formatted(
+        "a new node would not work with the other nodes before they have restarted for {}; change one thing at a time",
+        joined(keys_waiting()));
     return true;
 }
 

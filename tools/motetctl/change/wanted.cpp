@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/address.h"
 #include "libs/config/key_file.h"
@@ -76,8 +77,8 @@ Result<Node> Editor::listed_as(const config::NewNode& node, NodeId id) const {
     Node out{id, node.name, last().nodes().at(0).addresses, {}};
     const auto links = out.written.size() - static_cast<std::size_t>(std::ranges::count(out.written, ""));
     if (links != node.addresses.size())
-        return Error{"the cluster has " + std::to_string(links) + (links == 1 ? " link" : " links") +
-                     "; give the node an address for each, as NAME=ADDRESS,ADDRESS"};
+        return Error{formatted("the cluster has {}{}; give the node an address for each, as NAME=ADDRESS,ADDRESS", links,
+                               links == 1 ? " link" : " links")};
     if (const auto given = config::parse_address(node.addresses[0]); last().is_starter() && given && !given->loopback())
         return Error{
             "this node is a cluster of its own on the loopback address; make a new one with motetctl create --start"};
@@ -164,7 +165,7 @@ void Editor::move_to_udps(Settings target) {
     target.set("totem.transport_next", "");
     const Words links = target.nodes().at(0).written;
     for (std::size_t link = 0; link < links.size(); ++link) {
-        const std::string key = "totem.interface." + std::to_string(link) + ".mcastport";
+        const std::string key = formatted("totem.interface.{}.mcastport", link);
         if (links[link].empty()) continue;
         both.set(key, knet->get(key));
         target.set(key, std::to_string(totem.knet.links[link].port + kNextPortOffset));
@@ -178,11 +179,11 @@ Status Editor::add(const config::NewNode& node) {
     const Result<Node> wanted = listed_as(node, known ? known->id : free_id());
     if (!wanted) return wanted.error();
     if (known && !known->has_any({wanted->first_address()}))
-        return Error{node.name + " is in the list already, with the address " + known->first_address() +
-                     "; see motetctl node replace"};
+        return Error{formatted("{} is in the list already, with the address {}; see motetctl node replace", node.name,
+                               known->first_address())};
     if (const auto other = last().node_called(wanted->first_address()); other && !known)
-        return Error{wanted->first_address() + " is the address of node " + std::to_string(other->id) +
-                     "; see motetctl node replace"};
+        return Error{
+            formatted("{} is the address of node {}; see motetctl node replace", wanted->first_address(), other->id)};
     exchange(std::nullopt, known ? std::nullopt : std::optional(*wanted), {known.value_or(*wanted)});
     return Done{};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "libs/config/totem_settings.h"
 
@@ -29,7 +30,8 @@ void guard_change(const Survey& survey, const Settings& before, const Settings& 
     const Indexes older =
         survey.those(nodes, [](const Machine& one) { return one.seen.running && !one.seen.knows_witnesses; });
     if (has_witness(after) && !older.empty()) {
-        plan.refusal = "the membership process on " + survey.names(older) + " knows no witness; upgrade there, and restart";
+        plan.refusal =
+            formatted("the membership process on {} knows no witness; upgrade there, and restart", survey.names(older));
         plan.advice.push_back({kHere, {"cluster", "restart"}});
     }
     if (const Indexes away = survey.those(nodes, [&](const Machine& one) { return !survey.is_member(one.index); });
@@ -69,7 +71,7 @@ std::string next_id(const Survey& survey, const Request& request, const Settings
     std::string stem = "w" + fingerprint_of(source).substr(0, kIdDigits), last = before.get(kWitnessId);
     if (!last.starts_with(stem)) return stem;
     const bool interrupted = before.get(kWitnessHost).empty();
-    return interrupted ? last : stem + "-" + fingerprint_of(last).substr(0, kIdDigits);
+    return interrupted ? last : formatted("{}-{}", stem, fingerprint_of(last).substr(0, kIdDigits));
 }
 
 // Whether the name still leads to the machine whose vote the nodes take.
@@ -95,8 +97,8 @@ void guard_new_key(const Survey& survey, const ctl::Rule& rule, const Presence& 
     if ((older_node && rests_on_it(present.staying)) || ((older_node || older_witness) && rests_on_it(present.afterwards)))
         plan.dangers.push_back(
             {Risk::lose_quorum,
-             std::string("quorum rests on the witness, which has no vote until it has the new key; upgrade ") +
-                 (older_node ? "and restart the nodes" : "the witness") + " first"});
+             formatted("quorum rests on the witness, which has no vote until it has the new key; upgrade {} first",
+                       older_node ? "and restart the nodes" : "the witness")});
     if (older_witness && !older_node && present.reuses_id)
         plan.dangers.push_back(
             {Risk::lose_quorum,
@@ -139,8 +141,9 @@ std::string is_a_node(const std::string& host, const Words& addresses, const std
         const bool here = !addresses.empty() && std::ranges::all_of(addresses, is_loopback) &&
                           !is_loopback(node.addresses.empty() ? "" : node.addresses[0]);
         if (node.name == host || node.has_any({host}) || node.has_any(addresses) || here)
-            return "the witness " + host +
-                   " would be a node of this cluster, whose failure would take two votes; use another machine";
+            return formatted(
+                "the witness {} would be a node of this cluster, whose failure would take two votes; use another machine",
+                host);
     }
     return "";
 }
@@ -151,10 +154,9 @@ bool has_witness(const Settings& settings) {
 
 std::string name_at_witness(const Settings& settings) {
     constexpr std::size_t kPartMax = 64;
-    std::string name = settings.get("totem.cluster_name").substr(0, kPartMax) + "-" +
-                       config::derive(settings.snapshot()).witness.id.substr(0, kPartMax);
-    std::ranges::replace_if(
-        name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; }, '_');
+    std::string name = formatted("{}-{}", settings.get("totem.cluster_name").substr(0, kPartMax),
+                                 config::derive(settings.snapshot()).witness.id.substr(0, kPartMax));
+    std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; }, '_');
     return name;
 }
 
@@ -193,10 +195,10 @@ void plan_witness(const Survey& survey, const Settings& before, const Wanted& wa
     const bool changes = !before.nodes().empty() && !is_same_witness(before, after);
     if (changes) guard_change(survey, before, after, plan);
     if (!before.get(kWitnessHost).empty() && after.get(kWitnessHost).empty())
-        plan.notes.push_back("If motet-witness --list on " + before.get(kWitnessHost) +
-                             " still shows the old entry, and neither another cluster nor a copy of this one uses it, run "
-                             "there: motet-witness --remove " +
-                             name_at_witness(before));
+        plan.notes.push_back(
+            formatted("If motet-witness --list on {} still shows the old entry, and neither another cluster nor a copy of "
+                      "this one uses it, run there: motet-witness --remove {}",
+                      before.get(kWitnessHost), name_at_witness(before)));
     if (after.get(kWitnessHost).empty()) return;
 
     const std::string host = after.get(kWitnessHost);

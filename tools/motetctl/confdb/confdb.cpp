@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "libs/base/json.h"
 #include "libs/base/text.h"
 #include "tools/motetctl/confdb/confdb_tree.h"
@@ -135,7 +136,9 @@ private:
             text.erase(0, text.find_first_not_of(" \t"));
             if (text.empty() || text[0] == '#') continue;
             patience_.step();
-            result = text.find('=') == std::string::npos ? fail(file_name + ":" + std::to_string(number), "PATH=VALUE is needed") : assign(text, true);
+            result = text.find('=') == std::string::npos
+                         ? fail(formatted("{}:{}", file_name, number), "PATH=VALUE is needed")
+                         : assign(text, true);
         }
         std::free(line);
         if (file != stdin) std::fclose(file);
@@ -209,7 +212,7 @@ private:
     static void on_key(confdb_handle_t, confdb_change_type_t type, hdb_handle_t object, hdb_handle_t, const void*, size_t, const void* key, size_t key_len,
                        const void* value, size_t value_len) {
         static const char* const kinds[] = {"created", "replaced", "deleted"};
-        const std::string what = std::string("key_") + kinds[type] + "> ", name(static_cast<const char*>(key), key_len);
+        const std::string what = formatted("key_{}> ", kinds[type]), name(static_cast<const char*>(key), key_len);
         const bool has_value = type != OBJECT_KEY_DELETED;
         const std::string text = has_value ? watching->tree().text_of(object, name, std::string(static_cast<const char*>(value), value_len)) : "";
         watching->notice(what.c_str(), (std::string("key_") + kinds[type]).c_str(), join(watching->path_of(object), name), text, has_value);

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 
+#include "libs/base/format.h"
 #include "libs/config/explain.h"
 #include "libs/config/programs.h"
 #include "tools/motetctl/config/needs.h"
@@ -59,13 +60,13 @@ std::string in_small_letters(std::string text) {
 // In its section; without one, in whichever section has such a key.
 std::string nearest(const std::string& section, const std::string& name) {
     const std::string home = in_small_letters(section), key = in_small_letters(name);
-    if (config::find_key(home, key) != nullptr) return home.empty() ? key : home + "." + key;
+    if (config::find_key(home, key) != nullptr) return home.empty() ? key : formatted("{}.{}", home, key);
     std::string near = config::suggestion(home, key);
-    if (!near.empty() && !home.empty() && near.find('.') == near.npos) near = home + "." + near;
+    if (!near.empty() && !home.empty() && near.find('.') == near.npos) near = formatted("{}.{}", home, near);
     if (!near.empty() || !home.empty()) return near;
     for (const config::Section& other : config::sections()) {
         near = other.path.empty() ? "" : config::suggestion(other.path, key);
-        if (!near.empty() && near.find('.') == near.npos) return std::string(other.in_file) + "." + near;
+        if (!near.empty() && near.find('.') == near.npos) return formatted("{}.{}", other.in_file, near);
     }
     return "";
 }
@@ -98,7 +99,10 @@ Explained explain_key(const std::string& name, bool json) {
         const std::size_t dot = name.rfind('.');
         const std::string section = dot == name.npos ? "" : name.substr(0, dot), last = name.substr(dot == name.npos ? 0 : dot + 1);
         std::string near = nearest(section, last);
-        return {"motetctl: " + name + ": no such key" + (near.empty() ? "; \"motetctl config explain\" lists the sections" : "; did you mean " + near + "?") + "\n", false};
+        return {formatted("motetctl: {}: no such key{}\n", name,
+                          near.empty() ? "; \"motetctl config explain\" lists the sections"
+                                       : formatted("; did you mean {}?", near)),
+                false};
     }
     std::string out;
     if (json) {

@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "libs/base/format.h"
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
@@ -33,11 +34,12 @@ Result<Need> compared(const config::Snapshot& running, config::Snapshot fresh, c
     const config::Merged merged = config::merge(running, fresh);
     std::vector<std::string> reasons;
     reasons.reserve(merged.findings.size());
-    for (const config::Finding& finding : merged.findings) reasons.push_back(finding.key + ": " + finding.text);
+    for (const config::Finding& finding : merged.findings)
+        reasons.push_back(formatted("{}: {}", finding.key, finding.text));
     if (!reasons.empty()) return restart_for(reasons);
     fresh.erase("totem.key");
     // No reload takes that item away while Pacemaker runs; Health says what does.
-    const std::string spared = "uidgid.config.uid." + std::string(running.get_or(config::kSparedUser, "")) + ".";
+    const std::string spared = formatted("uidgid.config.uid.{}.", running.get_or(config::kSparedUser, ""));
     for (const config::Change& change : config::changes(running, fresh))
         if (!(change.key + ".").starts_with(spared)) reasons.push_back(config::describe(change));
     if (const auto path = fresh.get(config::kKeyfile)) {
@@ -70,7 +72,7 @@ Result<Need> need_of(const Invocation& invocation, const std::string& file) {
     if (!fresh || !fresh->get("nodelist.local_node_pos") || !node_at_rest().empty())
         fresh = in_place_of(next, file, static_cast<NodeId>(number_of(supervisor, "node")));
     if (!fresh) return fresh.error();
-    if (next != in_use) return restart_for({next + " takes the place of " + in_use});
+    if (next != in_use) return restart_for({formatted("{} takes the place of {}", next, in_use)});
     return compared(*running, *fresh, text_of(supervisor, "key_fingerprint"));
 }
 

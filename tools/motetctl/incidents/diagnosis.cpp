@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "libs/base/format.h"
+
 namespace motet::ctl::incidents {
 namespace {
 
@@ -58,7 +60,9 @@ private:
         return nullptr;
     }
     Finding finding(std::int64_t node, Causes causes, const std::string& words) const {
-        return {.nodes = {node}, .causes = std::move(causes), .evidence = {sentence(called({node}, names_) + " " + words)}};
+        return {.nodes = {node},
+                .causes = std::move(causes),
+                .evidence = {sentence(formatted("{} {}", called({node}, names_), words))}};
     }
     void add(std::optional<Finding> one) {
         if (!one) return;
@@ -68,11 +72,11 @@ private:
 
     std::optional<Finding> recorded_fault(std::int64_t node, const Account& account) const {
         const std::string said =
-            "recorded: " + text_of(account.event(), "process") + " " + text_of(account.event(), "text");
-        const std::string stood =
-            "was not scheduled for " + seconds_of(account.paused_ms) + ", and " +
-            (account.stay->with_evidence ? "a silence of " + seconds_of(ring_.timeout_ms) + " costs a node its place"
-                                         : "ran on afterwards");
+            formatted("recorded: {} {}", text_of(account.event(), "process"), text_of(account.event(), "text"));
+        const std::string stood = formatted(
+            "was not scheduled for {}, and {}", seconds_of(account.paused_ms),
+            account.stay->with_evidence ? formatted("a silence of {} costs a node its place", seconds_of(ring_.timeout_ms))
+                                        : "ran on afterwards");
         if (account.end == End::hung) return finding(node, {engine_hung}, said);
         // A node that stays with most of the others was not lost, unless they have all slept through T together.
         const bool overslept =
@@ -122,8 +126,8 @@ private:
         std::string words = "recorded no stop and no trouble with the network";
         if (account.trouble != nullptr) {
             const std::int64_t later = account.time_of(*account.trouble) - ring_.time_ms;
-            words = "recorded no stop. Its last trouble, " + seconds_of(std::abs(later)) +
-                    (later > 0 ? " later: " : " before: ") + text_of(*account.trouble, "text");
+            words = formatted("recorded no stop. Its last trouble, {}{}{}", seconds_of(std::abs(later)),
+                              later > 0 ? " later: " : " before: ", text_of(*account.trouble, "text"));
         }
         Finding found = finding(node, any_cause(), words);
         found.broken_off = {node};

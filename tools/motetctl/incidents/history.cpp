@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "libs/base/ids.h"
 
 namespace motet::ctl::incidents {
@@ -76,13 +77,14 @@ std::string called(const Nodes& nodes, const Names& names) {
         if (node != *nodes.begin()) out += node == *nodes.rbegin() ? " and " : ", ";
         out += std::to_string(node);
         const auto name = names.find(node);
-        if (name != names.end() && !name->second.empty() && nodes.size() <= kNamedMax) out += " (" + name->second + ")";
+        if (name != names.end() && !name->second.empty() && nodes.size() <= kNamedMax)
+            out += formatted(" ({})", name->second);
     }
     return out;
 }
 
 std::string seconds_of(std::int64_t ms) {
-    return ms >= 60'000 ? duration(ms) : std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s";
+    return ms >= 60'000 ? duration(ms) : formatted("{}.{} s", ms / 1000, ms % 1000 / 100);
 }
 
 const Stay* Record::find(const Stay& other, std::int64_t near_ms) const {

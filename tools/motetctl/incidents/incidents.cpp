@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
+
 namespace motet::ctl::incidents {
 namespace {
 
@@ -111,9 +113,9 @@ void add_failed_return(Incident& incident, const BrokenRing& ring, const Names& 
     }
     const bool other_file = !theirs.empty() && !std::ranges::includes(theirs, own);
     if (!refused && !other_file) return;
-    incident.evidence.push_back(sentence(
-        called({node}, names) + " could not join again: " +
-        (other_file ? "it started with other nodes, addresses, ports or ciphers" : "its packets did not authenticate")));
+    incident.evidence.push_back(sentence(formatted(
+        "{} could not join again: {}", called({node}, names),
+        other_file ? "it started with other nodes, addresses, ports or ciphers" : "its packets did not authenticate")));
     if (incident.causes != Causes{Cause::orderly_stop}) return;
     incident.causes = {other_file ? Cause::file_differs : Cause::key_differs};
     if (theirs.empty() || !ring.accounts.contains(node)) incident.causes.insert(Cause::file_differs);

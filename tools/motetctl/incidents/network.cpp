@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/incidents/diagnosis.h"
 
 namespace motet::ctl::incidents {
@@ -37,7 +38,7 @@ private:
     using enum Cause;
 
     void say(const Nodes& nodes, const std::string& words) {
-        const std::string line = sentence(called(nodes, names_) + " " + words);
+        const std::string line = sentence(formatted("{} {}", called(nodes, names_), words));
         if (std::ranges::count(found_.evidence, line) == 0) found_.evidence.push_back(line);
     }
     template <class Test>

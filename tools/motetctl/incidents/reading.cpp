@@ -5,6 +5,7 @@
 #include <ctime>
 #include <optional>
 
+#include "libs/base/format.h"
 #include "libs/base/ids.h"
 #include "tools/motetctl/incidents/old_events.h"
 #include "tools/motetctl/pacemaker_xml.h"
@@ -47,19 +48,19 @@ private:
     static constexpr std::size_t kAllocation = 48;
 
     bool within(std::size_t count, std::size_t most, const char* what) {
-        if (count > most) excess = "it has more than " + std::to_string(most) + what;
+        if (count > most) excess = formatted("it has more than {}{}", most, what);
         return count <= most;
     }
     bool take(std::size_t bytes) {
         if (bytes + sizeof(Json) <= left) return left -= bytes + sizeof(Json), true;
-        excess = "with it, the files would take more than " + std::to_string(kMemoryMax >> 20) + " MiB of memory";
+        excess = formatted("with it, the files would take more than {} MiB of memory", kMemoryMax >> 20);
         return false;
     }
 
     std::vector<std::size_t> fields_;  // of each level
 };
 
-Error too_long() { return Error{"it is longer than " + std::to_string(kPartBytesMax >> 20) + " MiB"}; }
+Error too_long() { return Error{formatted("it is longer than {} MiB", kPartBytesMax >> 20)}; }
 
 // "2000-01-31 10:00:00.123456 +01:00". Older releases of Pacemaker have no fraction, and UTC is "Z".
 std::optional<std::int64_t> pacemaker_time(const std::string& text) {
@@ -101,7 +102,7 @@ Status Reader::read_events(std::string_view text, History& history) {
             list.push_back(std::move(*line));
         }
     }
-    if (list.size() > kEventsMax) return Error{"it has more than " + std::to_string(kEventsMax) + " events or lines"};
+    if (list.size() > kEventsMax) return Error{formatted("it has more than {} events or lines", kEventsMax)};
     for (Json& event : list)
         if (event.contains("kind") || event.contains("time_ms")) add_fields(history.events.emplace_back(std::move(event)));
     if (history.events.empty())
@@ -112,7 +113,7 @@ Status Reader::read_events(std::string_view text, History& history) {
 
 Json Reader::read_object(const std::string& place, std::string_view text) {
     Result<Json> read = parse(text);
-    if (!read) faults.push_back(place + ": " + read.error().text);
+    if (!read) faults.push_back(formatted("{}: {}", place, read.error().text));
     // While Motet is down, a report has a complaint in the place of the status.
     if (read && !read->is_object() && text.starts_with('{')) faults.push_back(place + ": it is cut short or damaged");
     return read && read->is_object() ? std::move(*read) : Json::object();
@@ -126,7 +127,7 @@ void Reader::add_names(const Json& membership) {
 History& Reader::add(const Parts& parts, std::int64_t node) {
     History& history = histories.emplace_back(History{.node = node, .place = parts.place, .events = {}});
     if (const Status read = read_events(parts.events, history); !read)
-        faults.push_back(parts.place + ": " + read.error().text);
+        faults.push_back(formatted("{}: {}", parts.place, read.error().text));
     const Json membership = read_object(parts.place + ", the status", parts.status).value("membership", Json());
     add_names(membership);
     if (node == 0) {
@@ -138,7 +139,7 @@ History& Reader::add(const Parts& parts, std::int64_t node) {
     if (Result<std::vector<Json>> fencings = fencings_of(parts.fencing))
         history.fencings = std::move(*fencings);
     else if (history.has_pacemaker)
-        faults.push_back(parts.place + ", the fencing history: " + fencings.error().text);
+        faults.push_back(formatted("{}, the fencing history: {}", parts.place, fencings.error().text));
     const Json journal = read_object(parts.place + ", the journal", parts.warnings);
     for (Json& warning : list_of(journal, "warnings"))
         if (history.warnings.size() < kEventsMax) history.warnings.push_back(std::move(warning));
@@ -156,7 +157,7 @@ bool Reader::add_report(const std::map<std::string, std::string_view>& files) {
             continue;
         }
         if (histories.size() >= kNodesMax) {
-            faults.push_back(place + ": there are more than " + std::to_string(kNodesMax) + " nodes");
+            faults.push_back(formatted("{}: there are more than {} nodes", place, kNodesMax));
             return true;
         }
         const auto part = [&](std::string_view name) {
@@ -196,20 +197,21 @@ Result<std::vector<Json>> fencings_of(std::string_view xml) {
     // libxml2 compares each attribute of an element with all others.
     for (std::size_t from = 0; from < xml.size(); from = std::min(xml.find('<', from + 1), xml.size()))
         if (std::min(xml.find('<', from + 1), xml.size()) - from > kElementBytesMax)
-            return Error{"it has an element of more than " + std::to_string(kElementBytesMax) + " bytes"};
+            return Error{formatted("it has an element of more than {} bytes", kElementBytesMax)};
     const auto events = pacemaker::read_fence_events(xml);
     if (!events) return events.error();
     std::vector<Json> out;
     for (const pacemaker::FenceEvent& event : *events) {
         const std::optional<std::int64_t> time = pacemaker_time(event.completed);
         if (!time || event.action == "on") continue;
-        if (out.size() == kFencingsMax) return Error{"it has more than " + std::to_string(kFencingsMax) + " fencings"};
+        if (out.size() == kFencingsMax) return Error{formatted("it has more than {} fencings", kFencingsMax)};
         const bool done = event.status == "success";
-        out.push_back({{"time_ms", *time},
-                       {"target", printable(event.target)},
-                       {"done", done},
-                       {"text", printable((done ? "has fenced " : "has failed to fence ") + event.target + " (" +
-                                          event.action + "), for " + event.client + " on " + event.origin)}});
+        out.push_back(
+            {{"time_ms", *time},
+             {"target", printable(event.target)},
+             {"done", done},
+             {"text", printable(formatted("{}{} ({}), for {} on {}", done ? "has fenced " : "has failed to fence ",
+                                          event.target, event.action, event.client, event.origin))}});
     }
     return out;
 }

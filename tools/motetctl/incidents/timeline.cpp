@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/incidents/incidents.h"
 
 namespace motet::ctl::incidents {
@@ -30,7 +31,7 @@ Weight weight_of(const Json& event, bool of_lost_node) {
 
 std::string words_of(const Json& event) {
     if (event.contains("left")) return "the ring goes on without " + called(nodes_in(event, "left"), {});
-    if (event.contains("ring")) return "the ring has " + called(nodes_in(event, "members"), {}) + " again";
+    if (event.contains("ring")) return formatted("the ring has {} again", called(nodes_in(event, "members"), {}));
     if (is(event, "motet", "start")) return "Motet starts";
     const std::string kind = text_of(event, "kind");
     const bool of_process = kind == "exit" || kind == "hung" || kind == "stop";

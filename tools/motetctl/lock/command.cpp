@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/lock/guard.h"
 #include "tools/motetctl/lock/list.h"
 #include "tools/motetctl/lock/names.h"
@@ -30,10 +31,11 @@ std::string why(cs_error_t error, const std::string& runtime_dir) {
     if (error == CS_ERR_ACCESS)
         return "this user may not take locks; that needs an item in uidgid with the role admin, or with the role member "
                "and motet-locks in cpg_groups";
-    if (error == CS_ERR_LIBRARY) return "no node answers in " + runtime_dir + "; is motet running, and of this version?";
+    if (error == CS_ERR_LIBRARY)
+        return formatted("no node answers in {}; is motet running, and of this version?", runtime_dir);
     if (error == CS_ERR_TIMEOUT || error == CS_ERR_TRY_AGAIN)
         return "the node does not answer in time; see motetctl status";
-    return "the node refuses with error " + std::to_string(error) + "; see motetctl status";
+    return formatted("the node refuses with error {}; see motetctl status", error);
 }
 
 std::string why(Turn turn, const std::optional<Process>& older) {
@@ -41,8 +43,8 @@ std::string why(Turn turn, const std::optional<Process>& older) {
     if (turn != Turn::older_release)
         return "the ring is being formed, or is so new that a lost node may still hold the lock";
     if (!older) return "a node of the ring runs Motet 0.3, whose locks this node cannot see; upgrade that node";
-    return "process " + std::to_string(older->pid) + " on node " + std::to_string(older->node) +
-           " is a motetctl lock of Motet 0.3; stop it if it only serves";
+    return formatted("process {} on node {} is a motetctl lock of Motet 0.3; stop it if it only serves", older->pid,
+                     older->node);
 }
 
 int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runtime_dir) {
@@ -111,8 +113,7 @@ int run(const Invocation& invocation) {
     const std::vector<std::string>& words = given.operands;
     const bool named = words.size() >= 2 && !words[0].empty() && words[0].size() <= kNameMax;
     if (given.has("serve") || given.has("list") ? !words.empty() : !named)
-        return bad_usage(invocation,
-                         "give a NAME of 1 to " + std::to_string(kNameMax) + " bytes and a COMMAND, or --list alone");
+        return bad_usage(invocation, formatted("give a NAME of 1 to {} bytes and a COMMAND, or --list alone", kNameMax));
     constexpr double kDay = 86400, kYear = 365 * kDay;
     double lease = 20, timeout = 0, at_least = 0, linger = 10, conflict = kFailed;
     const bool lingers_forever = given.value("linger") == "forever";

@@ -15,6 +15,7 @@
 #include <map>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
 
@@ -105,9 +106,9 @@ std::string Command::name_others() const {
     std::size_t count = 0;
     for (const Listed& each : descendants()) {
         if (each.zombie || (each.pid == first_ && !status_) || ++count > kNamedMax) continue;
-        names += (count > 1 ? ", " : "") + printable(each.name) + " (pid " + std::to_string(each.pid) + ")";
+        names += formatted("{}{} (pid {})", count > 1 ? ", " : "", printable(each.name), each.pid);
     }
-    return count > kNamedMax ? names + " and " + std::to_string(count - kNamedMax) + " more" : names;
+    return count > kNamedMax ? formatted("{} and {} more", names, count - kNamedMax) : names;
 }
 
 void signal_descendants(int number) {

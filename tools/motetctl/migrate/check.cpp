@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -80,17 +81,19 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
         steps.obstacles.push_back("Corosync runs, and Motet would find no file; put it at " + place_for_config(false));
     if (file.empty()) return;
     if (file == place_for_config(true))
-        steps.obstacles.push_back("Motet would read " + file + " and not Corosync's file; remove it");
+        steps.obstacles.push_back(formatted("Motet would read {} and not Corosync's file; remove it", file));
     const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
     std::istringstream lines(read.errors);
     for (std::string line; std::getline(lines, line);) steps.notes.push_back(line);
-    if (read.status == 1) steps.obstacles.push_back("Motet would not start with " + file + "; fix the errors in the notes");
+    if (read.status == 1)
+        steps.obstacles.push_back(formatted("Motet would not start with {}; fix the errors in the notes", file));
     // The check only warns of this, but the node would wait for its place in the list.
     const Result<std::string> text = read_file(file);
     const Result<config::Snapshot> config = text ? compile(*text, file, 0, Scrutiny::as_start) : text.error();
-    if (!config && read.status == 0) steps.obstacles.push_back(file + " could not be checked: " + config.error().text);
+    if (!config && read.status == 0)
+        steps.obstacles.push_back(formatted("{} could not be checked: {}", file, config.error().text));
     if (config && !config->get(config::kLocalPosition))
-        steps.obstacles.push_back("no node in " + file + " is this machine; correct the nodelist");
+        steps.obstacles.push_back(formatted("no node in {} is this machine; correct the nodelist", file));
     if (config && machine.runs) {
         const Outcome members = run_one({{"/usr/sbin/corosync-quorumtool", "-l", "-a", "-i"}}, kLookLimit);
         migrate::compare_addresses(config::LinkTable::of(config::derive(*config)), members.output, steps);
@@ -133,12 +136,12 @@ int run_migrate(const Invocation& invocation) {
     if (!steps.obstacles.empty()) steps.commands.clear();
     if (!steps.condition.empty()) steps.obstacles.push_back(steps.condition);
     std::string text;
-    for (const std::string& note : steps.notes) text += "Note: " + printable(note) + "\n";
-    for (const std::string& obstacle : steps.obstacles) text += "Not yet: " + printable(obstacle) + "\n";
+    for (const std::string& note : steps.notes) text += formatted("Note: {}\n", printable(note));
+    for (const std::string& obstacle : steps.obstacles) text += formatted("Not yet: {}\n", printable(obstacle));
     if (!steps.commands.empty())
         text += std::string(steps.obstacles.empty() ? "This node can be moved. In" : "Only then, in") +
                 " the folder above Motet's packages, run:\n";
-    for (const std::string& command : steps.commands) text += "    " + printable(command) + "\n";
+    for (const std::string& command : steps.commands) text += formatted("    {}\n", printable(command));
     if (invocation.json)
         text =
             dumped(

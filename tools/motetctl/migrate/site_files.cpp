@@ -6,6 +6,8 @@
 #include <sstream>
 #include <string_view>
 
+#include "libs/base/format.h"
+
 namespace motet::migrate {
 namespace {
 
@@ -35,7 +37,7 @@ std::vector<std::string> lines_of(std::string_view text) {
 struct Setting {
     std::string path, key, value;
 
-    std::string quoted() const { return path + ": " + key + "=" + value; }
+    std::string quoted() const { return formatted("{}: {}={}", path, key, value); }
 };
 
 // Those of the section [Service] that are still in force after the last file.
@@ -98,15 +100,15 @@ void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
         if (one.key == "Type" && one.value == "forking")
             steps.obstacles.push_back(
                 one.quoted() + " lets the watchdog of Motet's unit kill the engine; remove that line and its ExecStart=");
-        if (const std::string text = consequence(one); !text.empty()) steps.notes.push_back(one.quoted() + " " + text);
+        if (const std::string text = consequence(one); !text.empty())
+            steps.notes.push_back(formatted("{} {}", one.quoted(), text));
     }
 }
 
 std::vector<std::string> patterns_of(const SiteFile& rotation) {
     std::vector<std::string> patterns;
     for (std::string line : lines_of(rotation.text)) {
-        std::ranges::replace_if(
-            line, [](char c) { return c == '"' || c == '\'' || c == '{'; }, ' ');
+        std::ranges::replace_if(line, [](char c) { return c == '"' || c == '\'' || c == '{'; }, ' ');
         std::istringstream words(line);
         for (std::string word; words >> word && word.starts_with('/');) patterns.push_back(word);
     }
@@ -115,13 +117,13 @@ std::vector<std::string> patterns_of(const SiteFile& rotation) {
 
 // Whether Motet's rule or the site's wins depends on the order of the files, so the advice has to be right for both.
 void judge_rotations(const Site& site, Steps& steps) {
-    const std::string own =
-        "Motet's rule in " + std::string(kOwnRotation) + ", which comes with \"daily\" and \"rotate 31\"";
+    const std::string own = formatted("Motet's rule in {}, which comes with \"daily\" and \"rotate 31\"", kOwnRotation);
     const char* const when = "; before the first night with Motet, ";
     if (site.log_folders_are_one)
-        steps.notes.push_back(std::string(kLogFolders[0]) + " and " + kLogFolders[1] +
-                              " are one folder, so its logs would be rotated twice, which loses them" + when +
-                              "remove /var/log/cluster/*.log from the first line of " + kOwnRotation);
+        steps.notes.push_back(
+            formatted("{} and {} are one folder, so its logs would be rotated twice, which loses them{}remove "
+                      "/var/log/cluster/*.log from the first line of {}",
+                      kLogFolders[0], kLogFolders[1], when, kOwnRotation));
     std::vector<std::string> unruled = site.logs;
     for (const SiteFile& file : site.rotations) {
         for (const std::string& pattern : patterns_of(file)) {
@@ -134,7 +136,7 @@ void judge_rotations(const Site& site, Steps& steps) {
             std::erase_if(unruled, matches);
             if (file.packaged || (std::ranges::none_of(site.logs, matches) && std::ranges::none_of(kLogFolders, holds_it)))
                 continue;
-            std::string note = file.path + ": the rule for " + pattern;
+            std::string note = formatted("{}: the rule for {}", file.path, pattern);
             note.append(" collides with ").append(own).append(when);
             steps.notes.push_back(note +
                                   "write all your settings into that rule, and remove yours. If yours is for another "

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/config/address.h"
 #include "tools/motetctl/fixed_words.h"
 
@@ -14,8 +15,8 @@ void judge_ring(const Machine& machine, Steps& out) {
         out.obstacles.emplace_back(
             "corosync -v does not show version 3.1, and other versions have other defaults; install 3.1 first");
     const Votes votes = machine.votes.value_or(Votes());
-    const std::string shortfall = "without this node the others have " + std::to_string(votes.others) + " of the " +
-                                  std::to_string(votes.needed) + " votes that quorum needs";
+    const std::string shortfall =
+        formatted("without this node the others have {} of the {} votes that quorum needs", votes.others, votes.needed);
     if (!machine.configured)
         out.notes.emplace_back("this machine has no corosync.conf, so it is in no cluster");
     else if (!machine.runs)
@@ -38,8 +39,9 @@ std::string units_of(const Machine& machine, Steps& out) {
     std::set<std::string> units;
     for (const Client& client : machine.clients) {
         if (client.unit.empty() && client.program != "corosync")
-            out.notes.push_back(client.program + " (pid " + client.pid +
-                                ") uses Corosync's libraries and is no service; end it before, and start it afterwards");
+            out.notes.push_back(
+                formatted("{} (pid {}) uses Corosync's libraries and is no service; end it before, and start it afterwards",
+                          client.program, client.pid));
         if (client.program == "dlm_controld" && client.unit != "pacemaker")
             out.notes.emplace_back(
                 "first unmount GFS2 and stop lvmlockd's locks, until dlm_tool ls shows nothing; else this node is fenced");
@@ -86,8 +88,7 @@ Steps steps_for(const Machine& machine) {
         if (machine.proxmox_ha.contains(unit)) commands.push_back(std::string("systemctl stop ") + unit);
     if (!units.empty()) commands.push_back("systemctl stop" + units);
     commands.emplace_back("systemctl stop corosync");
-    commands.push_back(std::string("apt install ") + (machine.newer_package ? "--allow-downgrades " : "") +
-                       "./packages/*.deb");
+    commands.push_back(formatted("apt install {}./packages/*.deb", machine.newer_package ? "--allow-downgrades " : ""));
     if (machine.configured || !units.empty())
         commands.push_back((machine.configured ? "systemctl start corosync" : "systemctl start") + units);
     if (machine.configured) commands.emplace_back("motetctl status    # go on when all members have joined");
@@ -107,7 +108,7 @@ void compare_addresses(const config::LinkTable& motets, const std::string& membe
         const config::LinkTable::Addresses& addresses = motets.nodes.at(node);
         for (std::string used; words >> used;) {
             if (!config::parse_address(used) || std::ranges::count(addresses, used) != 0) continue;
-            std::string text = "Corosync uses " + used + " for node " + std::to_string(node) + ", and Motet would use";
+            std::string text = formatted("Corosync uses {} for node {}, and Motet would use", used, node);
             for (const std::string& address : addresses) text += address.empty() ? "" : " " + address;
             return steps.obstacles.push_back(text + "; correct the host names, or set totem.ip_version");
         }

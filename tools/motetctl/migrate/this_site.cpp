@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <map>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
 
@@ -80,7 +81,7 @@ bool is_packaged(const fs::path& path) {
     const std::string known = ctl::run_one({{"dpkg-query", "-W", "-f", "${Conffiles}", "corosync"}}, kLookLimit).output;
     const ctl::Outcome sum = ctl::run_one({{"md5sum", path}}, kLookLimit);
     return sum.status == 0 &&
-           known.find(path.string() + " " + sum.output.substr(0, sum.output.find(' '))) != std::string::npos;
+           known.find(formatted("{} {}", path.string(), sum.output.substr(0, sum.output.find(' ')))) != std::string::npos;
 }
 
 std::vector<SiteFile> rotations() {

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "libs/base/format.h"
 #include "libs/base/unique_fd.h"
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
@@ -218,11 +219,12 @@ Status Agent::run(const act::Lock& action, Reply&) {
     (void)mkdir(invocation_.runtime_dir.c_str(), 0755);
     UniqueFd file(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
     if (!file)
-        return Error{path + ": " + std::strerror(errno) + "; this needs root, or a user whom sudo lets run motetctl"};
+        return Error{
+            formatted("{}: {}; this needs root, or a user whom sudo lets run motetctl", path, std::strerror(errno))};
     for (int tries = 0; flock(file.get(), LOCK_EX | LOCK_NB) != 0; poll(nullptr, 0, kLockPauseMs))
         if (const Result<std::string> other = read_file(path); ++tries == kLockTries)
-            return Error{"another change is under way (" + (other ? *other : "") +
-                         "); run this command when that change has ended"};
+            return Error{formatted("another change is under way ({}); run this command when that change has ended",
+                                   other ? *other : "")};
     if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), action.holder.data(), action.holder.size(), 0);
     lock_ = std::move(file);
     return Done{};
@@ -234,7 +236,7 @@ Status Agent::run(const act::Check& action, const Seen& seen) const {
     if (Status good = can_write(*files); !good) return good;
     const std::string key(files->snapshot.get_or(config::kKeyfile, ""));
     // A key that is missing or unfit is about to be replaced, and a look at the machine would fail over it.
-    struct stat file {};
+    struct stat file{};
     const bool mends_key = !files->key.empty() && !key.empty() &&
                            (stat(key.c_str(), &file) != 0 || !config::key_file_fault(key, file, true).empty());
     if (const auto here = compile(files->text, files->path, action.node, mends_key ? Scrutiny::folder : Scrutiny::machine);
@@ -245,11 +247,11 @@ Status Agent::run(const act::Check& action, const Seen& seen) const {
         (seen.state() != nullptr && !action.starts ? seen.state()->node(action.node) : std::nullopt).value_or(Node());
     for (const std::string& address : self.addresses)
         if (!address.empty() && !was.has_any({address}) && !Node{0, "", {}, seen.addresses}.has_any({address}))
-            return Error{"this machine (" + seen.host_name + ") does not have the address " + address};
+            return Error{formatted("this machine ({}) does not have the address {}", seen.host_name, address)};
     if (action.starts) {
         if (const NodeId taken = read_at_rest(files->text, files->path, false).self; taken != action.node && taken != 0)
-            return Error{"this machine is called " + seen.host_name + ", so it would take itself for node " +
-                         std::to_string(taken)};
+            return Error{
+                formatted("this machine is called {}, so it would take itself for node {}", seen.host_name, taken)};
         return systemctl("cat", kEngineUnit)
                    ? Status(Done{})
                    : Error{"systemd does not know the service motet here; install Motet's package"};
@@ -259,7 +261,7 @@ Status Agent::run(const act::Check& action, const Seen& seen) const {
     // A reload that follows a restart is judged by the reader when its turn comes.
     if (seen.running && seen.id == action.node && fresh.get("totem.transport") == in_force_.get("totem.transport"))
         for (const config::Finding& finding : config::merge(in_force_, fresh).findings)
-            if (!finding.warning) return Error{finding.key + ": " + finding.text};
+            if (!finding.warning) return Error{formatted("{}: {}", finding.key, finding.text)};
     return Done{};
 }
 
@@ -434,7 +436,8 @@ Status Agent::run(const act::Mark& action, Reply&) {
     // A restart may have brought another state directory.
     if (const std::string earlier = std::exchange(mark_path_, path); earlier != path) unlink(earlier.c_str());
     if (!action.text.empty()) return replace_state_file(path, action.text, 0644);
-    return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{}) : Error{path + ": " + std::strerror(errno)};
+    return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{})
+                                                        : Error{formatted("{}: {}", path, std::strerror(errno))};
 }
 
 Status Agent::run(const act::Propose& action, const Seen& seen) {
@@ -443,7 +446,7 @@ Status Agent::run(const act::Propose& action, const Seen& seen) {
 }
 
 Status Agent::run(const act::Retire&, const Seen& seen) {
-    unlink((state_dir_ + "/witness_" + std::to_string(seen.disk.self)).c_str());  // it has the key for the witness
+    unlink((formatted("{}/witness_{}", state_dir_, seen.disk.self)).c_str());  // it has the key for the witness
     return files_.retire(seen.disk);
 }
 

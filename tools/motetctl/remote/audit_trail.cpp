@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "libs/config/host.h"
 #include "tools/motetctl/change/wanted.h"
 #include "tools/motetctl/remote/logins.h"
@@ -18,8 +19,7 @@ constexpr std::size_t kWaitingEntriesMax = 16, kPersonMax = 96, kAuditedCommandM
 
 std::string as_audit_field(const std::string& text, std::size_t most) {
     std::string out = text.substr(0, most);
-    std::ranges::replace_if(
-        out, [](unsigned char c) { return c < ' ' || c > '~' || c == '"'; }, '?');
+    std::ranges::replace_if(out, [](unsigned char c) { return c < ' ' || c > '~' || c == '"'; }, '?');
     return out;
 }
 
@@ -29,13 +29,13 @@ change::Words credentials_of(const std::string& command) {
     const uid_t uid = person();
     const passwd* const user = getpwuid(uid);
     const std::string name = user == nullptr ? std::to_string(uid) : user->pw_name;
-    return {name + "@" + config::this_host().name, command};
+    return {formatted("{}@{}", name, config::this_host().name), command};
 }
 
 void AuditTrail::enter(const std::string& key) {
     const char* const variable = secure_getenv("SUDO_USER");
     const std::string sudo_user = as_audit_field(variable == nullptr ? "" : variable, kPersonMax);
-    const std::string request = "audit " + sudo_user + "\t" + key + "\t" + typed_by_ + "\t" + command_;
+    const std::string request = formatted("audit {}\t{}\t{}\t{}", sudo_user, key, typed_by_, command_);
     if (ask(invocation_.runtime_dir, request, invocation_.limit_ms)) return;
     if (waiting_.size() < kWaitingEntriesMax) waiting_.push_back(request);
     syslog(LOG_DAEMON | LOG_NOTICE, "user %u, for user %u, asks for motetctl \"%s\"%s%s; said to be typed by \"%s\"",

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/fixed_words.h"
 
 namespace motet::ctl {
@@ -47,8 +48,8 @@ bool is_denial(const std::string& error) {
 Program ssh_by(Login login, const std::string& host, const std::string& words) {
     Program program = over_ssh(host, words, login == Login::with_prompt);
     if (const passwd* user = login == Login::as_sudo_user ? sudo_user() : nullptr)
-        program.words.insert(program.words.begin(), {"setpriv", "--reuid=" + std::to_string(user->pw_uid),
-                                                     "--regid=" + std::to_string(user->pw_gid), "--init-groups"});
+        program.words.insert(program.words.begin(), {"setpriv", formatted("--reuid={}", user->pw_uid),
+                                                     formatted("--regid={}", user->pw_gid), "--init-groups"});
     return program;
 }
 

@@ -1,5 +1,6 @@
 #include "tools/motetctl/remote/messages.h"
 
+#include "libs/base/format.h"
 #include "libs/config/changes.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/fixed_words.h"
@@ -245,7 +246,7 @@ std::string line_of(const Reply& reply) {
     Json json{{"protocol", kProtocol}};
     Reply copy = reply;
     Fields{json, false}.reply(copy);
-    return "\n" + dumped(json, -1) + "\n";
+    return formatted("\n{}\n", dumped(json, -1));
 }
 
 std::optional<Action> action_in(const std::string& line) try {

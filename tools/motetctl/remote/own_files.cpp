@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
@@ -28,7 +29,7 @@ constexpr const char* kBooth = "/etc/booth";
 constexpr int kEditRounds = 3;  // one edit may change defaults, which the next writes out
 
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
-Error failure(const std::string& path) { return Error{path + ": " + std::strerror(errno)}; }
+Error failure(const std::string& path) { return Error{formatted("{}: {}", path, std::strerror(errno))}; }
 
 change::Words files_in(const fs::path& folder) {
     change::Words out;
@@ -40,12 +41,12 @@ change::Words files_in(const fs::path& folder) {
 
 // "USER GROUP MODE", by name, as ids differ between machines. Empty if that is not known.
 std::string access_to(const std::string& path) {
-    struct stat file {};
+    struct stat file{};
     if (stat(path.c_str(), &file) != 0) return {};
     const passwd* user = getpwuid(file.st_uid);
     const group* members = getgrgid(file.st_gid);
     if (user == nullptr || members == nullptr) return {};
-    return std::string(user->pw_name) + " " + members->gr_name + " " + std::to_string(file.st_mode & 0666);
+    return formatted("{} {} {}", user->pw_name, members->gr_name, file.st_mode & 0666);
 }
 
 // Where the user or group is unknown, its program is not installed, and the file stays root's alone.

@@ -8,6 +8,7 @@
 #include <sstream>
 #include <thread>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/remote/pacemaker_status.h"
@@ -73,7 +74,7 @@ Result<Words> left_by_shutdown(const Words& nodes) {
     if (!cib || scratch.path().empty() || !replace_file(copy, *cib, 0600)) return Error{"the CIB cannot be copied"};
     for (const std::string& node : nodes)
         if (run_one({{"env", "CIB_file=" + copy, "/usr/sbin/crm_attribute", "--type=status", "--node=" + node,
-                      "--name=shutdown", "--update=" + std::to_string(std::time(nullptr))}},
+                      "--name=shutdown", formatted("--update={}", std::time(nullptr))}},
                     kToolLimit)
                 .status != 0)
             return Error{"the copy of the CIB cannot be changed"};
@@ -98,7 +99,7 @@ bool is_online() {
 // By the controller's own list, "ID NAME STATE" a line. The answer also shows that it has read what it was sent before.
 Result<bool> controller_knows(const std::string& node) {
     const Result<std::string> list = tool({"crm_node", "--list"});
-    return list ? Result<bool>(list->find(" " + node + " ") != std::string::npos) : list.error();
+    return list ? Result<bool>(list->find(formatted(" {} ", node)) != std::string::npos) : list.error();
 }
 
 // crm_node hangs up without waiting, and a controller that has not read the request by then drops it: on a busy machine
@@ -111,7 +112,7 @@ Status remove_node(const std::string& node) {
         known = controller_knows(node);
         if (known && !*known) return Done{};
     }
-    return known ? Error{"Pacemaker still lists " + node + "; see crm_node --list"} : known.error();
+    return known ? Error{formatted("Pacemaker still lists {}; see crm_node --list", node)} : known.error();
 }
 
 // Pacemaker would fence it at its next start.
@@ -173,7 +174,7 @@ void look_at_cib(change::Seen& seen, const Result<Cib>& cib) {
     const bool known = cib && cib->complete;
     seen.has_cib = known || access(kCibFile.c_str(), R_OK) == 0;
     // Pacemaker goes back to an earlier copy of a damaged file, so the machine may well have resources.
-    if (!known && seen.has_cib) seen.resources = {"unknown, as " + kCibFile + " is damaged"};
+    if (!known && seen.has_cib) seen.resources = {formatted("unknown, as {} is damaged", kCibFile)};
     if (!known) return;
     for (const Cib::Primitive& one : cib->primitives) {
         seen.resources.push_back(one.id);
@@ -224,8 +225,10 @@ std::string obstacle_to_stop(const Words& nodes, bool all) {
         if (all || std::ranges::count(nodes, name) == 0) return all ? "" : change::about_unclean(name);
     const Result<Words> left = left_by_shutdown(nodes);
     if (!left || left->empty()) return "";
-    return "Pacemaker cannot shut down on " + change::joined(nodes) + ", as it cannot stop " + change::joined(*left) +
-           "; a resource that depends on that is not managed, or has failed to stop; see crm_mon -1";
+    return formatted(
+        "Pacemaker cannot shut down on {}, as it cannot stop {}; a resource that depends on that is not managed, or has "
+        "failed to stop; see crm_mon -1",
+        change::joined(nodes), change::joined(*left));
 }
 
 bool may_end_dlm(NodeId node) {
@@ -253,7 +256,7 @@ void stand_by(const Words& ids) {
             xml.append(part).append(id);
         xml += "'/></instance_attributes></transient_attributes></node_state>";
     }
-    (void)tool({"cibadmin", "--modify", "--scope=status", "--xml-text=" + xml + "</status>"}, kBriefLimit);
+    (void)tool({"cibadmin", "--modify", "--scope=status", formatted("--xml-text={}</status>", xml)}, kBriefLimit);
 }
 
 // Pacemaker stops no clone that has a copy on an unclean node, and would wait for the fencing until systemd kills it.
@@ -281,14 +284,16 @@ Status await_stops(const Words& ids) {
             moved = time;
         if (!left.empty() && time - moved < kReturnLimit && time - began < kIdleLimit) continue;
         if (!failed.empty())
-            return Error{"these resources have failed, and may still run: " + change::joined(failed) +
-                         "; stop them by hand, and run crm_resource --cleanup" + kWayBack};
+            return Error{formatted(
+                "these resources have failed, and may still run: {}; stop them by hand, and run crm_resource --cleanup{}",
+                change::joined(failed), kWayBack)};
         if (left.empty()) return Done{};
-        return Error{"these resources still run: " + change::joined(lost(left, {}, false)) + ". " +
-                     (now.unclean.empty()
+        return Error{
+            formatted("these resources still run: {}. {}{}", change::joined(lost(left, {}, false)),
+                      now.unclean.empty()
                           ? "Pacemaker does not stop them; see crm_mon -1, or stop them by hand and give --drop-resources"
-                          : change::about_unclean(*now.unclean.begin())) +
-                     kWayBack};
+                          : change::about_unclean(*now.unclean.begin()),
+                      kWayBack)};
     }
 }
 
@@ -306,7 +311,7 @@ Status settle(bool idle, const Words& resources) {
     // crm_resource --wait only passes the time. It also waits for a loop and for actions that can never run, which the
     // command judges. And in Pacemaker 2.1.5 it ends as soon as the last action has begun.
     for (const auto until = std::chrono::steady_clock::now() + kIdleLimit;;) {
-        (void)tool({"crm_resource", "--wait", "--timeout=" + std::to_string(kBriefLimit.count()) + "s"});
+        (void)tool({"crm_resource", "--wait", formatted("--timeout={}s", kBriefLimit.count())});
         if (observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) break;
         if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker does not come to rest; see crm_mon -1"};
     }
@@ -317,8 +322,8 @@ Status settle(bool idle, const Words& resources) {
         const Words missing = lost(resources, *running, true);
         if (missing.empty()) return Done{};
         if (std::chrono::steady_clock::now() > until)
-            return Error{"these resources do not run again, or on fewer nodes: " + change::joined(missing) +
-                         "; see crm_mon -1"};
+            return Error{formatted("these resources do not run again, or on fewer nodes: {}; see crm_mon -1",
+                                   change::joined(missing))};
     }
 }
 

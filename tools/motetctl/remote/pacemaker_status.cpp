@@ -4,6 +4,7 @@
 #include <ctime>
 #include <thread>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 
 namespace motet::ctl::pacemaker {
@@ -25,8 +26,8 @@ Activity activity_of(const std::string& coordinator, std::chrono::seconds limit)
 
 bool has_acted_lately(std::chrono::seconds limit) {
     const std::string since = std::to_string(std::time(nullptr) - kRecentSeconds);
-    return static_cast<bool>(
-        tool({"cibadmin", "--query", "--xpath=//lrm_rsc_op[@last-rc-change>" + since + " or @op-status=-1]"}, limit));
+    return static_cast<bool>(tool(
+        {"cibadmin", "--query", formatted("--xpath=//lrm_rsc_op[@last-rc-change>{} or @op-status=-1]", since)}, limit));
 }
 
 // Ordinary work goes from one operation to the next. A loop runs the same one again and again.

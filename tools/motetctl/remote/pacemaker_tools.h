@@ -2,6 +2,7 @@
 #pragma once
 #include <string_view>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/pacemaker_xml.h"
 #include "tools/motetctl/programs.h"
 
@@ -21,7 +22,7 @@ inline Result<std::string> tool(std::vector<std::string> words, std::chrono::sec
     const std::string name = words[0];
     words[0] = "/usr/sbin/" + name;
     const Outcome done = run_one({words}, limit);
-    return done.status == 0 ? Result<std::string>(done.output) : Error{name + ": " + done.complaint()};
+    return done.status == 0 ? Result<std::string>(done.output) : Error{formatted("{}: {}", name, done.complaint())};
 }
 
 template <class Document>
@@ -30,7 +31,7 @@ Result<Document> read_output(Result<Document> (*read)(std::string_view), const s
     const Result<std::string> xml = tool(words, limit);
     if (!xml) return xml.error();
     Result<Document> document = read(*xml);
-    if (!document) return Error{words[0] + ": its answer cannot be read, as " + document.error().text};
+    if (!document) return Error{formatted("{}: its answer cannot be read, as {}", words[0], document.error().text)};
     return document;
 }
 

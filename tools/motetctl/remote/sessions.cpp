@@ -10,6 +10,7 @@
 #include <array>
 #include <filesystem>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/remote/agent.h"
@@ -70,7 +71,7 @@ void Sessions::close(const std::string& host, const std::string& why) {
     else if (outcome.status == kNotFound)
         session.ended = {Reply::Failure::missing, "motetctl is not found there; install Motet"};
     else if (outcome.status == kSshFailed && is_denial(session.ended.error))
-        session.ended.error += " (does \"ssh " + host + "\" work without a question?)";
+        session.ended.error += formatted(" (does \"ssh {}\" work without a question?)", host);
 }
 
 void Sessions::transfer(const std::string& host, short events) {
@@ -127,7 +128,7 @@ void Sessions::exchange(const std::vector<Call>& calls, const std::string& waiti
             const Session& session = sessions_[call.host];
             if (session.reply || !session.socket) continue;
             if (const auto limit = limit_of(call.action); now() - began > limit) {
-                close(call.host, "no answer within " + std::to_string(limit.count()) + " s");
+                close(call.host, formatted("no answer within {} s", limit.count()));
                 continue;
             }
             ready.push_back({session.socket.get(), static_cast<short>(POLLIN | (session.unsent.empty() ? 0 : POLLOUT)), 0});

@@ -10,6 +10,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "libs/base/format.h"
+
 namespace motet::ctl {
 namespace {
 
@@ -47,7 +49,7 @@ Outcome hang_up(Channel& channel, bool by_force) {
     return outcome;
 }
 
-Error sudo_is_late() { return Error{"sudo gives no answer within " + std::to_string(kSudoLimit.count()) + " s"}; }
+Error sudo_is_late() { return Error{formatted("sudo gives no answer within {} s", kSudoLimit.count())}; }
 
 }  // namespace
 
@@ -119,8 +121,8 @@ Result<Channel> Sudo::start(Login login, const std::string& host, const std::vec
     const Outcome end = hang_up(*channel, !through);
     if (!through) return through.error();
     if (end.status == kSshFailed) return Error{end.complaint()};
-    return Error{"sudo does not run " + words.at(0) + " (" + end.complaint() + ")" +
-                 (has_terminal() ? "" : "; motetctl asks for a password only on a terminal")};
+    return Error{formatted("sudo does not run {} ({}){}", words.at(0), end.complaint(),
+                           has_terminal() ? "" : "; motetctl asks for a password only on a terminal")};
 }
 
 Status Sudo::run(Login login, const std::string& host, const Program& program) {

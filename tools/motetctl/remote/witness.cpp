@@ -6,6 +6,7 @@
 #include <memory>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
 #include "libs/witness/caller.h"
@@ -87,11 +88,13 @@ std::string folder_to_carry_from() {
 
 Error to_carry(const std::string& why, const std::string& path, const std::string& line) {
     if (const Status written = replace_state_file(path, line, 0600); !written)
-        return Error{why + "\nNor can it be saved for carrying: " + written.error().text + "; run the command as root"};
+        return Error{
+            formatted("{}\nNor can it be saved for carrying: {}; run the command as root", why, written.error().text)};
     const std::string sudo = person() == 0 ? "" : "sudo ";
-    return Error{why + "\nInstall motet-witness there, carry " + path + " to that machine, and run there:\n  " + sudo +
-                 "motet-witness --add " + path.substr(path.rfind('/') + 1) + " && " + sudo +
-                 "systemctl restart motet-witness"};
+    return Error{
+        formatted("{}\nInstall motet-witness there, carry {} to that machine, and run there:\n  {}motet-witness --add {} "
+                  "&& {}systemctl restart motet-witness",
+                  why, path, sudo, path.substr(path.rfind('/') + 1), sudo)};
 }
 
 }  // namespace
@@ -99,8 +102,8 @@ Error to_carry(const std::string& why, const std::string& path, const std::strin
 Result<std::string> witness_key(const change::Contents& files, const change::Words& used) {
     const Result<std::string> key = key_of(files);
     if (!key) return key.error();
-    return change::name_at_witness(files.settings) + " " + *key + (used.empty() ? "" : " " + change::joined(used, ",")) +
-           "\n";
+    return formatted("{} {}{}\n", change::name_at_witness(files.settings), *key,
+                     used.empty() ? "" : " " + change::joined(used, ","));
 }
 
 change::Words addresses_of_witness(const std::string& host) {
@@ -126,7 +129,7 @@ std::optional<std::string> identity_of_witness(const change::Contents& files) {
 }
 
 change::Words keys_used_at_rest(const change::Contents& files, NodeId self) {
-    const Result<std::string> stored = read_state_file(state_dir_at_rest() + "/witness_" + std::to_string(self)),
+    const Result<std::string> stored = read_state_file(formatted("{}/witness_{}", state_dir_at_rest(), self)),
                               own = key_of(files);
     std::string label, key;
     std::istringstream(stored ? *stored : "") >> label >> key;
@@ -136,40 +139,43 @@ change::Words keys_used_at_rest(const change::Contents& files, NodeId self) {
 Status try_witness(const change::Contents& files, Sudo& sudo) {
     const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
     const change::Words addresses = addresses_of_witness(where.host);
-    if (addresses.empty()) return Error{"the name of the witness " + where.host + " does not resolve"};
+    if (addresses.empty()) return Error{formatted("the name of the witness {} does not resolve", where.host)};
     const Result<std::string> key = key_of(files);
     if (const auto heard = key ? call(addresses, where.port, *key, kCallsBefore) : std::nullopt;
         heard && !heard->earlier_key)
         return Done{};
     const Status good =
         as_root_at(where.host, kTry, {{{"motet-witness", "--version"}}, {{"systemctl", "--version"}}}, sudo);
-    return good ? good : Error{"ssh cannot deliver a key to the witness " + where.host + ": " + good.error().text};
+    return good ? good : Error{formatted("ssh cannot deliver a key to the witness {}: {}", where.host, good.error().text)};
 }
 
 Status introduce_to_witness(const change::Contents& files, const change::Words& used, change::Agents& agents, Sudo& sudo) {
     const config::WitnessSettings where = config::derive(files.settings.snapshot()).witness;
     const std::string who = "the witness " + where.host, port = std::to_string(where.port);
-    const std::string path = folder_to_carry_from() + "/" + change::name_at_witness(files.settings) + ".key";
+    const std::string path = formatted("{}/{}.key", folder_to_carry_from(), change::name_at_witness(files.settings));
     const Result<std::string> key = key_of(files), line = witness_key(files, used);
     if (!key || !line) return key ? line.error() : key.error();
     const change::Words addresses = addresses_of_witness(where.host);
-    if (addresses.empty()) return Error{"the name of " + who + " does not resolve; correct it, or give an address"};
+    if (addresses.empty()) return Error{formatted("the name of {} does not resolve; correct it, or give an address", who)};
 
     std::optional<witness::Answer> heard = call(addresses, where.port, *key, kCallsBefore);
     if (!heard || heard->earlier_key) {
         if (const Status done = install(where.host, *line, sudo); !done)
-            return to_carry(who + " does not answer to this key on UDP port " + port +
-                                ", and ssh cannot deliver the key: " + done.error().text,
+            return to_carry(formatted("{} does not answer to this key on UDP port {}, and ssh cannot deliver the key: {}",
+                                      who, port, done.error().text),
                             path, *line);
         heard = call(addresses, where.port, *key, kCallsAfter);
     }
     if (!heard && where.port != config::kWitnessPort && call(addresses, config::kWitnessPort, *key, kCallsBefore))
-        return Error{who + " listens on UDP port " + std::to_string(config::kWitnessPort) +
-                     "; leave the port out, or write MOTET_WITNESS_OPTIONS=\"--port " + port +
-                     "\" into /etc/default/motet-witness there, and restart it"};
+        return Error{
+            formatted("{} listens on UDP port {}; leave the port out, or write MOTET_WITNESS_OPTIONS=\"--port {}\" into "
+                      "/etc/default/motet-witness there, and restart it",
+                      who, config::kWitnessPort, port)};
     if (!heard)
-        return Error{who + " has its key and does not answer; see systemctl status motet-witness there, and let UDP port " +
-                     port + " through to it"};
+        return Error{
+            formatted("{} has its key and does not answer; see systemctl status motet-witness there, and let UDP port {} "
+                      "through to it",
+                      who, port)};
     unlink(path.c_str());
     for (const auto until = agents.now() + kOldAccessLimit; !heard || heard->several_keys;) {
         if (agents.now() > until)

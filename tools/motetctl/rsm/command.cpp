@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <new>
 
+#include "libs/base/format.h"
 #include "libs/base/json.h"
 #include "libs/base/text.h"
 #include "libs/rsm/backup.h"
@@ -71,7 +72,7 @@ void print_directory(const ReplicaDirectory& one) {
     std::printf("%s: %s%s\n", printable(one.path).c_str(), one.condition(), one.in_use ? ", in use" : "");
     if (one.index != 0) {
         std::string voters;
-        for (const NodeId node : one.voters()) voters += " " + std::to_string(node);
+        for (const NodeId node : one.voters()) voters += formatted(" {}", node);
         std::printf("  origin %s, term %" PRIu64 ", index %" PRIu64 "%s\n", one.origin().c_str(), one.term, one.index,
                     one.damaged ? ", as far as it can be read" : "");
         std::printf("  generation %" PRIu64 ", version %u, voters%s\n", one.config.generation, one.config.version,

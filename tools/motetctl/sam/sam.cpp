@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/ipc/client_link.h"
 #include "libs/wire/client_sam.h"
@@ -65,9 +66,9 @@ std::string age_of(const Json& app, const char* key) {
     const std::uint64_t at = static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(now.tv_nsec);
     if (since == 0 || since > at) return "-";
     const std::uint64_t s = (at - since) / 1'000'000'000;
-    if (s < 120) return std::to_string(s) + " s";
-    if (s < 7200) return std::to_string(s / 60) + " min";
-    return s < 172'800 ? std::to_string(s / 3600) + " h" : std::to_string(s / 86'400) + " d";
+    if (s < 120) return formatted("{} s", s);
+    if (s < 7200) return formatted("{} min", s / 60);
+    return s < 172'800 ? formatted("{} h", s / 3600) : formatted("{} d", s / 86'400);
 }
 
 int list(const Invocation& line) {
@@ -147,7 +148,7 @@ int start(const Invocation& line) {
     const Arguments& given = line.given;
     RunOptions options;
     const std::string policy = given.value("policy", "restart");
-    if (policy != "restart" && policy != "quit") return bad_usage(line, "--policy " + policy + ": restart or quit");
+    if (policy != "restart" && policy != "quit") return bad_usage(line, formatted("--policy {}: restart or quit", policy));
     options.restart = policy == "restart";
     options.always = given.has("always");
     options.quorum = given.has("quorum");
@@ -157,12 +158,13 @@ int start(const Invocation& line) {
         const std::string interval = given.value("interval", "5");
         char* end = nullptr;
         const double seconds = std::strtod(interval.c_str(), &end);
-        if (*end != '\0' || !(seconds >= 0.01 && seconds <= 86400)) return bad_usage(line, "--interval " + interval + ": 0.01 to 86400 seconds");
+        if (*end != '\0' || !(seconds >= 0.01 && seconds <= 86400))
+            return bad_usage(line, formatted("--interval {}: 0.01 to 86400 seconds", interval));
         options.interval_ms = static_cast<int>(seconds * 1000);
     }
     if (given.has("warn-signal")) options.warn_signal = std::atoi(given.value("warn-signal").c_str());
     if (options.warn_signal < 1 || options.warn_signal > 64)
-        return bad_usage(line, "--warn-signal " + given.value("warn-signal") + ": a signal number from 1 to 64");
+        return bad_usage(line, formatted("--warn-signal {}: a signal number from 1 to 64", given.value("warn-signal")));
     std::vector<std::string> words = given.operands;
     std::vector<char*> program;
     for (std::string& word : words) program.push_back(word.data());

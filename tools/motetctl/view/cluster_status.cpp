@@ -1,6 +1,7 @@
 // motetctl cluster status: one table of all nodes, where the resources run, and the last fencing.
 #include <array>
 
+#include "libs/base/format.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/survey.h"
@@ -78,7 +79,7 @@ Words cells_of(const Json& row) {
     return {text_of(row, "name"),
             text_of(row, "id"),
             short_release(text_of(row, "release")),
-            "v" + text_of(row, "config_version") + changed("file_changed"),
+            formatted("v{}{}", text_of(row, "config_version"), changed("file_changed")),
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
@@ -119,16 +120,18 @@ std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
         const std::string name = survey.settings().node(static_cast<NodeId>(id)).value_or(change::Node()).name;
         const std::string where = id < 0    ? "run nowhere"
                                   : id == 0 ? "on remote nodes"
-                                            : "on " + (name.empty() ? "node " + std::to_string(id) : printable(name));
-        out += hanging(padded(out.empty() ? "Resources" : "", 13), where + ": " + change::joined(names));
+                                            : "on " + (name.empty() ? formatted("node {}", id) : printable(name));
+        out += hanging(padded(out.empty() ? "Resources" : "", 13), formatted("{}: {}", where, change::joined(names)));
     }
     if (out.empty()) out = padded("Resources", 13) + "none\n";
     if (all.contains("last_fencing")) {
         const Json& last = all["last_fencing"];
-        out += hanging(padded("Last fencing", 13),
-                       last.is_null() ? "none that Pacemaker remembers"
-                                      : when(number_of(last, "time_ms")).substr(0, sizeof "2000-01-01 00:00:00" - 1) +
-                                            ", Pacemaker " + text_of(last, "text"));
+        out +=
+            hanging(padded("Last fencing", 13),
+                    last.is_null() ? "none that Pacemaker remembers"
+                                   : formatted("{}, Pacemaker {}",
+                                               when(number_of(last, "time_ms")).substr(0, sizeof "2000-01-01 00:00:00" - 1),
+                                               text_of(last, "text")));
     }
     return out;
 }

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/commands.h"
 #include "tools/motetctl/fields.h"
@@ -24,7 +25,7 @@ std::string default_name() {
     std::string stamp = when(std::int64_t{std::time(nullptr)} * 1000).substr(0, sizeof "2000-01-01 00:00:00" - 1);
     std::erase_if(stamp, [](char c) { return c == '-' || c == ':'; });
     std::ranges::replace(stamp, ' ', '-');
-    return "motet-report-" + stamp + ".tar.gz";
+    return formatted("motet-report-{}.tar.gz", stamp);
 }
 
 // The names come from other machines.
@@ -63,9 +64,9 @@ int run_report(const Invocation& invocation) {
     for (std::size_t i = 0; i < machines.size(); ++i) {
         const change::Machine& one = (*survey)[machines[i]];
         const Status got = unpack(
-            replies[i], top + "/node" + std::to_string(one.node.id) + (is_host(one.node.name) ? "-" + one.node.name : ""));
+            replies[i], formatted("{}/node{}{}", top, one.node.id, is_host(one.node.name) ? "-" + one.node.name : ""));
         (got ? nodes : missed).push_back(one.node.id);
-        if (!got) not_reached += "Not reached: " + one.called() + ": " + got.error().text + "\n";
+        if (!got) not_reached += formatted("Not reached: {}: {}\n", one.called(), got.error().text);
     }
     if (!not_reached.empty()) (void)!replace_file(top + "/not-reached", not_reached, 0600);
     const Outcome packed =

@@ -3,6 +3,7 @@
 #include <set>
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "libs/base/links.h"
 #include "libs/base/text.h"
 #include "libs/config/keys.h"
@@ -60,8 +61,8 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
     const Result<config::Snapshot> config = text ? compile(*text, config_file, 0, Scrutiny::as_start) : text.error();
     Pieces pieces;
     if (config) add_pieces(pieces, std::string(config->value("totem.key"_key)));
-    parts["configuration"] =
-        text ? "# " + printable(config_file) + "\n" + censored(*text, config_file, pieces) : text.error().text + "\n";
+    parts["configuration"] = text ? formatted("# {}\n{}", printable(config_file), censored(*text, config_file, pieces))
+                                  : text.error().text + "\n";
 
     std::vector<std::pair<std::string, Program>> programs;
     const auto own = [&](const char* name, std::vector<std::string> words) {

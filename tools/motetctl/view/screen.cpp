@@ -9,6 +9,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/view/top.h"
 
@@ -75,7 +76,7 @@ public:
         const std::size_t width = known ? size.ws_col : kWidth, height = known ? size.ws_row : 24U;
         std::string out = "\x1b[H";
         for (const std::string& line : top.draw(width, height - 1)) out += line + "\x1b[K\r\n";
-        out += "\x1b[J\x1b[" + std::to_string(height) + ";1H\x1b[7m" + std::string(paused ? "PAUSED  " : "") + kKeys;
+        out += formatted("\x1b[J\x1b[{};1H\x1b[7m{}{}", height, paused ? "PAUSED  " : "", kKeys);
         write(out.substr(0, out.size()) + "\x1b[K\x1b[0m");
     }
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "libs/base/format.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/view/layout.h"
@@ -15,7 +16,7 @@ namespace {
 
 constexpr std::size_t kTroublesShown = 10;
 
-std::string line(const char* label, const std::string& value) { return padded(label, 11) + value + "\n"; }
+std::string line(const char* label, const std::string& value) { return formatted("{}{}\n", padded(label, 11), value); }
 
 std::string witness_line(const Answer& answer) {
     const std::string host = text_of(section(answer, "membership"), "witness");
@@ -47,7 +48,8 @@ std::string member_lines(const Json& membership, const std::string& indent) {
 // Lines about what a reader of old pages must know.
 std::string silence(const char* name, const Json& child) {
     if (child.is_null() || flag_of(child, "responding", true)) return {};
-    return std::string(name) + " has not answered for " + duration(number_of(child, "age_ms")) + "; its values here are that old\n";
+    return formatted("{} has not answered for {}; its values here are that old\n", name,
+                     duration(number_of(child, "age_ms")));
 }
 
 Printed as_json(Json body) {
@@ -58,13 +60,15 @@ Printed as_json(Json body) {
 }
 
 std::string children_lines(const Json& supervisor) {
-    std::string out = "Processes\n  " + padded("motet", 12) + "pid " + padded(text_of(supervisor, "pid"), 8) + "up " +
-                      duration(number_of(supervisor, "uptime_ms")) + ", version " + text_of(supervisor, "version") + "\n";
+    std::string out =
+        formatted("Processes\n  {}pid {}up {}, version {}\n", padded("motet", 12), padded(text_of(supervisor, "pid"), 8),
+                  duration(number_of(supervisor, "uptime_ms")), text_of(supervisor, "version"));
     for (const Json& child : list_of(supervisor, "children")) {
         const bool running = number_of(child, "pid") > 0;
         out += "  " + padded(text_of(child, "name"), 12);
-        if (running) out += "pid " + padded(text_of(child, "pid"), 8) + "up " + duration(number_of(child, "uptime_ms")) + ", ";
-        out += text_of(child, "state") + ", " + counted(number_of(child, "restarts"), "restart");
+        if (running)
+            out += formatted("pid {}up {}, ", padded(text_of(child, "pid"), 8), duration(number_of(child, "uptime_ms")));
+        out += formatted("{}, {}", text_of(child, "state"), counted(number_of(child, "restarts"), "restart"));
         if (child.is_object() && child.contains("clients")) out += ", " + counted(number_of(child, "clients"), "client");
         const std::string last = text_of(child, "last_exit");
         if (!last.empty()) out += "; last ended: " + last;
@@ -80,7 +84,7 @@ std::string reach_of_udps(const Json& membership) {
         if (link.contains("transport")) all.insert(number_of(link, "node"));
         if (text_of(link, "transport") == "udps") reached.insert(number_of(link, "node"));
     }
-    return all.empty() ? "" : "; udps reaches " + std::to_string(reached.size()) + " of " + counted(std::ssize(all), "other node");
+    return all.empty() ? "" : formatted("; udps reaches {} of {}", reached.size(), counted(std::ssize(all), "other node"));
 }
 
 // A table, and below it what is wrong with each link. RDMA measures neither latency nor loss.
@@ -92,11 +96,12 @@ std::string link_lines(const Json& links, bool rdma) {
     for (const Json& link : links) {
         const bool up = flag_of(link, "connected", false);
         const std::int64_t loss = number_of(link, "loss_permille"), errors = number_of(link, "send_errors");
-        rows.push_back({text_of(link, "node", "?"), text_of(link, "link", "?"), text_of(link, "address", "-"), up ? "up" : "DOWN",
-                        duration(number_of(link, "changed_ms_ago")), up && !rdma ? text_of(link, "latency_ave", "0") + " us" : "-",
-                        up && !rdma ? std::to_string(loss / 10) + "." + std::to_string(loss % 10) + " %" : "-", up ? text_of(link, "mtu", "-") : "-"});
+        rows.push_back(
+            {text_of(link, "node", "?"), text_of(link, "link", "?"), text_of(link, "address", "-"), up ? "up" : "DOWN",
+             duration(number_of(link, "changed_ms_ago")), up && !rdma ? text_of(link, "latency_ave", "0") + " us" : "-",
+             up && !rdma ? formatted("{}.{} %", loss / 10, loss % 10) : "-", up ? text_of(link, "mtu", "-") : "-"});
         if (both) rows.back().push_back(up ? text_of(link, "transport", "-") : "-");
-        const std::string label = "node " + rows.back()[0] + ", link " + rows.back()[1] + ": ";
+        const std::string label = formatted("node {}, link {}: ", rows.back()[0], rows.back()[1]);
         if (!up) below += hanging(label, text_of(link, "cause"));
         if (link.contains("knet_down")) below += hanging(label, "knet is DOWN: " + text_of(link, "knet_down"));
         if (errors > 0) below += hanging(label, counted(errors, "failed send"));
@@ -119,10 +124,11 @@ Printed print_status(const Answer& answer, bool json) {
     out += line("Node", text_of(supervisor, "node", "?") + (node_name.empty() ? "" : " " + node_name) + (cluster.empty() ? "" : ", cluster " + cluster));
     const Troubles& wrong = health.troubles;
     out += line("Health", wrong.empty() ? "good" : "LOOK AT THIS:");
-    for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += "  ! " + wrong[i].line() + "\n";
-    if (wrong.size() > kTroublesShown) out += "  ! and " + std::to_string(wrong.size() - kTroublesShown) + " more\n";
-    if (!wrong.empty()) out += "  What a message means, and what to do: motetctl explain " + wrong[0].name.str() + "\n";
-    if (!health.unseen.empty()) out += "  (" + health.unseen_text() + ")\n";
+    for (std::size_t i = 0; i < wrong.size() && i < kTroublesShown; ++i) out += formatted("  ! {}\n", wrong[i].line());
+    if (wrong.size() > kTroublesShown) out += formatted("  ! and {} more\n", wrong.size() - kTroublesShown);
+    if (!wrong.empty())
+        out += formatted("  What a message means, and what to do: motetctl explain {}\n", wrong[0].name.str());
+    if (!health.unseen.empty()) out += formatted("  ({})\n", health.unseen_text());
     if (membership.is_null()) {
         out += line("State", "unknown: membership does not run or has said nothing yet");
     } else {
@@ -135,7 +141,7 @@ Printed print_status(const Answer& answer, bool json) {
         if (const std::string file = text_of(supervisor, "config"); !file.empty())
             out += line("File", file + (number_of(supervisor, "config_version") == 0 ? "" : ", version " + text_of(supervisor, "config_version")));
         if (const std::string key = text_of(supervisor, "key_fingerprint"), file = text_of(supervisor, "key_file"); !key.empty())
-            out += line("Key", (file.empty() ? "in the file" : file) + ", fingerprint " + key);
+            out += line("Key", formatted("{}, fingerprint {}", file.empty() ? "in the file" : file, key));
         out += "Members\n" + member_lines(membership, "  ");
     }
     std::string grants;
@@ -152,14 +158,14 @@ Printed print_status(const Answer& answer, bool json) {
         if (one.is_string()) unenforced.push_back(printable(one.get<std::string>()));
     for (const std::string& one : unenforced)   // what a child misses, the supervisor may have said with the reason
         if (std::none_of(unenforced.begin(), unenforced.end(), [&one](const std::string& other) { return other.starts_with(one + ": "); }))
-            notices += "not enforced: " + one + "\n";
+            notices += formatted("not enforced: {}\n", one);
     if (number_of(supervisor, "refused_clients") > 0)
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";
     if (!notices.empty()) {
         out += "Notices\n";
         for (std::size_t from = 0; from < notices.size();) {
             const std::size_t end = notices.find('\n', from);
-            out += "  " + notices.substr(from, end - from) + "\n";
+            out += formatted("  {}\n", notices.substr(from, end - from));
             from = end + 1;
         }
     }
@@ -185,7 +191,10 @@ Printed print_links(const Answer& answer, bool json) {
                         {"knet", membership.value("knet", Json::object())}, {"age_ms", membership["age_ms"]}, {"responding", membership["responding"]}});
     std::string out = silence("membership", membership);
     if (list_of(membership, "members").size() == 1) return {out + "no links: this node is the only one\n", true};
-    if (links.empty()) return {out + "transport " + text_of(membership, "transport", "unknown") + " does not watch links; udps, knet and rdma do\n", true};
+    if (links.empty())
+        return {out + formatted("transport {} does not watch links; udps, knet and rdma do\n",
+                                text_of(membership, "transport", "unknown")),
+                true};
     out += link_lines(links, text_of(membership, "transport").starts_with("rdma"));
     std::string refused;
     const Json rejected = membership.value("rejected", Json::object());
@@ -205,12 +214,14 @@ Printed print_groups(const Answer& answer, bool json) {
     for (const Json& group : list_of(cpg, "groups")) {
         out += text_of(group, "name", "?") + "\n";
         const Json members = list_of(group, "members");
-        for (const Json& member : members) out += "  node " + padded(text_of(member, "node", "?"), 5) + "pid " + text_of(member, "pid", "?") + "\n";
+        for (const Json& member : members)
+            out += formatted("  node {}pid {}\n", padded(text_of(member, "node", "?"), 5), text_of(member, "pid", "?"));
         const std::int64_t all = number_of(group, "member_count", static_cast<std::int64_t>(members.size()));
-        if (all > static_cast<std::int64_t>(members.size())) out += "  and " + std::to_string(all - static_cast<std::int64_t>(members.size())) + " more\n";
+        if (all > static_cast<std::int64_t>(members.size()))
+            out += formatted("  and {} more\n", all - static_cast<std::int64_t>(members.size()));
     }
     const std::int64_t shown = static_cast<std::int64_t>(list_of(cpg, "groups").size()), all = number_of(cpg, "group_count", shown);
-    if (all > shown) out += "and " + std::to_string(all - shown) + " more groups\n";
+    if (all > shown) out += formatted("and {} more groups\n", all - shown);
     if (shown == 0) out += "no groups\n";
     return {out, true};
 }
@@ -243,7 +254,7 @@ Printed print_quorum(const Answer& answer, bool json) {
             text += flag_of(device, "alive", false) ? ", alive, " : ", silent, ";
             text += flag_of(device, "votes_for_us", false) ? "votes for this part" : "does not vote for this part";
         }
-        out += line("Device", text + ", " + counted(number_of(device, "votes"), "vote"));
+        out += line("Device", formatted("{}, {}", text, counted(number_of(device, "votes"), "vote")));
     }
     out += witness_line(answer) + "Nodes\n";
     const Json nodes = list_of(quorum, "nodes");
@@ -255,7 +266,7 @@ Printed print_quorum(const Answer& answer, bool json) {
         if (!removed(node)) out += "  " + padded(text_of(node, "id", "?"), 5) + padded(counted(number_of(node, "votes"), "vote"), 9) + text_of(node, "state", "?") +
                (number_of(node, "id", -1) == number_of(quorum, "node", -2) ? ", this node" : "") + "\n";
     if (nodes.empty())
-        for (const Json& id : list_of(quorum, "members")) out += "  " + printable(id.dump()) + "\n";
+        for (const Json& id : list_of(quorum, "members")) out += formatted("  {}\n", printable(id.dump()));
     return {out, true};
 }
 
@@ -265,7 +276,7 @@ constexpr std::size_t kLastShown = 5;
 
 // Its kind stands in front where the text and the process do not say it already.
 std::string said(const std::string& process, const std::string& kind, const std::string& text) {
-    return kind == process || text.starts_with(kind) ? text : kind + ": " + text;
+    return kind == process || text.starts_with(kind) ? text : formatted("{}: {}", kind, text);
 }
 
 }  // namespace
@@ -282,12 +293,14 @@ Printed print_events(const Answer& answer, bool json) {
     std::string out;
     for (const Json& event : events) {
         const std::int64_t pid = number_of(event, "pid");
-        out += when(number_of(event, "time_ms")) + "  " + printable(text_of(event, "process")) + (pid > 0 ? "[" + std::to_string(pid) + "]" : "") + " " +
-               said(text_of(event, "process"), text_of(event, "kind"), text_of(event, "text")) + "\n";
+        out += formatted("{}  {}{} {}\n", when(number_of(event, "time_ms")), printable(text_of(event, "process")),
+                         pid > 0 ? formatted("[{}]", pid) : "",
+                         said(text_of(event, "process"), text_of(event, "kind"), text_of(event, "text")));
         // What led to it, the last of it.
         const Json last = list_of(event, "last");
         for (std::size_t i = last.size() > kLastShown ? last.size() - kLastShown : 0; i < last.size(); ++i)
-            if (last[i].is_string()) out += "                           before: " + printable(last[i].get<std::string>()) + "\n";
+            if (last[i].is_string())
+                out += formatted("                           before: {}\n", printable(last[i].get<std::string>()));
     }
     return {out, true};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "libs/base/format.h"
 #include "libs/config/keys.h"
 #include "libs/config/snapshot.h"
 #include "libs/health/health.h"
@@ -65,8 +66,8 @@ Json as_json(const Measured& m, const Advice& a) {
 }
 
 std::string measured_text(const Measured& m) {
-    std::string out = "Measured on this node for " + duration(m.for_ms) + "\n" +
-                      "                        usually    rarely     longest\n";
+    std::string out = formatted("Measured on this node for {}\n                        usually    rarely     longest\n",
+                                duration(m.for_ms));
     const auto row = [&out](const char* what, const std::string& usual, const std::string& rare, std::int64_t longest) {
         out += "  " + padded(what, 21) + padded(usual, 10) + padded(rare, 10) + shown(longest) + "\n";
     };
@@ -75,45 +76,50 @@ std::string measured_text(const Measured& m) {
         row("wait for a processor", shown(m.processor.usual), shown(m.processor.rare), m.processor.longest);
     if (m.link_longest > 0) row("answer over a link", shown(m.link_average), "", m.link_longest);
     if (m.silence_ms > 0)
-        out += "  In the last " + counted(kSilenceDays, "day") + ", a node was paused or silent for " +
-               shown_ms(m.silence_ms) + " and then went on.\n";
+        out += formatted("  In the last {}, a node was paused or silent for {} and then went on.\n",
+                         counted(kSilenceDays, "day"), shown_ms(m.silence_ms));
     if (m.outage_ms > 0)
-        out += "  An outage of " + duration(m.outage_ms) + " is not counted: no token time should cover that.\n";
+        out += formatted("  An outage of {} is not counted: no token time should cover that.\n", duration(m.outage_ms));
     if (m.losses > 0)
-        out += "  The token was lost " + (m.losses == 1 ? std::string("once") : std::to_string(m.losses) + " times") +
-               ": a node had ended, or paused for longer than the token may take. See motetctl why\n";
+        out += formatted(
+            "  The token was lost {}: a node had ended, or paused for longer than the token may take. See motetctl why\n",
+            m.losses == 1 ? std::string("once") : formatted("{} times", m.losses));
     return out;
 }
 
 std::string remedy_text(const Measured& m, const Advice& a) {
     std::string out = "\nTOO SHORT: the longest wait leaves too little room.";
     if (a.capped)
-        return out + " Remove its cause.\n  With a token time that covers it, T would reach " +
-               duration(health::kPmxcfsTimeoutMs) +
-               ",\n  and after one failure the watchdog of Proxmox VE could reset all nodes.\n";
+        return out + formatted(
+                         " Remove its cause.\n  With a token time that covers it, T would reach {},\n  and after one "
+                         "failure the watchdog of Proxmox VE could reset all nodes.\n",
+                         duration(health::kPmxcfsTimeoutMs));
     const std::string timeout = shown_ms(a.smallest_cut_off_ms);
-    out += " Smallest safe token time: " + std::to_string(a.smallest_ms) + " ms\n  Set totem.token to " +
-           std::to_string(a.smallest_ms - m.coefficient_ms);
-    if (m.coefficient_ms > 0) out += " (token_coefficient adds " + std::to_string(m.coefficient_ms) + ")";
-    if (m.consensus_set) out += " and totem.consensus to " + std::to_string(a.smallest_cut_off_ms - a.smallest_ms);
+    out += formatted(" Smallest safe token time: {} ms\n  Set totem.token to {}", a.smallest_ms,
+                     a.smallest_ms - m.coefficient_ms);
+    if (m.coefficient_ms > 0) out += formatted(" (token_coefficient adds {})", m.coefficient_ms);
+    if (m.consensus_set) out += formatted(" and totem.consensus to {}", a.smallest_cut_off_ms - a.smallest_ms);
     out += m.pmxcfs ? " in /etc/pve/corosync.conf.\n" : ", then run motetctl apply.\n";
-    out += "  T is then " + timeout + ": so long the others stand still when a node dies.\n";
+    out += formatted("  T is then {}: so long the others stand still when a node dies.\n", timeout);
     return m.pmxcfs ? out
-                    : out + "  With sbd, set SBD_DELAY_START above " + timeout +
-                          " + stonith-watchdog-timeout. Its watchdog timeout can stay.\n";
+                    : out + formatted(
+                                "  With sbd, set SBD_DELAY_START above {} + stonith-watchdog-timeout. Its watchdog timeout "
+                                "can stay.\n",
+                                timeout);
 }
 
 std::string advice_text(const Measured& m, const Advice& a) {
-    std::string out =
-        "\nIn force: token " + std::to_string(m.token_ms) + " ms, consensus " + std::to_string(m.consensus_ms) + " ms\n";
-    out += "  A pause or outage of up to " + shown_ms(std::min(m.token_ms, m.consensus_ms)) +
-           " costs no member and no quorum.\n";
-    out += "  When a node is cut off, the others stand still for " + shown_ms(a.cut_off_ms) +
-           (a.cut_off_max_ms > a.cut_off_ms ? " to " + shown_ms(a.cut_off_max_ms) : std::string()) + ".\n";
+    std::string out = formatted("\nIn force: token {} ms, consensus {} ms\n", m.token_ms, m.consensus_ms);
+    out += formatted("  A pause or outage of up to {} costs no member and no quorum.\n",
+                     shown_ms(std::min(m.token_ms, m.consensus_ms)));
+    out += formatted("  When a node is cut off, the others stand still for {}{}.\n", shown_ms(a.cut_off_ms),
+                     a.cut_off_max_ms > a.cut_off_ms ? " to " + shown_ms(a.cut_off_max_ms) : std::string());
     switch (a.verdict) {
         case Advice::Verdict::unknown:
-            return out + "\nNothing follows yet: the token was waited for " + counted(m.token.count, "time") +
-                   " only. Look again when the cluster has worked for a while.\n";
+            return out + formatted(
+                             "\nNothing follows yet: the token was waited for {} only. Look again when the cluster has "
+                             "worked for a while.\n",
+                             counted(m.token.count, "time"));
         case Advice::Verdict::short_: return out + remedy_text(m, a);
         case Advice::Verdict::fits:
             out +=

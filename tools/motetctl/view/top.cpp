@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "libs/base/format.h"
 #include "libs/health/health.h"
 
 namespace motet::ctl {
@@ -69,12 +70,12 @@ void Top::take(Sample sample) {
 }
 
 double Top::value(const std::string& process, const std::string& name) const {
-    const auto found = values_.find(process + " " + name);
+    const auto found = values_.find(formatted("{} {}", process, name));
     return found == values_.end() ? -1 : found->second;
 }
 
 double Top::rate(const std::string& process, const std::string& name) const {
-    const auto before = before_.find(process + " " + name);
+    const auto before = before_.find(formatted("{} {}", process, name));
     const double now = value(process, name);
     if (now < 0 || before == before_.end() || before_ms_ == 0 || now_.at_ms <= before_ms_) return -1;
     // A process that was replaced counts from nothing.
@@ -85,8 +86,8 @@ void Top::header(Lines& out) const {
     const Json supervisor = section(now_.status, "supervisor"), membership = section(now_.status, "membership"),
                quorum = section(now_.status, "quorum");
     const std::string name = text_of(supervisor, "node_name"), cluster = text_of(membership, "cluster");
-    out.add("Node " + text_of(supervisor, "node", "?") + (name.empty() ? "" : " " + name) +
-            (cluster.empty() ? "" : ", cluster " + cluster) + ", up " + duration(number_of(supervisor, "uptime_ms")));
+    out.add(formatted("Node {}{}{}, up {}", text_of(supervisor, "node", "?"), name.empty() ? "" : " " + name,
+                      cluster.empty() ? "" : ", cluster " + cluster, duration(number_of(supervisor, "uptime_ms"))));
     const health::Diagnosis found = health::diagnose(now_.status);
     out.add(!now_.problem.empty()    ? "! " + now_.problem
             : found.troubles.empty() ? "Health good" + (found.unseen.empty() ? "" : "; " + found.unseen_text())
@@ -103,22 +104,23 @@ void Top::header(Lines& out) const {
     const Json all = list_of(membership, "members");
     const auto joined =
         std::count_if(all.begin(), all.end(), [](const Json& m) { return text_of(m, "state") == "joined"; });
-    out.add("Ring " + ring_of(membership) + ", " + text_of(membership, "state", "?") + ", " + std::to_string(joined) +
-            " of " + counted(static_cast<std::int64_t>(all.size()), "node") + ", " + text_of(membership, "transport", "?") +
-            (flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED"));
+    out.add(formatted("Ring {}, {}, {} of {}, {}{}", ring_of(membership), text_of(membership, "state", "?"), joined,
+                      counted(static_cast<std::int64_t>(all.size()), "node"), text_of(membership, "transport", "?"),
+                      flag_of(membership, "encrypted", false) ? ", encrypted" : ", UNENCRYPTED"));
     const double tokens = rate("membership", "stats.srp.orf_token_rx");
-    std::string token = "Token " + amount(tokens) + "/s";
+    std::string token = formatted("Token {}/s", amount(tokens));
     if (tokens >= 0 && tokens < kResting && text_of(membership, "state") == "operational")
         token = "Token rests";
     else if (tokens > 0)
-        token += " (every " + amount(std::round(1e6 / tokens)) + " us)";
-    out.add(token + ", sent " + amount(rate("membership", "stats.totem.messages_submitted")) + "/s, delivered " +
-            amount(rate("membership", "stats.totem.messages_delivered")) + "/s, sent again " +
-            amount(rate("membership", "stats.srp.mcast_retx")) + "/s");
+        token += formatted(" (every {} us)", amount(std::round(1e6 / tokens)));
+    out.add(formatted("{}, sent {}/s, delivered {}/s, sent again {}/s", token,
+                      amount(rate("membership", "stats.totem.messages_submitted")),
+                      amount(rate("membership", "stats.totem.messages_delivered")),
+                      amount(rate("membership", "stats.srp.mcast_retx"))));
     for (const char* process : {"membership", "cpg", "confdb", "quorum", "sam"}) {
         const Json child = section(now_.status, process);
         if (!child.is_null() && !flag_of(child, "responding", true))
-            out.add(std::string("! motet-") + process + " has not answered for " + duration(number_of(child, "age_ms")));
+            out.add(formatted("! motet-{} has not answered for {}", process, duration(number_of(child, "age_ms"))));
     }
 }
 
@@ -130,7 +132,7 @@ void Top::members(Lines& out, std::size_t most) const {
     const Json all = list_of(membership, "members"), links = list_of(membership, "links");
     for (const Json& member : all) {
         if (shown++ == most) {
-            out.add("     and " + std::to_string(all.size() - most) + " more");
+            out.add(formatted("     and {} more", all.size() - most));
             break;
         }
         std::int64_t up = 0, count = 0, latency = 0, loss = 0;
@@ -142,8 +144,8 @@ void Top::members(Lines& out, std::size_t most) const {
                 latency = up++ == 0 ? number_of(link, "latency_ave") : std::min(latency, number_of(link, "latency_ave"));
                 loss = std::max(loss, number_of(link, "loss_permille"));
             } else {
-                down.push_back("     ! link " + text_of(link, "link", "?") + " (" + text_of(link, "address", "?") +
-                               "): " + text_of(link, "cause"));
+                down.push_back(formatted("     ! link {} ({}): {}", text_of(link, "link", "?"),
+                                         text_of(link, "address", "?"), text_of(link, "cause")));
             }
         }
         std::string line = right(text_of(member, "id", "?"), 4) + " " + padded(cut(text_of(member, "name", "-"), 16), 16) +
@@ -171,7 +173,7 @@ void Top::services(Lines& out) const {
         out.add(padded(cut(name, 12), 12) + padded(cut(text_of(child, "state", "?"), 18), 18) +
                 right(text_of(child, "pid", "-"), 8) + right(text_of(child, "restarts", "-"), 10) +
                 right(text_of(child, "clients", "-"), 9) + "  " +
-                (service ? bytes(value(name, "stats.worker." + name + ".backlog_bytes")) : "-"));
+                (service ? bytes(value(name, formatted("stats.worker.{}.backlog_bytes", name))) : "-"));
     }
 }
 
@@ -196,7 +198,7 @@ void Top::groups(Lines& out, std::size_t most) const {
                 nodes);
     }
     if (count > static_cast<std::int64_t>(shown))
-        out.add("and " + std::to_string(count - static_cast<std::int64_t>(shown)) + " more groups");
+        out.add(formatted("and {} more groups", count - static_cast<std::int64_t>(shown)));
     if (count == 0) out.add("none");
 }
 
@@ -209,7 +211,7 @@ void Top::events(Lines& out, std::size_t most) const {
             const Json event = Json::parse(body.substr(from, end - from), nullptr, false);
             if (!event.is_object()) continue;
             const std::string at = when(number_of(event, "time_ms"));
-            lines.push_back(at.substr(5, 14) + "  " + text_of(event, "process") + ": " + text_of(event, "text"));
+            lines.push_back(formatted("{}  {}: {}", at.substr(5, 14), text_of(event, "process"), text_of(event, "text")));
         }
     }
     out.add("");

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <string_view>
 
+#include "libs/base/format.h"
+
 namespace motet::ctl {
 
 Values values_of(const Answer& answer) {
@@ -16,7 +18,7 @@ Values values_of(const Answer& answer) {
             if (name == line.npos || text == line.npos) continue;
             double number = 0;
             const auto [stop, problem] = std::from_chars(line.data() + text + 1, line.data() + line.size(), number);
-            if (problem == std::errc{}) out[process + " " + std::string(line.substr(name + 1, text - name - 1))] = number;
+            if (problem == std::errc{}) out[formatted("{} {}", process, line.substr(name + 1, text - name - 1))] = number;
         }
     }
     return out;

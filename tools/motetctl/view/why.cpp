@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/view/layout.h"
 #include "tools/motetctl/view/why_incidents.h"
 
@@ -34,14 +35,14 @@ std::string explain_ring(const History& here, const Names& names) {
     const Json* ring = last_ring(here.events);
     if (ring == nullptr) return "The ring: no change has been recorded here.\n";
     std::string out =
-        "The ring changed last at " + when(ms_of(*ring)) + ". Ring " + text_of(*ring, "ring") + " has the members";
-    for (const std::int64_t member : incidents::nodes_in(*ring, "members")) out += " " + std::to_string(member);
+        formatted("The ring changed last at {}. Ring {} has the members", when(ms_of(*ring)), text_of(*ring, "ring"));
+    for (const std::int64_t member : incidents::nodes_in(*ring, "members")) out += formatted(" {}", member);
     out += ".\n";
     if (const incidents::Nodes joined = incidents::nodes_in(*ring, "joined"); !joined.empty())
-        out += "  New in it: " + incidents::called(joined, names) + ".\n";
+        out += formatted("  New in it: {}.\n", incidents::called(joined, names));
     for (const Json& event : here.events)
         if (event.contains("waits_for") && &event > ring)
-            out += "  At " + when(ms_of(event)) + ": " + text_of(event, "text") + ".\n";
+            out += formatted("  At {}: {}.\n", when(ms_of(event)), text_of(event, "text"));
     return out;
 }
 
@@ -52,8 +53,8 @@ std::string last_words(const std::vector<Json>& events) {
         const std::string kind = text_of(event, "kind");
         const bool ends = kind == "stop" || kind == "hung" || (kind == "exit" && number_of(event, "exit_code", -1) != 0);
         if (ends && ms_of(events.back()) - ms_of(event) <= kSameChangeMs)
-            lines.push_back("    " + when(ms_of(event)) + "  " + text_of(event, "process") + ": " + text_of(event, "text") +
-                            "\n");
+            lines.push_back(
+                formatted("    {}  {}: {}\n", when(ms_of(event)), text_of(event, "process"), text_of(event, "text")));
     }
     std::string out;
     for (const std::string& line : std::span(lines).last(std::min(lines.size(), kOwnMax))) out += line;
@@ -82,7 +83,7 @@ const Json* last_decision(const std::vector<Json>& events) {
 // With the name under which the manual lists it. Earlier releases give none.
 std::string reason_of(const Json& quorum, const char* field) {
     const std::string name = flag_of(quorum, "quorate", false) ? "" : text_of(quorum, "reason_name");
-    return text_of(quorum, field) + (name.empty() ? "" : " [" + name + "]");
+    return text_of(quorum, field) + (name.empty() ? "" : formatted(" [{}]", name));
 }
 
 std::string explain_quorum(const std::vector<History>& all, const Present& present) {
@@ -93,16 +94,16 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
     }
     const Json* decision = last_decision(all.front().events);
     const bool quorate = flag_of(present.quorum, "quorate", decision != nullptr && flag_of(*decision, "quorate", false));
-    const std::string now = present.quorum.is_null() ? "" : "  Now: " + reason_of(present.quorum, "why") + ".\n";
+    const std::string now = present.quorum.is_null() ? "" : formatted("  Now: {}.\n", reason_of(present.quorum, "why"));
     if (decision == nullptr || quorate != flag_of(*decision, "quorate", false))
         return "Quorum: no change has been recorded here.\n" + now;
     const std::string reason = reason_of(*decision, "reason");
-    std::string out = std::string("This part of the cluster ") + (quorate ? "has been quorate" : "has NOT been quorate") +
-                      " since " + when(number_of(*decision, "time_ms")) +
-                      (is_start(*decision) ? ", when Motet started here"
-                       : reason.empty()    ? ""
-                                           : (quorate ? ", then with " : ": ") + reason) +
-                      ".\n";
+    std::string out =
+        formatted("This part of the cluster {} since {}{}.\n", quorate ? "has been quorate" : "has NOT been quorate",
+                  when(number_of(*decision, "time_ms")),
+                  is_start(*decision) ? ", when Motet started here"
+                  : reason.empty()    ? ""
+                                      : (quorate ? ", then with " : ": ") + reason);
     if (const Json* ring = last_ring(all.front().events);
         ring != nullptr && !is_start(*decision) && std::abs(ms_of(*ring) - ms_of(*decision)) < kSameChangeMs)
         out += ms_of(*ring) <= ms_of(*decision) ? "  The decision followed the change of the ring above.\n"
@@ -123,8 +124,9 @@ std::string explain_own_gaps(const History& here, std::int64_t since) {
                *lost = nullptr;  // lines of the log are skipped: a start logs warnings before its own event
     const auto add = [&](const Json& from, const Json& until, const char* what, const std::string& why) {
         if (ms_of(until) >= since)
-            lines.push_back(hanging("  " + when(ms_of(from)) + "  ",
-                                    what + duration(std::max<std::int64_t>(ms_of(until) - ms_of(from), 0)) + why + "."));
+            lines.push_back(
+                hanging(formatted("  {}  ", when(ms_of(from))),
+                        formatted("{}{}{}.", what, duration(std::max<std::int64_t>(ms_of(until) - ms_of(from), 0)), why)));
     };
     for (const Json& event : here.events) {
         const std::string kind = text_of(event, "kind");
@@ -159,8 +161,8 @@ std::string explain_incidents(const std::vector<History>& all, const Names& name
 std::string explain_client(const std::vector<History>& all) {
     const Json* client = last_of(all.front().events, "client");
     if (client == nullptr) return "Clients: no disconnected client has been recorded here.\n";
-    return "The last client was disconnected at " + when(number_of(*client, "time_ms")) + " by " +
-           text_of(*client, "process") + ":\n  " + text_of(*client, "text") + "\n";
+    return formatted("The last client was disconnected at {} by {}:\n  {}\n", when(number_of(*client, "time_ms")),
+                     text_of(*client, "process"), text_of(*client, "text"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
@@ -23,7 +24,7 @@ Result<std::string> beginning_of(const fs::path& path, std::size_t most) {
     std::string text;
     for (std::array<char, 65536> piece{}; file && text.size() <= most;)
         text.append(piece.data(), static_cast<std::size_t>(file.read(piece.data(), piece.size()).gcount()));
-    if (!file && !file.eof()) return Error{path.string() + ": cannot be read: " + std::strerror(errno)};
+    if (!file && !file.eof()) return Error{formatted("{}: cannot be read: {}", path.string(), std::strerror(errno))};
     return text;
 }
 
@@ -38,10 +39,10 @@ Status read_directory(const std::string& path, Reader& reader) {
         Result<std::string> text = beginning_of(at->path(), kPartBytesMax);
         if (!text) return text.error();
         if ((bytes += text->size()) > kReportBytesMax)
-            return Error{path + ": has more than " + std::to_string(kReportBytesMax >> 20) + " MiB of events"};
+            return Error{formatted("{}: has more than {} MiB of events", path, kReportBytesMax >> 20)};
         files[at->path()] = texts.emplace_back(std::move(*text));
     }
-    if (failure) return Error{path + ": cannot be read: " + failure.message()};
+    if (failure) return Error{formatted("{}: cannot be read: {}", path, failure.message())};
     return reader.add_report(files) ? Status(Done{}) : Error{path + kNoReport};
 }
 
@@ -62,7 +63,7 @@ Status read_archive(const std::string& path, std::string bytes, Reader& reader) 
         {"tar", "--force-local", "--to-command=" + printing_command(), "-xf", file}, std::move(bytes), kReportBytesMax};
     const Outcome done = run_one(std::move(tar), kUnpackLimit);
     if (done.status != 0)
-        return Error{path + ": is no archive of tar, or is cut short or too large (" + done.complaint() + ")"};
+        return Error{formatted("{}: is no archive of tar, or is cut short or too large ({})", path, done.complaint())};
     return reader.add_report(files_in(done.output)) ? Status(Done{}) : Error{path + kNoReport};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/base/format.h"
 #include "tools/motetctl/view/layout.h"
 
 namespace motet::ctl {
@@ -33,7 +34,7 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     }
     Sentences out;
     const auto of_events = [&](const incidents::Nodes& nodes, const char* words) {
-        if (!nodes.empty()) out.push_back("The events of " + incidents::called(nodes, names) + words);
+        if (!nodes.empty()) out.push_back(formatted("The events of {}{}", incidents::called(nodes, names), words));
     };
     of_events(unasked, " would tell more. `motetctl why --all` fetches them over ssh.");
     if (incident.causes.contains(Cause::fenced_as_member)) {
@@ -48,9 +49,9 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
     if (!mute.empty())
         out.push_back(
-            "Read the journal of " + incidents::called(mute, names) +
-            " for that time, after a boot with `journalctl -b -1 -e`. If it just stops too, the log of the hardware "
-            "or the hypervisor tells a power cut from a pause.");
+            formatted("Read the journal of {} for that time, after a boot with `journalctl -b -1 -e`. If it just stops "
+                      "too, the log of the hardware or the hypervisor tells a power cut from a pause.",
+                      incidents::called(mute, names)));
     if (incident.causes.size() <= kNamedMax)
         for (const Cause cause : incident.causes) out.emplace_back(about(cause).advice);
     if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
@@ -58,7 +59,7 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
 }
 
 std::string headline(const Incident& one, const Names& names) {
-    const std::string start = (one.seen ? "" : "After ") + when(one.time_ms).substr(0, kSeconds) + "  ";
+    const std::string start = formatted("{}{}  ", one.seen ? "" : "After ", when(one.time_ms).substr(0, kSeconds));
     const std::string who = one.nodes == one.members ? "the ring of all nodes" : incidents::called(one.nodes, names);
     if (one.nodes.size() == 1 && one.until_ms < 0 && is_removed(*one.nodes.begin(), names))
         return hanging(start, who + " left, and is no longer in the nodelist.");
@@ -74,15 +75,15 @@ std::string headline(const Incident& one, const Names& names) {
 
 Sentences causes_of(const Incident& incident, std::span<const History> all, const Names& names) {
     if (incident.causes.size() > kNamedMax && !incident.broken_off.empty())
-        return {"not known yet: the record of " + incidents::called(incident.broken_off, names) +
-                " breaks off. The usual causes are machine-down, machine-paused, engine-killed" +
-                (has_pacemaker(all) ? ", fenced-as-member." : ".")};
+        return {
+            formatted("not known yet: the record of {} breaks off. The usual causes are machine-down, machine-paused, "
+                      "engine-killed{}",
+                      incidents::called(incident.broken_off, names), has_pacemaker(all) ? ", fenced-as-member." : ".")};
     if (incident.causes.size() > kNamedMax)
-        return {"not known yet: the evidence fits " + counted(std::ssize(incident.causes), "cause") + "."};
+        return {formatted("not known yet: the evidence fits {}.", counted(std::ssize(incident.causes), "cause"))};
     Sentences out;
     if (incident.causes.size() > 1) out.emplace_back("The evidence fits each of these:");
-    for (const Cause cause : incident.causes)
-        out.push_back(std::string(about(cause).name) + ": " + about(cause).meaning + ".");
+    for (const Cause cause : incident.causes) out.push_back(formatted("{}: {}.", about(cause).name, about(cause).meaning));
     return out;
 }
 
@@ -91,8 +92,8 @@ Sentences quotes_of(const Incident& incident, Quote::Source source) {
     for (const Quote& quote : incident.quotes) {
         const bool whose = source == Quote::Source::kernel && incident.nodes.size() > 1;
         if (quote.source == source)
-            out.push_back(when(quote.time_ms).substr(kDay, kSeconds - kDay) +
-                          (whose ? " node " + std::to_string(quote.node) : "") + " \"" + quote.text + "\"");
+            out.push_back(formatted("{}{} \"{}\"", when(quote.time_ms).substr(kDay, kSeconds - kDay),
+                                    whose ? formatted(" node {}", quote.node) : "", quote.text));
     }
     return out;
 }
@@ -108,11 +109,11 @@ std::string timeline_lines(const Incident& incident) {
     std::string out, day = when(incident.time_ms).substr(0, kDay);
     for (const incidents::Moment& moment : incident.timeline) {
         std::string who = moment.nodes.empty() ? "Pacemaker" : moment.nodes.size() == 1 ? "node" : "nodes";
-        for (const std::int64_t node : moment.nodes) who += " " + std::to_string(node);
-        if (moment.nodes.size() > kNodesShown) who = std::to_string(moment.nodes.size()) + " nodes";
+        for (const std::int64_t node : moment.nodes) who += formatted(" {}", node);
+        if (moment.nodes.size() > kNodesShown) who = formatted("{} nodes", moment.nodes.size());
         const std::string time = when(moment.time_ms);
-        if (!time.starts_with(day)) day = time.substr(0, kDay), out += "    " + day.substr(0, kDay - 1) + "\n";
-        out += hanging("    " + time.substr(kDay) + "  " + padded(who, kWhoWidth) + " ", moment.text);
+        if (!time.starts_with(day)) day = time.substr(0, kDay), out += formatted("    {}\n", day.substr(0, kDay - 1));
+        out += hanging(formatted("    {}  {} ", time.substr(kDay), padded(who, kWhoWidth)), moment.text);
     }
     return out;
 }
@@ -140,7 +141,7 @@ std::string incident_lines(std::span<const Incident> found, std::span<const Hist
                    labelled_lines("Evidence", one->evidence) + labelled_lines("To do", advice_for(*one, all, names));
         out += (!orderly && faults <= kTimelinesMax ? timeline_lines(*one) : "") + "\n";
     }
-    return omitted == 0 ? out : out + std::to_string(omitted) + " earlier ones are in `motetctl why --json`.\n";
+    return omitted == 0 ? out : out + formatted("{} earlier ones are in `motetctl why --json`.\n", omitted);
 }
 
 Json incident_as_json(const Incident& one, std::span<const History> all, const Names& names) {

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "libs/base/event_files.h"
+#include "libs/base/format.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/config/reading.h"
@@ -97,9 +98,9 @@ Result<Answer> events_here(const Invocation& invocation) {
     if (answer || elsewhere || !is_down(invocation.runtime_dir)) return answer;
     const std::string path = state_dir_at_rest() + "/events.log";
     const Result<std::string> older = read_state_file(path + ".old"), newer = read_state_file(path);
-    if (!newer) return Error{answer.error().text + " " + newer.error().text};
+    if (!newer) return Error{formatted("{} {}", answer.error().text, newer.error().text)};
     std::fprintf(stderr, "motetctl: motet does not run here; this is what %s holds\n", printable(path).c_str());
-    const std::string both = older ? *older + "\n" + std::string(without_copies(*newer, *older)) : *newer;
+    const std::string both = older ? formatted("{}\n{}", *older, without_copies(*newer, *older)) : *newer;
     return Answer{{"events", {.body = both, .age_ms = 0}}, {"down", {}}};
 }
 
@@ -115,7 +116,7 @@ int run_why(const Invocation& invocation) {
     const Arguments& given = invocation.given;
     const std::string hours = given.value("hours", "24");
     const bool number = !hours.empty() && hours.size() <= 5 && hours.find_first_not_of("0123456789") == std::string::npos;
-    if (!number) return bad_usage(invocation, "--hours " + hours + ": a whole number up to 99999 is needed");
+    if (!number) return bad_usage(invocation, formatted("--hours {}: a whole number up to 99999 is needed", hours));
     Reader files, nodes;
     bool report = false;
     for (const std::string& name : given.operands) {
