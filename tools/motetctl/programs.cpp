@@ -152,12 +152,10 @@ std::string quoted(const std::string& word) {
     std::string out = plain ? "'" : "$'";
     for (const char c : word) {
         const auto byte = static_cast<unsigned char>(c);
-        std::array<char, 5> octal{};
-        std::snprintf(octal.data(), octal.size(), "\\%03o", byte);
         if (plain)
             out += c == '\'' ? std::string("'\\''") : std::string(1, c);
         else
-            out += byte < ' ' || byte > '~' || c == '\'' || c == '\\' ? std::string(octal.data()) : std::string(1, c);
+            out += byte < ' ' || byte > '~' || c == '\'' || c == '\\' ? formatted("\\{:03o}", byte) : std::string(1, c);
     }
     return out + "'";
 }

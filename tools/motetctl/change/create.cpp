@@ -81,14 +81,14 @@ std::string next_steps(const config::NewCluster& cluster, const std::string& dir
         for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
             const config::NewNode& node = cluster.nodes[i];
             if (i == here) continue;
-            out.append("  scp -p ").append(quoted(file)).append(" ").append(quoted(key)).append(" ");
-            out.append(scp_target(node.addresses[0], MOTET_SYSCONFDIR "/motet/")).append("\n");
+            out += formatted("  scp -p {} {} {}\n", quoted(file), quoted(key),
+                             scp_target(node.addresses[0], MOTET_SYSCONFDIR "/motet/"));
         }
         if (secure_getenv("SUDO_USER") != nullptr)
             out += "Where root cannot log in, run this command again with --replace --start, which copies them by sudo.\n";
         const std::size_t links = cluster.nodes[0].addresses.size();
         out += formatted("Their firewalls must let UDP port 5405{} through between the nodes.\n\n",
-                         links > 1 ? formatted(" to {}", 5405 + links - 1) : std::string());
+                         links > 1 ? formatted(" to {}", 5405 + links - 1) : "");
     }
     return out + formatted(
                      "Start {}, and look at it:\n  systemctl enable motet && systemctl restart motet\n  motetctl status\n"
@@ -150,9 +150,9 @@ int create(const CreateOptions& options, const Invocation& invocation) {
     const std::string file = directory + "/motet.yaml", key = directory + "/authkey";
     for (const std::string& path : {file, key}) {
         if (options.replace || access(path.c_str(), F_OK) != 0) continue;
-        std::string why = path;
-        why.append(" is there already and may belong to a cluster; keep it, or say --replace, which keeps the old one as ");
-        return complain(kFailed, why.append(path).append(".old"));
+        return complain(kFailed, formatted("{0} is there already and may belong to a cluster; keep it, or say --replace, "
+                                           "which keeps the old one as {0}.old",
+                                           path));
     }
     // The key is not there yet, and other nodes may be meant: only the text is looked at.
     if (const auto good =

@@ -92,9 +92,7 @@ bool Node::is_called(const std::string& word) const {
     return !word.empty() && (word == name || word == std::to_string(id) || has_any({word}));
 }
 
-std::string node_key(NodeId id, std::string_view name) {
-    return std::string(kNodePrefix).append(std::to_string(id)).append(".").append(name);
-}
+std::string node_key(NodeId id, std::string_view name) { return formatted("{}{}.{}", kNodePrefix, id, name); }
 
 // An id that follows from the address stands as an empty text.
 Settings Settings::of(const config::Snapshot& snapshot) {

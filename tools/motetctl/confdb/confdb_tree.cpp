@@ -3,10 +3,11 @@
 #include <cctype>
 #include <cerrno>
 #include <cstdint>
-#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
+
+#include "libs/base/format.h"
 
 namespace motet::ctl {
 namespace {
@@ -42,9 +43,7 @@ std::string value_text(const std::string& bytes, confdb_value_types_t type) {
         if (std::isprint(static_cast<unsigned char>(c)) != 0 || static_cast<unsigned char>(c) >= 0x80) {
             out += c;
         } else {
-            char hex[8];
-            std::snprintf(hex, sizeof hex, "\\x%02X", static_cast<unsigned char>(c));
-            out += hex;
+            out += formatted("\\x{:02X}", static_cast<unsigned char>(c));
         }
     }
     return out;

@@ -136,16 +136,14 @@ void judge_rotations(const Site& site, Steps& steps) {
             std::erase_if(unruled, matches);
             if (file.packaged || (std::ranges::none_of(site.logs, matches) && std::ranges::none_of(kLogFolders, holds_it)))
                 continue;
-            std::string note = formatted("{}: the rule for {}", file.path, pattern);
-            note.append(" collides with ").append(own).append(when);
-            steps.notes.push_back(note +
-                                  "write all your settings into that rule, and remove yours. If yours is for another "
-                                  "program's log, move that log to another folder");
+            steps.notes.push_back(
+                formatted("{}: the rule for {} collides with {}{}write all your settings into that rule, and remove yours. "
+                          "If yours is for another program's log, move that log to another folder",
+                          file.path, pattern, own, when));
         }
     }
-    for (std::string& log : unruled)
-        steps.notes.push_back(
-            log.append(" will be rotated by ").append(own).append(when).append("raise that number if you need more"));
+    for (const std::string& log : unruled)
+        steps.notes.push_back(formatted("{} will be rotated by {}{}raise that number if you need more", log, own, when));
 }
 
 }  // namespace

@@ -250,11 +250,12 @@ void stand_by(const Words& ids) {
     std::string xml = "<status>";
     for (const std::string& word : ids) {
         const std::string id = std::to_string(std::strtoul(word.c_str(), nullptr, 10));
-        for (const char* part :
-             {"<node_state id='", "'><transient_attributes id='", "'><instance_attributes id='motetctl-stop-",
-              "' score='INFINITY'><nvpair name='standby' value='on' id='motetctl-standby-"})
-            xml.append(part).append(id);
-        xml += "'/></instance_attributes></transient_attributes></node_state>";
+        xml += formatted(
+            "<node_state id='{0}'><transient_attributes id='{0}'>"
+            "<instance_attributes id='motetctl-stop-{0}' score='INFINITY'>"
+            "<nvpair name='standby' value='on' id='motetctl-standby-{0}'/>"
+            "</instance_attributes></transient_attributes></node_state>",
+            id);
     }
     (void)tool({"cibadmin", "--modify", "--scope=status", formatted("--xml-text={}</status>", xml)}, kBriefLimit);
 }

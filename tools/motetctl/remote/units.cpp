@@ -18,7 +18,7 @@ std::string properties(const std::string& unit, const char* names) {
 
 Status systemctl(const char* verb, const std::string& unit) {
     const Outcome done = run_one({{"systemctl", verb, unit}}, kServiceLimit);
-    return done.status == 0 ? Status(Done{}) : Error{formatted("systemctl {}: {}", verb + (" " + unit), done.complaint())};
+    return done.status == 0 ? Status(Done{}) : Error{formatted("systemctl {} {}: {}", verb, unit, done.complaint())};
 }
 
 change::Unit unit_state(const std::string& unit) {

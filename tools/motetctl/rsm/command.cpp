@@ -3,7 +3,6 @@
 #include <sys/random.h>
 
 #include <algorithm>
-#include <array>
 #include <cinttypes>
 #include <cstdio>
 #include <new>
@@ -25,11 +24,7 @@ struct ReplicaDirectory {
     rsm::Index index = 0;
 
     const char* condition() const { return damaged ? "damaged" : index == 0 ? "empty" : "sound"; }
-    std::string origin() const {
-        std::array<char, 17> text{};
-        std::snprintf(text.data(), text.size(), "%016" PRIx64, config.origin);
-        return text.data();
-    }
+    std::string origin() const { return formatted("{:016x}", config.origin); }
     std::vector<NodeId> voters() const {
         std::vector<NodeId> nodes;
         nodes.reserve(config.voters.size());

@@ -1,7 +1,6 @@
 #include "tools/motetctl/view/timing.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "libs/base/format.h"
 #include "libs/config/keys.h"
@@ -30,14 +29,9 @@ std::int64_t rounded_up(std::int64_t ms) {
 }
 
 std::string shown(std::int64_t us) {
-    char text[32];
-    if (us < 100'000)
-        std::snprintf(text, sizeof text, "%.1f ms", static_cast<double>(us) / 1000);
-    else if (us < 1'000'000)
-        std::snprintf(text, sizeof text, "%lld ms", static_cast<long long>(us / 1000));
-    else
-        std::snprintf(text, sizeof text, "%.1f s", static_cast<double>(us) / 1'000'000);
-    return text;
+    if (us < 100'000) return formatted("{:.1f} ms", static_cast<double>(us) / 1000);
+    if (us < 1'000'000) return formatted("{} ms", us / 1000);
+    return formatted("{:.1f} s", static_cast<double>(us) / 1'000'000);
 }
 
 std::string shown_ms(std::int64_t ms) { return shown(ms * 1000); }

@@ -19,26 +19,16 @@ std::string right(const std::string& text, std::size_t width) {
 
 std::string amount(double value) {
     if (value < 0) return "-";
-    char text[32];
-    if (value >= 1e7)
-        std::snprintf(text, sizeof text, "%.0fM", value / 1e6);
-    else if (value >= 1e5)
-        std::snprintf(text, sizeof text, "%.0fk", value / 1e3);
-    else
-        std::snprintf(text, sizeof text, "%.0f", value);
-    return text;
+    if (value >= 1e7) return formatted("{:.0f}M", value / 1e6);
+    if (value >= 1e5) return formatted("{:.0f}k", value / 1e3);
+    return formatted("{:.0f}", value);
 }
 
 std::string bytes(double value) {
     if (value < 0) return "-";
-    char text[32];
-    if (value >= 1 << 20)
-        std::snprintf(text, sizeof text, "%.1f MiB", value / (1 << 20));
-    else if (value >= 1024)
-        std::snprintf(text, sizeof text, "%.1f KiB", value / 1024);
-    else
-        std::snprintf(text, sizeof text, "%.0f B", value);
-    return text;
+    if (value >= 1 << 20) return formatted("{:.1f} MiB", value / (1 << 20));
+    if (value >= 1024) return formatted("{:.1f} KiB", value / 1024);
+    return formatted("{:.0f} B", value);
 }
 
 // Cut behind a whole character of UTF-8.
@@ -151,14 +141,11 @@ void Top::members(Lines& out, std::size_t most) const {
         std::string line = right(text_of(member, "id", "?"), 4) + " " + padded(cut(text_of(member, "name", "-"), 16), 16) +
                            padded(cut(text_of(member, "address", "-"), 23), 23);
         line += padded(text_of(member, "state", "?"), 7);
-        char figures[128] = "";
         if (number_of(member, "id", -1) == number_of(membership, "node", -2))
             line += "this node";
         else if (count > 0)
-            std::snprintf(figures, sizeof figures, "%lld/%lld  %7lld us %3lld.%lld %%", static_cast<long long>(up),
-                          static_cast<long long>(count), static_cast<long long>(latency), static_cast<long long>(loss / 10),
-                          static_cast<long long>(loss % 10));
-        out.add(line + figures);
+            line += formatted("{}/{}  {:7} us {:3}.{} %", up, count, latency, loss / 10, loss % 10);
+        out.add(std::move(line));
         for (std::string& one : down) out.add(std::move(one));
     }
 }
