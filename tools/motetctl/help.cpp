@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/base/trouble.h"
 #include "libs/config/schema.h"
 #include "tools/motetctl/fields.h"
@@ -20,13 +20,6 @@ using Words = std::vector<std::string>;
 constexpr std::size_t kHelpColumn = 24;
 
 int print_text(const std::string& text) { return std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0; }
-
-Words split_at(char separator, const std::string& text) {
-    Words out;
-    std::istringstream in(text);
-    for (std::string part; std::getline(in, part, separator);) out.push_back(part);
-    return out;
-}
 
 std::string entry(const std::string& term, const std::string& about) {
     const std::string begun = "  " + term;
@@ -112,7 +105,7 @@ Words offered(Offer offer, const Invocation& invocation, const std::string& choi
         case Offer::node: return node_names(invocation);
         case Offer::message: return {kTroubleNames.begin(), kTroubleNames.end()};
         case Offer::key: return key_names();
-        case Offer::choices: return split_at('|', choices);
+        case Offer::choices: return split(choices, '|');
         case Offer::command: return last_words_below(read_command_line(invocation.given.operands).command);
     }
     return {};
@@ -148,13 +141,13 @@ std::string first_page() {
         const Command& command = *std::ranges::find(commands(), name, &Command::name);
         out += entry(usage_of(command), command.about);
     }
-    std::map<Group, std::string> groups;
+    std::map<Group, Words> groups;
     for (const Command* one : listed_below(nullptr))
-        if (std::ranges::count(first, one->name) == 0)
-            groups[one->group].append(groups[one->group].empty() ? "" : ", ").append(one->name);
+        if (std::ranges::count(first, one->name) == 0) groups[one->group].push_back(one->name);
     return out + "\nMore commands; `motetctl help COMMAND` describes each:\n" +
-           entry("to look closer", groups[Group::viewing]) + entry("to change a cluster", groups[Group::changing]) +
-           entry("for applications", groups[Group::services]) + "\nOptions:\n" + option_entries(common_options()) +
+           entry("to look closer", joined(groups[Group::viewing])) +
+           entry("to change a cluster", joined(groups[Group::changing])) +
+           entry("for applications", joined(groups[Group::services])) + "\nOptions:\n" + option_entries(common_options()) +
            "Exit codes: 0 done, 1 no answer, nothing there, or refused, 2 bad usage.\n";
 }
 

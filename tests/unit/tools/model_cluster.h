@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "libs/base/text.h"
 #include "tools/motetctl/change/run.h"
 #include "tools/motetctl/change/wanted.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/programs.h"
 

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/wanted.h"
 #include "tools/motetctl/change/witness.h"
 #include "tools/motetctl/programs.h"

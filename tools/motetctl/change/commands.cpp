@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/create.h"
 #include "tools/motetctl/change/run.h"
 #include "tools/motetctl/change/witness.h"
@@ -81,7 +82,7 @@ int Terminal::end(const Verdict& verdict) const {
     } else if (verdict.error.empty()) {
         std::puts(kLast.at(kind));
     } else {
-        const std::string next = advice.empty() ? "" : " To go on:\n  " + change::joined(advice, "\nor\n  ");
+        const std::string next = advice.empty() ? "" : " To go on:\n  " + joined(advice, "\nor\n  ");
         std::fprintf(stderr, "motetctl %s: %s\n%s%s\n", command_.c_str(), printable_lines(verdict.error).c_str(),
                      kLast.at(kind), printable_lines(next).c_str());
     }
@@ -165,8 +166,7 @@ int run_change(const Invocation& invocation, const std::string& command, Request
     if (!random) return refuse(invocation, command, random.error().text);
     request.random = *random;
     request.by_sudo = person() != 0;
-    Sessions sessions(invocation, true,
-                      change::joined(request.with_options(), " ") + (request.dry_run ? " --dry-run" : ""));
+    Sessions sessions(invocation, true, joined(request.with_options(), " ") + (request.dry_run ? " --dry-run" : ""));
     Terminal terminal(&sessions, command, invocation.json);
     return terminal.end(change::carry_out(sessions, terminal, std::move(request)));
 }

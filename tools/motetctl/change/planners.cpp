@@ -1,6 +1,7 @@
 #include "tools/motetctl/change/planners.h"
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/reloads.h"
 #include "tools/motetctl/change/stack_guards.h"

@@ -4,6 +4,7 @@
 
 #include "libs/base/assert.h"
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/by_hand.h"
 #include "tools/motetctl/change/harm.h"
 #include "tools/motetctl/change/planners.h"

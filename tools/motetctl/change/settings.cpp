@@ -48,7 +48,7 @@ std::set<std::string> channels_of(const Settings& settings) {
     const config::TotemSettings totem = config::derive(settings.snapshot());
     std::set<std::string> out;
     const auto add = [&](config::Transport transport, std::size_t link, unsigned port, const std::string& group = "") {
-        out.insert(joined({totem.cluster_name, name(transport), std::to_string(link), std::to_string(port), group}));
+        out.insert(formatted("{}, {}, {}, {}, {}", totem.cluster_name, name(transport), link, port, group));
     };
     for (std::size_t link = 0; !totem.nodes.empty() && link < totem.nodes[0].addresses.size(); ++link) {
         if (totem.nodes[0].addresses[link].empty()) continue;
@@ -63,12 +63,6 @@ std::set<std::string> channels_of(const Settings& settings) {
 }
 
 }  // namespace
-
-std::string joined(const Words& words, std::string_view between) {
-    std::string out;
-    for (const std::string& word : words) out.append(&word == words.data() ? "" : between).append(word);
-    return out;
-}
 
 bool same_address(const std::string& one, const std::string& other) {
     if (one == other) return !one.empty();

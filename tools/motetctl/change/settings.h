@@ -17,7 +17,6 @@ using Words = std::vector<std::string>;
 
 inline constexpr unsigned kNextPortOffset = 10;  // from a link's port to where totem.transport_next speaks udps
 
-std::string joined(const Words& words, std::string_view between = ", ");
 bool same_address(const std::string& one, const std::string& other);
 
 struct Node {

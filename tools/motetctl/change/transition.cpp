@@ -1,6 +1,7 @@
 #include "tools/motetctl/change/transition.h"
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 
 namespace motet::change {
 

@@ -29,7 +29,7 @@ Weight weight_of(const Json& event, bool of_lost_node) {
     return event.contains("waits_for") || kind == "client" ? Weight::other : Weight::none;
 }
 
-std::string words_of(const Json& event) {
+std::string description_of(const Json& event) {
     if (event.contains("left")) return "the ring goes on without " + called(nodes_in(event, "left"), {});
     if (event.contains("ring")) return formatted("the ring has {} again", called(nodes_in(event, "members"), {}));
     if (is(event, "motet", "start")) return "Motet starts";
@@ -110,7 +110,8 @@ std::vector<Moment> timeline_of(const Incident& incident, std::span<const Record
             const Weight weight = start || back                       ? Weight::outline
                                   : near || event.contains("refused") ? weight_of(event, lost)
                                                                       : Weight::none;
-            if (weight != Weight::none) all.emplace_back(Moment{moment.time_ms, moment.nodes, words_of(event)}, weight);
+            if (weight != Weight::none)
+                all.emplace_back(Moment{moment.time_ms, moment.nodes, description_of(event)}, weight);
             if (back) break;
         }
     }

@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -83,8 +83,7 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
     if (file == place_for_config(true))
         steps.obstacles.push_back(formatted("Motet would read {} and not Corosync's file; remove it", file));
     const Outcome read = run_one({{reader_path(), "--check", "--as-start", "--config", file}}, kLookLimit);
-    std::istringstream lines(read.errors);
-    for (std::string line; std::getline(lines, line);) steps.notes.push_back(line);
+    steps.notes.append_range(lines_of(read.errors));
     if (read.status == 1)
         steps.obstacles.push_back(formatted("Motet would not start with {}; fix the errors in the notes", file));
     // The check only warns of this, but the node would wait for its place in the list.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 
 namespace motet::migrate {
 namespace {
@@ -18,12 +19,12 @@ std::string_view trimmed(std::string_view text) {
 }
 
 // Without comments, and with continued lines joined. Both systemd and logrotate write them so.
-std::vector<std::string> lines_of(std::string_view text) {
+std::vector<std::string> logical_lines(std::string_view text) {
     constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-    std::istringstream lines(std::string(text.substr(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0)));
+    if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
     std::vector<std::string> out;
     bool continued = false;
-    for (std::string whole; std::getline(lines, whole);) {
+    for (const std::string& whole : lines_of(text)) {
         const std::string_view line = trimmed(whole);
         if (line.starts_with('#') || line.starts_with(';')) continue;
         if (!continued) out.emplace_back();
@@ -45,7 +46,7 @@ std::vector<Setting> settings_of(const std::vector<SiteFile>& drop_ins) {
     std::vector<Setting> settings;
     for (const SiteFile& file : drop_ins) {
         bool in_service = false;
-        for (const std::string_view line : lines_of(file.text)) {
+        for (const std::string_view line : logical_lines(file.text)) {
             if (line.starts_with('[')) in_service = line == "[Service]";
             const std::size_t sign = line.find('=');
             if (!in_service || sign == std::string_view::npos) continue;
@@ -107,7 +108,7 @@ void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
 
 std::vector<std::string> patterns_of(const SiteFile& rotation) {
     std::vector<std::string> patterns;
-    for (std::string line : lines_of(rotation.text)) {
+    for (std::string line : logical_lines(rotation.text)) {
         std::ranges::replace_if(line, [](char c) { return c == '"' || c == '\'' || c == '{'; }, ' ');
         std::istringstream words(line);
         for (std::string word; words >> word && word.starts_with('/');) patterns.push_back(word);

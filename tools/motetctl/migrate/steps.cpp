@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/address.h"
 #include "tools/motetctl/fixed_words.h"
 
@@ -60,9 +61,8 @@ std::string units_of(const Machine& machine, Steps& out) {
 std::optional<Votes> votes_in(const std::string& status) {
     namespace tool = ctl::fixed::quorumtool;
     Votes votes;
-    std::istringstream lines(status);
     bool device_votes_for_all = true;
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line : lines_of(status)) {
         std::istringstream value(line.substr(line.find(':') + 1));
         if (line.starts_with(tool::kNodes)) value >> votes.nodes;
         if (line.starts_with(tool::kTotal)) value >> votes.total;
@@ -99,8 +99,7 @@ Steps steps_for(const Machine& machine) {
 
 // A member's line has its id, its votes, perhaps the state of a device, and its addresses with commas between them.
 void compare_addresses(const config::LinkTable& motets, const std::string& members, Steps& steps) {
-    std::istringstream lines(members);
-    for (std::string line; std::getline(lines, line);) {
+    for (std::string& line : lines_of(members)) {
         std::ranges::replace(line, ',', ' ');
         std::istringstream words(line);
         NodeId node = 0;

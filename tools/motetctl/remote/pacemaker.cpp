@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <ctime>
-#include <sstream>
 #include <thread>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/remote/pacemaker_status.h"
@@ -126,8 +126,7 @@ std::string sbd_setting(const std::string& name) {
     std::string value;
     for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
         const Result<std::string> text = read_file(path);
-        std::istringstream lines(text ? *text : "");
-        for (std::string line; std::getline(lines, line);) {
+        for (std::string& line : lines_of(text ? *text : "")) {
             std::erase_if(line, [](char c) { return std::string_view(" \t\r\"'").find(c) != std::string_view::npos; });
             if (line.starts_with(name + "=")) value = line.substr(name.size() + 1);
         }
@@ -228,7 +227,7 @@ std::string obstacle_to_stop(const Words& nodes, bool all) {
     return formatted(
         "Pacemaker cannot shut down on {}, as it cannot stop {}; a resource that depends on that is not managed, or has "
         "failed to stop; see crm_mon -1",
-        change::joined(nodes), change::joined(*left));
+        joined(nodes), joined(*left));
 }
 
 bool may_end_dlm(NodeId node) {
@@ -287,10 +286,10 @@ Status await_stops(const Words& ids) {
         if (!failed.empty())
             return Error{formatted(
                 "these resources have failed, and may still run: {}; stop them by hand, and run crm_resource --cleanup{}",
-                change::joined(failed), kWayBack)};
+                joined(failed), kWayBack)};
         if (left.empty()) return Done{};
         return Error{
-            formatted("these resources still run: {}. {}{}", change::joined(lost(left, {}, false)),
+            formatted("these resources still run: {}. {}{}", joined(lost(left, {}, false)),
                       now.unclean.empty()
                           ? "Pacemaker does not stop them; see crm_mon -1, or stop them by hand and give --drop-resources"
                           : change::about_unclean(*now.unclean.begin()),
@@ -323,8 +322,8 @@ Status settle(bool idle, const Words& resources) {
         const Words missing = lost(resources, *running, true);
         if (missing.empty()) return Done{};
         if (std::chrono::steady_clock::now() > until)
-            return Error{formatted("these resources do not run again, or on fewer nodes: {}; see crm_mon -1",
-                                   change::joined(missing))};
+            return Error{
+                formatted("these resources do not run again, or on fewer nodes: {}; see crm_mon -1", joined(missing))};
     }
 }
 

@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
 #include <thread>
 
+#include "libs/base/text.h"
 #include "libs/config/changes.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/soundness.h"
@@ -29,10 +29,10 @@ using Texts = std::map<std::string, std::string>;
 
 // A line or a word that is not known here is left out. "HB interval" comes twice; the second is derived.
 Texts device_settings(std::chrono::seconds limit) {
-    std::istringstream lines(run_one({{"/usr/sbin/corosync-qdevice-tool", "-s", "-v"}}, limit).output);
+    const Outcome status = run_one({{"/usr/sbin/corosync-qdevice-tool", "-s", "-v"}}, limit);
     namespace tool = fixed::qdevice;
     Texts out;
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line : lines_of(status.output)) {
         const std::string label = line.substr(0, line.find(':')), value = line.substr(line.rfind('\t') + 1);
         if (label == tool::kHost) {
             out["net.host"] = value.substr(0, value.rfind(':'));

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
 #include "libs/witness/caller.h"
@@ -103,7 +104,7 @@ Result<std::string> witness_key(const change::Contents& files, const change::Wor
     const Result<std::string> key = key_of(files);
     if (!key) return key.error();
     return formatted("{} {}{}\n", change::name_at_witness(files.settings), *key,
-                     used.empty() ? "" : " " + change::joined(used, ","));
+                     used.empty() ? "" : " " + joined(used, ","));
 }
 
 change::Words addresses_of_witness(const std::string& host) {

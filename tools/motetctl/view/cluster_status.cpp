@@ -2,6 +2,7 @@
 #include <array>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/survey.h"
@@ -83,7 +84,7 @@ Words cells_of(const Json& row) {
             (key.empty() ? "-" : key) + changed("key_changed"),
             flag_of(row, "pacemaker", false) ? running : "-",
             text_of(row, "health"),
-            boot.empty() ? "nothing" : change::joined(boot, ",")};
+            boot.empty() ? "nothing" : joined(boot, ",")};
 }
 
 // By the word of a quorate node, if there is one. Empty where no Pacemaker answers.
@@ -121,7 +122,7 @@ std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
         const std::string where = id < 0    ? "run nowhere"
                                   : id == 0 ? "on remote nodes"
                                             : "on " + (name.empty() ? formatted("node {}", id) : printable(name));
-        out += hanging(padded(out.empty() ? "Resources" : "", 13), formatted("{}: {}", where, change::joined(names)));
+        out += hanging(padded(out.empty() ? "Resources" : "", 13), formatted("{}: {}", where, joined(names)));
     }
     if (out.empty()) out = padded("Resources", 13) + "none\n";
     if (all.contains("last_fencing")) {

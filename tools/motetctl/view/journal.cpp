@@ -1,7 +1,6 @@
 #include "tools/motetctl/view/journal.h"
 
-#include <sstream>
-
+#include "libs/base/text.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/programs.h"
 
@@ -54,8 +53,7 @@ std::string journal_warnings(const Invocation& invocation) {
     if (answers.front().status != 0) return "";
     Json warnings = Json::array();
     for (const Outcome& answer : answers) {
-        std::istringstream lines(answer.output);
-        for (std::string line; std::getline(lines, line);)
+        for (const std::string& line : lines_of(answer.output))
             add_entry(warnings, Json::parse(line, nullptr, false), &answer != answers.data());
     }
     return dumped({{"schema", kSchema}, {"warnings", warnings}}) + "\n";

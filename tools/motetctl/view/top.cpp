@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/health/health.h"
 
 namespace motet::ctl {
@@ -173,16 +174,13 @@ void Top::groups(Lines& out, std::size_t most) const {
     for (const Json& group : all) {
         if (shown == most) break;
         ++shown;
-        std::string nodes;
-        std::vector<std::string> seen;
+        std::vector<std::string> nodes;
         for (const Json& member : list_of(group, "members")) {
             const std::string node = text_of(member, "node", "?");
-            if (std::find(seen.begin(), seen.end(), node) != seen.end()) continue;
-            seen.push_back(node);
-            nodes += (nodes.empty() ? "" : " ") + node;
+            if (!std::ranges::contains(nodes, node)) nodes.push_back(node);
         }
         out.add(padded(cut(text_of(group, "name", "?"), 30), 30) + right(text_of(group, "member_count", "-"), 9) + "  " +
-                nodes);
+                joined(nodes, " "));
     }
     if (count > static_cast<std::int64_t>(shown))
         out.add(formatted("and {} more groups", count - static_cast<std::int64_t>(shown)));
