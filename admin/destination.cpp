@@ -47,7 +47,7 @@ std::string Destination::stall(Duration interval) {
 }
 
 bool Destination::is_deleted(int fd) {
-    struct stat file {};
+    struct stat file{};
     return fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && file.st_nlink == 0;
 }
 

@@ -26,7 +26,7 @@ constexpr std::size_t kWaitingShownMax = 512;
 constexpr Duration kSyncEvery = milliseconds(100);
 
 off_t size_of(int fd) {
-    struct stat st {};
+    struct stat st{};
     return fstat(fd, &st) == 0 ? st.st_size : 0;
 }
 

@@ -43,7 +43,7 @@ T must(Result<T> result) {
 }
 
 config::Snapshot snapshot_in(int fd) {
-    struct stat st {};
+    struct stat st{};
     Bytes bytes(fstat(fd, &st) == 0 ? std::min(static_cast<std::size_t>(st.st_size), config::kSnapshotMax) : 0);
     (void)!pread(fd, bytes.data(), bytes.size(), 0);
     return must(config::Snapshot::decode(bytes));

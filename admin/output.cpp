@@ -35,13 +35,13 @@ int write_whole(int fd, std::string_view text) {
 }
 
 off_t size_before_write(int fd, const spool::Progress& progress) {
-    struct stat file {};
+    struct stat file{};
     if (fstat(fd, &file) != 0) return 0;
     return in_hand(progress, file) ? std::min(progress.size_before, file.st_size) : file.st_size;
 }
 
 int write_once(int fd, std::string_view text, spool::Progress& progress, const Staging& staging) {
-    struct stat file {};
+    struct stat file{};
     if (fstat(fd, &file) != 0) return errno;
     const bool staged = !S_ISREG(file.st_mode) && text.size() <= staging.bytes.size();
     const auto size = static_cast<off_t>(text.size());

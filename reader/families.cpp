@@ -48,12 +48,10 @@ void resolve(config::Snapshot& snapshot, const std::vector<HostName>& hosts, Nam
     // Another ip_version waits for a restart, and the addresses with it.
     if (running != nullptr && config::derive(*running).ip_version != settings.ip_version) running = nullptr;
     std::vector<Host> questions(hosts.size());
-    std::ranges::transform(hosts, questions.begin(), [&](const HostName& host) {
-        return Host{host.name, settings.ip_version};
-    });
+    std::ranges::transform(hosts, questions.begin(),
+                           [&](const HostName& host) { return Host{host.name, settings.ip_version}; });
     std::vector<std::string> found = names.addresses(questions);
-    std::ranges::replace_if(
-        found, [](const std::string& text) { return !config::parse_address(text); }, "");
+    std::ranges::replace_if(found, [](const std::string& text) { return !config::parse_address(text); }, "");
 
     for (std::size_t link = 0; link < kLinksMax && allows_both(settings.ip_version); ++link) {
         const Family numeric = of_numeric_addresses(settings, link);

@@ -1,8 +1,9 @@
-// Messages as sentences with gaps: formatted("node {} is down: {}", id, cause). The compiler checks the gaps against the values.
+// Messages as sentences with gaps: formatted("node {} is down: {}", id, cause). The compiler checks the gaps against the
+// values.
 //
-// Use this and not std::format, which compiles the whole formatter anew in every source that calls it. Use neither std::print, which
-// throws on a full disk, nor the time zones of <chrono>, which open files that a confined process cannot. Client libraries do not
-// link this.
+// Use this and not std::format, which compiles the whole formatter anew in every source that calls it. Use neither
+// std::print, which throws on a full disk, nor the time zones of <chrono>, which open files that a confined process cannot.
+// Client libraries do not link this.
 #pragma once
 #include <format>
 #include <string>

@@ -16,7 +16,7 @@ inline std::string behind_trusted_links(std::filesystem::path path) {
     for (int followed = 0; followed < kLinksFollowedMax; ++followed) {
         std::error_code no_link;
         const std::filesystem::path target = std::filesystem::read_symlink(path, no_link);
-        struct stat folder {};
+        struct stat folder{};
         if (no_link || stat((path.parent_path() / ".").c_str(), &folder) != 0) break;
         if ((folder.st_uid != 0 && folder.st_uid != geteuid()) || (folder.st_mode & (S_IWGRP | S_IWOTH)) != 0) break;
         path = path.parent_path() / target;

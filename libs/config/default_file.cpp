@@ -21,7 +21,7 @@ constexpr std::size_t kStarterSize = 415;
 constexpr std::string_view kStarterSha256 = "5857b32a54a8411619556a334a5df8464c38ff4827f0514f779c4a633ffdaa10";
 
 std::optional<struct stat> status_of(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     return stat(path.c_str(), &status) == 0 ? std::optional(status) : std::nullopt;
 }
 

@@ -43,7 +43,7 @@ bool read_at(int file, std::uint64_t offset, std::span<std::uint8_t> bytes) {
 }
 
 std::uint64_t size_of(int file) {
-    struct stat st {};
+    struct stat st{};
     return fstat(file, &st) == 0 ? static_cast<std::uint64_t>(st.st_size) : 0;
 }
 
@@ -209,9 +209,7 @@ Store::Read Store::inspect(const std::string& directory, Stored& stored) {
 }
 
 bool Store::in_use() const {
-    struct flock all {
-        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0
-    };
+    struct flock all{.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0};
     return fcntl(open_to_read("lock").get(), F_GETLK, &all) == 0 && all.l_type != F_UNLCK;
 }
 

@@ -21,7 +21,7 @@ Result<std::string> enter_room(Entering how) {
     for (int fd = kRoomFd; fd < kRoomFd + kRoomFdsMax; ++fd) {
         const int type = kind_of(fd);
         if (type == 0) {
-            struct stat st {};
+            struct stat st{};
             // The empty root, by descriptor. Anything else that stands here is not ours.
             if (any && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) g_root = fd;
             continue;

@@ -20,7 +20,7 @@ constexpr rlim_t kLeftForKeys = rlim_t{3} * 65536;
 int read_object(dl_phdr_info* object, std::size_t, void*) {
     const auto page = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
     for (int i = 0; i < object->dlpi_phnum; ++i) {
-        const ElfW(Phdr)& part = object->dlpi_phdr[i];
+        const ElfW(Phdr) & part = object->dlpi_phdr[i];
         if (part.p_type != PT_LOAD) continue;
         const std::uintptr_t begin = (object->dlpi_addr + part.p_vaddr) / page * page;
         const std::uintptr_t end = object->dlpi_addr + part.p_vaddr + part.p_memsz;

@@ -68,7 +68,7 @@ Status answer_refusals() {
         if (name == "?") name = call == kCalls - 1 ? "beyond 510" : std::to_string(call);
         name.copy(g_names[call], kNameMax - 1);
     }
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_sigaction = on_refused;
     action.sa_flags = SA_SIGINFO | SA_RESTART;
     sigemptyset(&action.sa_mask);

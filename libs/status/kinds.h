@@ -12,9 +12,7 @@ struct AnyField {
     void operator()(std::string_view /*name*/, const auto& /*field*/) const {}
 };
 template <class T>
-concept HasFields = requires(const T& what) {
-    what.each_field(AnyField());
-};
+concept HasFields = requires(const T& what) { what.each_field(AnyField()); };
 
 // Text from outside, which is cut so that the page holds it.
 template <std::size_t Most>

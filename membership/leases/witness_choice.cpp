@@ -92,9 +92,8 @@ bool WitnessChoice::follow(std::size_t whole, Duration timeout, Instant now) {
 }
 
 bool WitnessChoice::hears_other(Instant now) const {
-    return std::ranges::any_of(sightings_, [&](const Sighting& one) {
-        return one.until > now && choice_ != Choice{one.witness.identity, true};
-    });
+    return std::ranges::any_of(
+        sightings_, [&](const Sighting& one) { return one.until > now && choice_ != Choice{one.witness.identity, true}; });
 }
 
 }  // namespace motet::leases

@@ -24,7 +24,7 @@ constexpr int kStartTimeoutMs = 30'000;
 }  // namespace
 
 Result<config::Snapshot> read_snapshot(int fd) {
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd, &info) != 0 || info.st_size <= 0 || static_cast<std::size_t>(info.st_size) > config::kSnapshotMax)
         return error("the configuration snapshot has an impossible size");
     Bytes bytes(static_cast<std::size_t>(info.st_size));

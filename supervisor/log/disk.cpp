@@ -32,7 +32,7 @@ Disk* g_at_crash = nullptr;
 
 int hand_to_admin(spool::Destination destination, const std::string& path, int flags) {
     const int file = open(path.c_str(), flags, 0640);
-    struct stat st {};
+    struct stat st{};
     if (file < 0 || fstat(file, &st) != 0) return errno;
     if (S_ISFIFO(st.st_mode) || (flags != logging::kLogFileFlags && !S_ISREG(st.st_mode))) return EOPNOTSUPP;
     fcntl(file, F_SETFL, O_APPEND);
@@ -197,8 +197,7 @@ void Disk::save_flight_data() {
     const SpawnRequest writer{.program = node_.libexec + "/motet-flight-data",
                               .arguments = children_.quarters(admin).arguments(),
                               .descriptor = control::kChildFd};
-    run(
-        kFlightData, theirs.get(), [&] { return write_flight_data(writer, node_.options.state_dir, name); }, done);
+    run(kFlightData, theirs.get(), [&] { return write_flight_data(writer, node_.options.state_dir, name); }, done);
 }
 
 // Not safe in a handler by the letter, like everything that could be told at such a moment; the process ends either way.

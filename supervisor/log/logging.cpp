@@ -52,7 +52,7 @@ Log& the_log() {
 // systemd names device and inode of the journal's stream; it may have been redirected since.
 bool errors_go_to_journal() {
     const char* const given = std::getenv("JOURNAL_STREAM");
-    struct stat st {};
+    struct stat st{};
     return given != nullptr && fstat(STDERR_FILENO, &st) == 0 &&
            given == std::to_string(st.st_dev) + ":" + std::to_string(st.st_ino);
 }

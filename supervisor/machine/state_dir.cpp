@@ -39,7 +39,7 @@ std::vector<std::string> state_files(const std::string& directory) {
 // Whole or not at all, and on the disk. Either directory may be another user's.
 bool copy(const std::string& from, const std::string& directory, const std::string& name) {
     const UniqueFd source(open(from.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-    struct stat st {};
+    struct stat st{};
     if (!source || fstat(source.get(), &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > kFileMax) return false;
     const std::string to = directory + name, fresh = to + ".new";
     unlink(fresh.c_str());

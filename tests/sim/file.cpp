@@ -8,7 +8,7 @@ namespace {
 
 struct FileKey {
     const char* name;
-    std::uint32_t File::*field;
+    std::uint32_t File::* field;
 };
 constexpr FileKey kFileKeys[] = {{"version", &File::version},
                                  {"heavy", &File::heavy},

@@ -1,9 +1,11 @@
-// The libraries for services allocate with the operators of the program that has loaded them, and not with those of their own hidden
-// C++ runtime. Strings, vectors and engines cross the interface, so each side frees what the other has allocated, and the program may
-// have an allocator of its own or a sanitizer. The handler for a lack of memory has to reach the program's runtime too.
+// The libraries for services allocate with the operators of the program that has loaded them, and not with those of their
+// own hidden C++ runtime. Strings, vectors and engines cross the interface, so each side frees what the other has
+// allocated, and the program may have an allocator of its own or a sanitizer. The handler for a lack of memory has to reach
+// the program's runtime too.
 //
-// The linker sends every call of these three functions here (module.mk). All other forms of new and delete end in them, except the
-// aligned ones, whose objects stay inside. A weak reference takes nothing from libstdc++.a, so the loader binds it to the program's.
+// The linker sends every call of these three functions here (module.mk). All other forms of new and delete end in them,
+// except the aligned ones, whose objects stay inside. A weak reference takes nothing from libstdc++.a, so the loader binds
+// it to the program's.
 #include <algorithm>
 #include <cstdlib>
 #include <new>

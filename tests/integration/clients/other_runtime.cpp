@@ -1,5 +1,6 @@
-// other_runtime throw|cancel|reload LIBRARY: what a C++ program with another runtime than that inside libcpg may do with it. The exit
-// status says whether it went right. The library is loaded by hand, so that nothing else keeps it in the process.
+// other_runtime throw|cancel|reload LIBRARY: what a C++ program with another runtime than that inside libcpg may do with
+// it. The exit status says whether it went right. The library is loaded by hand, so that nothing else keeps it in the
+// process.
 #include <corosync/cpg.h>
 #include <dlfcn.h>
 #include <malloc.h>
@@ -77,8 +78,11 @@ void* dispatch(void* handle) {
 bool cancels() {
     cpg_handle_t handle = 0;
     pthread_t thread{};
-    const auto note = [](cpg_handle_t, const cpg_name*, std::uint32_t, std::uint32_t, void*, std::size_t) { delivered = true; };
-    if (!join(handle, note) || !send(handle, "one") || pthread_create(&thread, nullptr, dispatch, &handle) != 0) return false;
+    const auto note = [](cpg_handle_t, const cpg_name*, std::uint32_t, std::uint32_t, void*, std::size_t) {
+        delivered = true;
+    };
+    if (!join(handle, note) || !send(handle, "one") || pthread_create(&thread, nullptr, dispatch, &handle) != 0)
+        return false;
     if (!patiently([] { return delivered ? CS_OK : CS_ERR_TRY_AGAIN; })) return false;
     void* result = nullptr;
     return pthread_cancel(thread) == 0 && pthread_join(thread, &result) == 0 && result == PTHREAD_CANCELED && unwound &&
@@ -89,7 +93,8 @@ bool reloads(const char* path) {
     std::size_t first = 0;
     for (int load = 0; load < kLoads; ++load) {
         cpg_handle_t handle = 0;
-        if (!patiently([&] { return CPG(cpg_initialize)(&handle, nullptr); }) || CPG(cpg_finalize)(handle) != CS_OK) return false;
+        if (!patiently([&] { return CPG(cpg_initialize)(&handle, nullptr); }) || CPG(cpg_finalize)(handle) != CS_OK)
+            return false;
         if (dlclose(library) != 0 || (library = dlopen(path, RTLD_NOW)) == nullptr) return false;
         if (load == 0) first = mallinfo2().uordblks;
     }

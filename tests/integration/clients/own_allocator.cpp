@@ -1,5 +1,5 @@
-// Operators new and delete whose memory free() does not take, and which take none of malloc(). Linked into a program, they end it
-// when something is freed by another allocator than its own.
+// Operators new and delete whose memory free() does not take, and which take none of malloc(). Linked into a program, they
+// end it when something is freed by another allocator than its own.
 #include <unistd.h>
 
 #include <cstddef>

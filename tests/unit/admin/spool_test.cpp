@@ -48,7 +48,7 @@ TEST_F(SpoolTest, WhatIsDiscardedTakesNoMemory) {
     append(20'000);
     const std::uint64_t kept = writer.head() - 100'000;
     writer.discard(kept);
-    struct stat file {};
+    struct stat file{};
     ASSERT_EQ(fstat(fds.writable, &file), 0);
     EXPECT_LT(file.st_blocks * 512, 400'000);
     for (auto read = reader.read(0); read; read = reader.read(read->next)) {

@@ -21,8 +21,9 @@ TEST(Orders, EveryActionIsReadAsTheKindThatWasWritten) {
         const std::optional<Action> read = ctl::action_in(ctl::line_of(action));
         EXPECT_TRUE(read && read->index() == action.index()) << ctl::line_of(action);
     };
-    [&]<std::size_t... kIndex>(std::index_sequence<kIndex...>) { (comes_back(Action(std::in_place_index<kIndex>)), ...); }
-    (std::make_index_sequence<std::variant_size_v<Action>>());
+    [&]<std::size_t... kIndex>(std::index_sequence<kIndex...>) {
+        (comes_back(Action(std::in_place_index<kIndex>)), ...);
+    }(std::make_index_sequence<std::variant_size_v<Action>>());
 }
 
 TEST(Orders, AreThoseOfReleaseSix) {

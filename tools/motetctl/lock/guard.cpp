@@ -163,7 +163,7 @@ Signals::Signals() {
     sigset_t handled;
     sigemptyset(&handled);
     for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGTSTP}) {
-        struct sigaction now {};
+        struct sigaction now{};
         sigaction(number, nullptr, &now);
         if (now.sa_handler != SIG_IGN) sigaddset(&handled, number);  // as under nohup
     }

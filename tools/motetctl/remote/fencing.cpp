@@ -20,8 +20,7 @@ bool has(const Words& words, const std::string& word) {
 Words values_of(const Pairs& pairs, const Words& names) {
     Words out;
     for (auto [name, value] : pairs) {
-        std::ranges::replace_if(
-            value, [](char c) { return c == ',' || c == ';'; }, ' ');
+        std::ranges::replace_if(value, [](char c) { return c == ',' || c == ';'; }, ' ');
         std::istringstream items(has(names, name) ? value : "");
         for (std::string item; items >> item;) out.push_back(item.substr(0, item.find_first_of(":=")));
     }

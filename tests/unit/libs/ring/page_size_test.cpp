@@ -100,7 +100,7 @@ TEST_P(PageSize, TheLayoutIsTheSameEverywhere) {
     const auto made = create_segment(Role::worker, 7, kCapacityMin, 8192);
     ASSERT_TRUE(made);
     const Fds fds(*made);
-    struct stat st {};
+    struct stat st{};
     ASSERT_EQ(fstat(fds.fds.read_only, &st), 0);
     EXPECT_EQ(static_cast<std::uint64_t>(st.st_size), 4096 + kCapacityMin + 8192);
     std::uint64_t words[8] = {};
