@@ -35,7 +35,7 @@ std::string misfit_of(const Command& command, const Arguments& given) {
     if (command.run == nullptr) return given.operands[0] + ": no such verb";
     for (const auto& [name, value] : given.options)
         if (!is_among(command.options, name) && !is_among(common_options(), name))
-            return formatted("--{} is an option of another verb", name);
+            return motet::formatted("--{} is an option of another verb", name);
     if (command.counts_operands) return "";
     std::size_t most = 0;
     std::istringstream names(command.operands);
@@ -72,7 +72,7 @@ int main(int argc, char** argv) {
         const double seconds = std::strtod(text.c_str(), &end);
         if (*end != '\0' || !(seconds > 0 && seconds <= 3600))
             return bad_usage(invocation,
-                             formatted("--timeout {}: a number of seconds from above 0 to 3600 is needed", text));
+                             motet::formatted("--timeout {}: a number of seconds from above 0 to 3600 is needed", text));
         invocation.limit_ms = static_cast<int>(seconds * 1000);
     }
     if (common.has("version")) return std::printf("motetctl %s\n", motet::version()) < 0 ? kNoAnswer : kOk;

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <sstream>
+#include <utility>
 
 #include "libs/base/format.h"
 #include "tools/motetctl/lock/guard.h"
@@ -35,7 +36,7 @@ std::string why(cs_error_t error, const std::string& runtime_dir) {
         return formatted("no node answers in {}; is motet running, and of this version?", runtime_dir);
     if (error == CS_ERR_TIMEOUT || error == CS_ERR_TRY_AGAIN)
         return "the node does not answer in time; see motetctl status";
-    return formatted("the node refuses with error {}; see motetctl status", error);
+    return formatted("the node refuses with error {}; see motetctl status", std::to_underlying(error));
 }
 
 std::string why(Turn turn, const std::optional<Process>& older) {
