@@ -20,8 +20,9 @@ EXTRA_DIST += witness/alone.mk witness/static_program.cpp tests/integration/quor
 witness witness-static:
 	@$(prepare_goal)
 	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' CXX='$(CXX)' $@
-# Each form of the witness serves a pair.
+# Each form of the witness serves a pair. As for all systems that tests fetch, the mirror may be a snapshot.
 check-witness: all tests/integration/clients/quorum_witness$(EXEEXT)
 	@$(prepare_goal)
-	@$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' CXX='$(CXX)' witness witness-static
+	@APT_OPTION='Acquire::Check-Valid-Until "false"' \
+		$(MAKE) --no-print-directory -f $(srcdir)/witness/alone.mk SRC='$(srcdir)' CXX='$(CXX)' witness witness-static
 	@MOTET_BUILD='$(abs_builddir)' $(PYTHON3) $(srcdir)/tests/integration/quorum/witness_forms.py

@@ -109,8 +109,7 @@ bool change_user(const Identity& who) {
 // Of the calling thread.
 Status drop_capabilities(const Who& who, Report& report) {
     // Ordinary users have none to drop; their bounding set stays, and without new privileges it is moot.
-    (void)capng_get_caps_process();
-    const bool bounds = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1;
+    const bool bounds = capng_get_caps_process() == 0 && capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1;
     if (geteuid() == 0 && !bounds) report.missing.emplace_back("empty capability bounding set (no CAP_SETPCAP)");
     capng_clear(CAPNG_SELECT_ALL);
     if (!who.change && geteuid() == 0 && syscall(SYS_setgroups, 0, nullptr) != 0)
