@@ -69,11 +69,9 @@ TEST_F(Page, AReaderNeverSeesAMixture) {
         for (int i = 0; i < 20'000; ++i) writer.publish(std::string(1 + static_cast<std::size_t>(i % 700), static_cast<char>('a' + i % 26)), i);
         done = true;
     });
-    std::size_t seen = 0;
     do {
         const auto status = read_status(bytes, sizeof bytes);
         if (!status) continue;
-        ++seen;
         ASSERT_EQ(status->text.find_first_not_of(status->text[0]), std::string::npos);
         ASSERT_EQ(status->text.size(), 1 + static_cast<std::size_t>(status->written_ns % 700));
     } while (!done);
