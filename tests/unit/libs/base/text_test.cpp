@@ -33,5 +33,11 @@ TEST(Text, ValuesFillTheirGapsByteForByte) {
     EXPECT_EQ(formatted("node {}: {}.", std::uint8_t{7}, odd), "node 7: " + odd + ".");
 }
 
+TEST(Text, WhatDerivesFromAStringIsAText) {
+    struct Cause : std::string {};
+    EXPECT_EQ(formatted("down: {}", Cause{"no carrier"}), "down: no carrier");
+    static_assert(!TextOrNumber<Parts> && !TextOrNumber<bool>);
+}
+
 }  // namespace
 }  // namespace motet
