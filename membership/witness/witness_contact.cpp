@@ -38,8 +38,10 @@ void WitnessContact::configure(const config::TotemSettings& settings, loop::Poll
                                  : label == stored.label    ? stored.key
                                                             : "";
         for (const int fd : caller_ ? caller_->descriptors() : std::vector<int>()) poller.remove(fd);
-        caller_.reset();
-        if (label != 0 && keys_) caller_.emplace(wanted.port, kept);
+        if (label != 0 && keys_)
+            caller_.emplace(wanted.port, kept);
+        else
+            caller_.reset();
         for (const int fd : caller_ ? caller_->descriptors() : std::vector<int>()) (void)!poller.add(fd, tag);
         named_at_ = now;
         looked_up_at_ = now - kLookUpEvery;

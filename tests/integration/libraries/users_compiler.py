@@ -36,7 +36,8 @@ def standards():
     jobs = {f"the C headers as {std}": [GCC, f"-std={std}", "-x", "c", *headers] for std in ("gnu89", "c99", "c17")}
     jobs |= {f"the C headers as {std}": [GXX, f"-std={std}", "-x", "c++", *headers] for std in ("c++98", "c++20")}
     jobs["the examples in C"] = [GCC, "-std=gnu17", *EXAMPLES.rglob("*.c")]
-    jobs["the headers for services as C++20"] = [GXX, "-std=c++20", "-pedantic", "-x", "c++-header", *SERVICE_HEADERS.rglob("*.h")]
+    for header in SERVICE_HEADERS.rglob("*.h"):
+        jobs[f"the declarations of {header.name} as C++20"] = [GXX, "-std=c++20", "-pedantic", "-include", header, "-x", "c++", os.devnull]
     compiles({what: [*command, "-fsyntax-only"] for what, command in jobs.items()})
 
 

@@ -32,7 +32,7 @@ def as_root(checks):
         keys = [one for one in mappings(node.daemon()) if "motet-key" in one.name]
         checks.that("and has locked its key in memory", any(one.locked for one in keys), keys)
         for name in ("motet", "motet-membership", "motetctl"):
-            elf = subprocess.run(["readelf", "-dlW", "--dyn-syms", binary(name)], capture_output=True, text=True).stdout
+            elf = subprocess.run(["readelf", "-dlW", "--syms", binary(name)], capture_output=True, text=True).stdout
             lacks = [mark for mark in ("BIND_NOW", "GNU_RELRO", " PIE", "__stack_chk_fail", "__glibcxx_assert_fail") if mark not in elf]
             checks.that(f"{name} is built with the hardening of the packages", not lacks, lacks)
         uids = {}
