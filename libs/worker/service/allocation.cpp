@@ -18,6 +18,10 @@ namespace motet::service {
 [[gnu::weak, gnu::visibility("default")]] std::new_handler programs_set_new_handler(std::new_handler handler) noexcept
     asm("__real__ZSt15set_new_handlerPFvvE");
 
+// In libstdc++.a, std::nothrow would bring set_new_handler() along, and the weak reference would end there.
+extern const std::nothrow_t nothrow asm("_ZSt7nothrow");
+const std::nothrow_t nothrow;
+
 void* allocate(std::size_t size) asm("__wrap__Znwm");
 void release(void* memory) noexcept asm("__wrap__ZdlPv");
 std::new_handler set_new_handler(std::new_handler handler) noexcept asm("__wrap__ZSt15set_new_handlerPFvvE");
