@@ -26,7 +26,8 @@ bool read_into(T& out, const Json& json) {
         if (!json.is_string()) return false;
         out = printable(json.get_ref<const std::string&>());
     } else if constexpr (requires { out.has_value(); }) {
-        if (!read_into(out.emplace(), json)) out.reset();
+        // Clang, which lints and fuzzes this, finds no default constructor for a nested struct with initializers.
+        if (!read_into(out.emplace(typename T::value_type{}), json)) out.reset();
     } else if constexpr (requires { out.pop_back(); }) {
         if (!json.is_array()) return false;
         for (const Json& item : json)

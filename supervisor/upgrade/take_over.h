@@ -75,7 +75,7 @@ private:
     template <class T> void one(std::optional<T>& value) {
         bool there = value.has_value();
         one(there);
-        if (reading_ && there) value.emplace();
+        if (reading_ && there) value.emplace(T{});   // Clang, which lints this, finds no default constructor of a nested class
         if (there && value) one(*value);
     }
     template <class L> void list(L& all) {

@@ -168,7 +168,8 @@ def spread(values, digits=0):
 def compare(turns, folder):
     engines = {"libmotet-rsm": motet}
     source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "raftload.cpp")
-    if subprocess.run(["c++", "-std=c++23", "-O2", "-static-libstdc++", source, "-o", f"{folder}/raftload", "-lraft", "-luv"], check=False).returncode == 0:
+    compiler = ["c++", "-std=c++23", "-O2", "-static-libstdc++"]
+    if subprocess.run([*compiler, source, "-o", f"{folder}/raftload", "-lraft", "-luv"], check=False).returncode == 0:
         engines["libraft"] = functools.partial(libraft, f"{folder}/raftload", False)
         engines["libraft, batched"] = functools.partial(libraft, f"{folder}/raftload", True)
     for clients, figure, unit in ((64, 0, "writes a second"), (1, 1, "us for a write")):

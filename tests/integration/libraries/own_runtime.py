@@ -34,8 +34,8 @@ def symbols(file, *which):
 
 checks = Checks()
 if not Path(BUILD, "build-aux/runtime").is_dir():
-    loaded = too_new(binary("motet-config"))
-    checks.that("with a shared runtime both libraries are loaded", {"libstdc++", "libyaml-cpp"} <= {n.split(".")[0] for n in loaded}, loaded)
+    loaded = {name.split(".")[0] for name in too_new(binary("motet-config"))}
+    checks.that("with a shared runtime both libraries are loaded", {"libstdc++", "libyaml-cpp"} <= loaded, loaded)
     checks.end()
 libraries = [*Path(LIBRARIES).glob("*.so"), *Path(BUILD, "libs/worker/.libs").glob("*.so")]
 checks.that("all libraries are built", len(libraries) == 11, libraries)

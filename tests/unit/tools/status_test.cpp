@@ -64,7 +64,7 @@ TEST(Status, WhatIsWrittenIsReadAgain) {
     Membership page;
     page.name = std::string(kLongTextMax + 1, 'n');
     page.wait = {.for_ = "lease", .at = 1, .node = 2, .ms = 3, .text = "a\033b"};
-    page.witness_state.emplace().troubles = {{{"witness-disk", "full"}}};
+    page.witness_state.emplace(Membership::Witness{}).troubles = {{{"witness-disk", "full"}}};
     const health::Json json = health::Json::parse(to_json(page));
     EXPECT_EQ(json["wait"]["for"], "lease");
     EXPECT_FALSE(json.contains("links"));
