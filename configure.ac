@@ -7,6 +7,9 @@ AC_CONFIG_MACRO_DIR([m4])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall -Wno-portability dist-xz no-dist-gzip])
 AM_MAINTAINER_MODE([enable])
 AM_SILENT_RULES([yes])
+dnl By their whole paths: a later shell, or sudo, may have the distribution's older compiler first in PATH.
+AS_IF([test -z "$CC"], [AC_PATH_TOOL([CC], [gcc])])
+AS_IF([test -z "$CXX"], [AC_PATH_TOOL([CXX], [g++])])
 AC_USE_SYSTEM_EXTENSIONS
 AM_PROG_AR
 dnl -g1 is enough for a backtrace; the variables that -g adds make the build a third longer.

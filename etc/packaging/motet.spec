@@ -13,7 +13,8 @@ Name:           motet
 Version:        %{version_motet}
 Release:        1%{?dist}
 Summary:        Cluster engine compatible with Corosync
-License:        BSD-3-Clause
+# motet-config contains yaml-cpp, and all programs parts of GCC's libraries.
+License:        BSD-3-Clause AND MIT AND GPL-3.0-or-later WITH GCC-exception-3.1
 Source0:        %{source_name}.tar.xz
 ExclusiveArch:  x86_64 aarch64 ppc64le
 
@@ -88,6 +89,9 @@ A voter outside the cluster. When a pair of nodes, or two equal sites, lose each
 %install
 %make_install noinst_PROGRAMS=
 rm -f %{buildroot}%{_libdir}/*.la
+# The licence of yaml-cpp asks that its notice goes with every copy. The second place is Debian's.
+cp "$(ls %{_datadir}/licenses/yaml-cpp*/LICENSE %{_datadir}/doc/libyaml-cpp-dev/copyright 2>/dev/null | head -n 1)" \
+    %{buildroot}%{documents}/yaml-cpp.copyright
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
 
 %check

@@ -6,3 +6,7 @@ libs_base_libbase_la_SOURCES = libs/base/crc32c.cpp libs/base/sha256.cpp libs/ba
 # Apart from the rest, because the formatter is larger than a whole client library, and must not get into one.
 noinst_LTLIBRARIES += libs/base/libformat.la
 libs_base_libformat_la_SOURCES = libs/base/format.cpp libs/base/format.h
+
+# For every shared library through which an exception can pass.
+noinst_LTLIBRARIES += libs/base/libunwinder.la
+libs_base_libunwinder_la_SOURCES = libs/base/unwinder.cpp

@@ -123,6 +123,16 @@ struct rsm final : core::Host {
         stop(std::string("a callback has thrown an exception: ") + what);
     }
 
+    // A lack of memory in a callback is the application's exception like any other, and only its own runtime may catch it.
+    auto call(auto callback, auto... arguments) {
+        try {
+            return callback(context, arguments...);
+        } catch (...) {
+            callback_has_thrown = true;
+            throw;
+        }
+    }
+
     // Only ever earlier: a timer that goes off too soon is set again.
     void wake_at(Instant due) {
         if (due >= armed) return;
@@ -134,7 +144,7 @@ struct rsm final : core::Host {
 
     bool restore() override {
         rsm_in stream = store.state();
-        return callbacks.restore(context, &stream) == 0;
+        return call(callbacks.restore, &stream) == 0;
     }
 
     void send(Bytes message) override {
@@ -147,10 +157,10 @@ struct rsm final : core::Host {
         return store.rewrite(promise, log, snapshot);
     }
     bool save(const core::Checkpoint& checkpoint) override {
-        return store.save(checkpoint, [this](rsm_out& to) { return callbacks.save(context, &to) == 0; });
+        return store.save(checkpoint, [this](rsm_out& to) { return call(callbacks.save, &to) == 0; });
     }
     bool keep_copy(const core::Checkpoint& checkpoint) override {
-        return store.keep_copy(checkpoint, [this](rsm_out& to) { return callbacks.save(context, &to) == 0; });
+        return store.keep_copy(checkpoint, [this](rsm_out& to) { return call(callbacks.save, &to) == 0; });
     }
     std::uint64_t snapshot_size() const override { return store.snapshot_size(); }
     bool read_snapshot(std::uint64_t offset, Bytes& piece) override { return store.read_snapshot(offset, piece); }
@@ -162,16 +172,16 @@ struct rsm final : core::Host {
 
     Bytes apply(core::Index index, ByteView command) override {
         rsm_out result{.most = core::kDataMax};
-        callbacks.apply(context, index, command.data(), command.size(), &result);
+        call(callbacks.apply, index, command.data(), command.size(), &result);
         return std::move(result.buffer);
     }
     std::uint32_t checksum() override {
         rsm_out sum{.agreed = agreed};
-        return callbacks.save(context, &sum) == 0 ? sum.sum : ~sum.sum;
+        return call(callbacks.save, &sum) == 0 ? sum.sum : ~sum.sum;
     }
     void done(std::uint64_t request, core::Outcome outcome, ByteView result) override {
         if (callbacks.done != nullptr)
-            callbacks.done(context, request, static_cast<rsm_outcome>(outcome), result.data(), result.size());
+            call(callbacks.done, request, static_cast<rsm_outcome>(outcome), result.data(), result.size());
     }
     void tell(const core::Status& status) override {
         agreed = status.config.version;
@@ -185,7 +195,7 @@ struct rsm final : core::Host {
                        {}};
         for (const core::Voter& voter : status.config.voters)
             if (voter.identity != 0) now.voter[now.voters++] = voter.node;
-        if (callbacks.status != nullptr) callbacks.status(context, &now);
+        if (callbacks.status != nullptr) call(callbacks.status, &now);
     }
 
     const rsm_callbacks callbacks;
@@ -194,7 +204,7 @@ struct rsm final : core::Host {
         timer{timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)};
     Instant armed = motet::kNever, end_due;
     std::uint32_t agreed = 0;  // the version, as told
-    bool dispatching = false;
+    bool dispatching = false, callback_has_thrown = false;
     std::string error;
     mutable std::string obstacle;  // what rsm_error() has returned
     core::Store store;
@@ -202,32 +212,36 @@ struct rsm final : core::Host {
     std::optional<core::Replica> replica;
 };
 
-cs_error_t rsm_open(const rsm_options* options, const rsm_callbacks* callbacks, void* context, rsm** handle) try {
+cs_error_t rsm_open(const rsm_options* options, const rsm_callbacks* callbacks, void* context, rsm** handle) {
     if (options == nullptr || callbacks == nullptr || handle == nullptr || options->group == nullptr)
         return CS_ERR_INVALID_PARAM;
     if (callbacks->apply == nullptr || callbacks->save == nullptr || callbacks->restore == nullptr)
         return CS_ERR_INVALID_PARAM;
-    const std::string_view group = options->group;
-    auto nodes = node_set(options->nodes, options->node_count);
-    if (!nodes || group.empty() || group.size() > CPG_MAX_NAME_LENGTH) return CS_ERR_INVALID_PARAM;
     if ((options->directory != nullptr && *options->directory == '\0') ||
         (options->timeout_ms != 0 && options->timeout_ms < 8))
         return CS_ERR_INVALID_PARAM;
-    auto made = std::make_unique<rsm>(options->group, *callbacks, context);
-    const cs_error_t result = made->open(*options, std::move(*nodes));
-    *handle = made.release();
-    return result;
-} catch (const std::bad_alloc&) {
-    return CS_ERR_NO_MEMORY;
+    const std::string_view group = options->group;
+    std::unique_ptr<rsm> made;
+    try {
+        auto nodes = node_set(options->nodes, options->node_count);
+        if (!nodes || group.empty() || group.size() > CPG_MAX_NAME_LENGTH) return CS_ERR_INVALID_PARAM;
+        made = std::make_unique<rsm>(options->group, *callbacks, context);
+        const cs_error_t result = made->open(*options, std::move(*nodes));
+        *handle = made.release();
+        return result;
+    } catch (const std::bad_alloc&) {
+        if (made && made->callback_has_thrown) throw;
+        return CS_ERR_NO_MEMORY;
+    }
 }
 
 int rsm_fd(const rsm* handle) { return handle != nullptr ? handle->epoll.get() : -1; }
 
 cs_error_t rsm_dispatch(rsm* handle) try {
     return handle != nullptr ? handle->dispatch() : CS_ERR_INVALID_PARAM;
-} catch (const std::bad_alloc&) {
-    return handle->stop("out of memory");  // short enough to need none
 } catch (const std::exception& thrown) {
+    if (!handle->callback_has_thrown && dynamic_cast<const std::bad_alloc*>(&thrown) != nullptr)
+        return handle->stop("out of memory");  // short enough to need none
     handle->stop_after_exception(thrown.what());
     throw;
 } catch (...) {

@@ -6,7 +6,7 @@ libs_rsm_libcore_la_SOURCES = libs/rsm/core/election.cpp libs/rsm/core/log.h lib
 # Built beside the other client libraries, so that one folder in LD_LIBRARY_PATH finds them all.
 lib_LTLIBRARIES += libs/client/libmotet-rsm.la
 libs_client_libmotet_rsm_la_SOURCES = libs/rsm/api.cpp libs/rsm/group.cpp libs/rsm/group.h
-libs_client_libmotet_rsm_la_LIBADD = libs/rsm/libcore.la libs/base/libbase.la libs/client/libcpg.la
+libs_client_libmotet_rsm_la_LIBADD = libs/rsm/libcore.la libs/base/libbase.la libs/base/libunwinder.la libs/client/libcpg.la
 libs_client_libmotet_rsm_la_LDFLAGS = -version-info 1:0:1 -no-undefined -Wl,--as-needed -Wl,--version-script,$(top_srcdir)/libs/rsm/rsm.map
 EXTRA_libs_client_libmotet_rsm_la_DEPENDENCIES = libs/rsm/rsm.map
 EXTRA_DIST += libs/rsm/rsm.map

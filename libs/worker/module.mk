@@ -14,7 +14,8 @@ libs_worker_liballocation_la_SOURCES = libs/worker/service/allocation.cpp
 libs_worker_libmotet_service_la_SOURCES = libs/worker/service/service.cpp libs/worker/include/motet/service/service.h
 libs_worker_libmotet_service_la_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/libs/worker/include
 libs_worker_libmotet_service_la_LIBADD = libs/worker/liballocation.la libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \
-	libs/sandbox/libsandbox.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/control/libcontrol.la libs/wire/libwire.la libs/base/libbase.la
+	libs/sandbox/libsandbox.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/control/libcontrol.la libs/wire/libwire.la libs/base/libbase.la \
+	libs/base/libunwinder.la
 libs_worker_libmotet_service_la_LDFLAGS = $(service_LDFLAGS)
 EXTRA_libs_worker_libmotet_service_la_DEPENDENCIES = libs/worker/service/service.map
 libs_worker_libmotet_service_client_la_SOURCES = libs/worker/service/client.cpp libs/worker/include/motet/service/client.h

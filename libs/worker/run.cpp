@@ -1,6 +1,7 @@
 // The order in which a worker starts: what needs rights first, then the sandbox, then the first byte from anybody.
 #include <poll.h>
 
+#include <cstdint>
 #include <cstdlib>
 #include <new>
 #include <string>
@@ -45,6 +46,16 @@ Started wait_for_start(loop::Poller& poller) {
     }
 }
 
+// It is operator new that throws, and not this file, because a service of somebody else has another C++ runtime than this library.
+[[noreturn]] void fail_without_handler() {
+    const struct Aside {
+        std::new_handler handler = std::set_new_handler(nullptr);
+        ~Aside() { std::set_new_handler(handler); }
+    } aside;
+    ::operator delete(::operator new(PTRDIFF_MAX));
+    std::abort();
+}
+
 // Where the system promises no more memory than it has, it can be short for a moment. Called by operator new until that succeeds;
 // after half a second in a row it is left to fail.
 void wait_for_memory() {
@@ -52,7 +63,7 @@ void wait_for_memory() {
     const Instant now = loop::monotonic_now();
     if (now - last > seconds(1)) first = now;
     last = now;
-    if (now - first > kMemoryPatience) throw std::bad_alloc();
+    if (now - first > kMemoryPatience) fail_without_handler();
     ::poll(nullptr, 0, kMemoryPause_ms);
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <exception>
 #include <new>
 #include <string_view>
 
@@ -19,16 +20,29 @@ void say(std::string_view line) {
     if (write(STDERR_FILENO, line.data(), line.size()) < 0) std::abort();
 }
 
+// The handler gives up in the end, stays in place, and leaves this runtime's count of exceptions right.
+bool fails_in_order() {
+    try {
+        operator delete(operator new(std::size_t{1} << 60));
+    } catch (const std::bad_alloc&) {
+        return std::uncaught_exceptions() == 0 && std::get_new_handler() != nullptr;
+    }
+    return false;
+}
+
 }  // namespace
 
 void* operator new(std::size_t size) {
     static bool told = false;
     if (!told && std::get_new_handler() != nullptr) {
         told = true;
-        say("own allocator: there is a handler\n");
+        if (fails_in_order()) say("own allocator: there is a handler\n");
     }
-    void* const memory = std::malloc(sizeof(Mark) + size);
-    if (memory == nullptr) throw std::bad_alloc();
+    void* memory = nullptr;
+    while ((memory = std::malloc(sizeof(Mark) + size)) == nullptr) {
+        if (std::get_new_handler() == nullptr) throw std::bad_alloc();
+        std::get_new_handler()();
+    }
     return new (memory) Mark{kOurs} + 1;
 }
 

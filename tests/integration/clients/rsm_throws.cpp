@@ -1,9 +1,10 @@
-// rsm_throws CALLBACK DIRECTORY: the only replica of a group, on node 1, throws from that callback and catches around
-// rsm_dispatch(). It prints what the next dispatch says, once the descriptor has asked for it.
+// rsm_throws CALLBACK DIRECTORY [memory]: the only replica of a group, on node 1, throws from that callback and catches
+// around rsm_dispatch(). It prints what the next dispatch says, once the descriptor has asked for it.
 #include <poll.h>
 
 #include <cstdint>
 #include <cstdio>
+#include <new>
 #include <stdexcept>
 #include <string>
 
@@ -13,9 +14,12 @@ namespace {
 
 constexpr int kRoundsMax = 10'000, kWaitMs = 30'000;
 
+bool lacks_memory = false;
+
 int enter(const void* thrower, const std::string& callback) {
-    if (callback == static_cast<const char*>(thrower)) throw std::runtime_error(callback);
-    return 0;
+    if (callback != static_cast<const char*>(thrower)) return 0;
+    if (lacks_memory) throw std::bad_alloc();
+    throw std::runtime_error(callback);
 }
 
 bool readable(const rsm* replica) {
@@ -26,7 +30,8 @@ bool readable(const rsm* replica) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    if (argc != 3) return 2;
+    if (argc < 3) return 2;
+    lacks_memory = argc > 3;
     const rsm_callbacks callbacks{
         [](void* thrower, std::uint64_t, const void*, std::size_t, rsm_out*) { enter(thrower, "apply"); },
         [](void* thrower, rsm_out*) { return enter(thrower, "save"); },
@@ -41,9 +46,10 @@ int main(int argc, char** argv) {
         bool submitted = false;
         for (int round = 0; round < kRoundsMax && readable(replica) && rsm_dispatch(replica) == CS_OK; ++round)
             submitted = submitted || rsm_submit(replica, "x", 1, nullptr) == CS_OK;
-    } catch (const std::runtime_error&) {
+    } catch (const std::exception&) {
         std::puts("caught");
     }
+    if (std::uncaught_exceptions() != 0) return 1;
     if (!readable(replica)) return 1;
     const cs_error_t result = rsm_dispatch(replica);
     std::printf("%s: %s\n", cs_strerror(result), rsm_error(replica));

@@ -47,6 +47,8 @@ for file in libraries:
     inside = symbols(file, "--defined-only")
     # pthread_cancel() unwinds with the shared libgcc, and aborts at the frames of another unwinder.
     checks.that(f"{file.name} leaves unwinding to libgcc_s", "_Unwind_Resume" not in inside)
+    if "__gxx_personality_v0" in inside:
+        checks.that(f"{file.name} prepares that unwinder", any("prepare_unwinder" in name for name in inside))
     # The runtime takes a reserve for exceptions when it is loaded, and never gives that back.
     checks.that(f"{file.name} is never unloaded", "NODELETE" in told("readelf", "-dW", file))
     checks.that(f"{file.name} is free of the formatter", not any("St8__format" in name for name in inside))

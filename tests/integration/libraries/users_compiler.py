@@ -46,12 +46,13 @@ def build(cluster):
         sources = [EXAMPLES / f"counter/{name}.cpp", f"{CLIENTS}/own_allocator.cpp"]
         return [GXX, "-std=c++20", "-o", cluster.file(name), *sources, f"-L{SERVICE_LIBRARIES}", f"-l{library}"]
 
-    host = [GXX, "-std=c++17", "-pthread", "-o", cluster.file("host"), f"{CLIENTS}/other_runtime.cpp"]
+    host = [GXX, "-std=c++17", "-pthread", f"{CLIENTS}/other_runtime.cpp", "-o"]
     compiles(
         {
             "the sources of the example service": with_allocator("counter", "motet-service"),
             "the sources of its client": with_allocator("counter-client", "motet-service-client"),
-            "the sources of a client in C++17": host,
+            "the sources of a client in C++17": [*host, cluster.file("host")],
+            "the same with a static runtime": [*host, cluster.file("static-host"), "-static-libstdc++", "-static-libgcc"],
         }
     )
 
@@ -64,6 +65,8 @@ def client(node):
     ):
         done = node.run(node.cluster.file("host"), case, f"{LIBRARIES}/libcpg.so.4")
         checks.that(what, done.returncode == 0, done)
+    done = node.run(node.cluster.file("static-host"), "throw", f"{LIBRARIES}/libcpg.so.4")
+    checks.that("an exception also passes in a program with an unwinder of its own", done.returncode == 0, done)
 
 
 def service(node):
