@@ -120,7 +120,11 @@ struct rsm final : core::Host {
     void stop_after_exception(const char* what) {
         dispatching = false;
         wake_at({});
-        stop(std::string("a callback has thrown an exception: ") + what);
+        stop("out of memory");  // short enough to need none, which the longer text may lack
+        try {
+            error = std::string("a callback has thrown an exception: ") + what;
+        } catch (const std::bad_alloc&) {
+        }
     }
 
     // A lack of memory in a callback is the application's exception like any other, and only its own runtime may catch it.

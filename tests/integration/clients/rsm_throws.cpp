@@ -14,10 +14,11 @@ namespace {
 
 constexpr int kRoundsMax = 10'000, kWaitMs = 30'000;
 
-bool lacks_memory = false;
+bool loses_memory = false, lacks_memory = false;
 
 int enter(const void* thrower, const std::string& callback) {
     if (callback != static_cast<const char*>(thrower)) return 0;
+    lacks_memory = loses_memory;
     if (lacks_memory) throw std::bad_alloc();
     throw std::runtime_error(callback);
 }
@@ -29,9 +30,15 @@ bool readable(const rsm* replica) {
 
 }  // namespace
 
+// The library's allocations fail too, until the exception has been caught.
+extern "C" void* malloc_of_libc(std::size_t size) asm("__libc_malloc");
+extern "C" [[gnu::visibility("default")]] void* malloc(std::size_t size) noexcept {
+    return lacks_memory ? nullptr : malloc_of_libc(size);
+}
+
 int main(int argc, char** argv) {
     if (argc < 3) return 2;
-    lacks_memory = argc > 3;
+    loses_memory = argc > 3;
     const rsm_callbacks callbacks{
         [](void* thrower, std::uint64_t, const void*, std::size_t, rsm_out*) { enter(thrower, "apply"); },
         [](void* thrower, rsm_out*) { return enter(thrower, "save"); },
@@ -47,6 +54,7 @@ int main(int argc, char** argv) {
         for (int round = 0; round < kRoundsMax && readable(replica) && rsm_dispatch(replica) == CS_OK; ++round)
             submitted = submitted || rsm_submit(replica, "x", 1, nullptr) == CS_OK;
     } catch (const std::exception&) {
+        lacks_memory = false;
         std::puts("caught");
     }
     if (std::uncaught_exceptions() != 0) return 1;

@@ -154,7 +154,7 @@ def exceptions(cluster: Cluster) -> None:
         stopped = f"CS_ERR_FAILED_OPERATION: a callback has thrown an exception: {callback}\n"
         checks.that(f"an exception from {callback} reaches the caller, and stops the replica", said == f"caught\n{stopped}", said)
     said = cluster.node(1).run("rsm_throws", "apply", cluster.file("lacks-memory"), "memory").stdout
-    checks.that("so does std::bad_alloc", said.startswith("caught\n") and "a callback has thrown" in said, said)
+    checks.that("so does a lack of memory in one", said == "caught\nCS_ERR_FAILED_OPERATION: out of memory\n", said)
 
 
 checks = Checks()
