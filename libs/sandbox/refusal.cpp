@@ -35,6 +35,17 @@ void set_result(ucontext_t& at, long result) { at.uc_mcontext.regs[0] = static_c
 #elif defined(__riscv)
 constexpr bool kKnown = true;
 void set_result(ucontext_t& at, long result) { at.uc_mcontext.__gregs[REG_A0] = static_cast<unsigned long>(result); }
+#elif defined(__powerpc64__)
+constexpr bool kKnown = true;
+// The instruction scv returns an error as a negative number. The older sc returns it positive, and sets a flag.
+void set_result(ucontext_t& at, long result) {
+    constexpr std::size_t kResult = 3, kConditions = 38, kTrap = 40;
+    constexpr unsigned long kTrapBits = 0xfff0, kTrapOfScv = 0x3000, kSummaryOverflow = 0x1000'0000;
+    auto& registers = at.uc_mcontext.gp_regs;
+    const bool by_scv = (registers[kTrap] & kTrapBits) == kTrapOfScv;
+    registers[kResult] = static_cast<unsigned long>(by_scv ? result : -result);
+    if (!by_scv) registers[kConditions] |= kSummaryOverflow;
+}
 #else
 constexpr bool kKnown = false;
 void set_result(ucontext_t&, long) {}
