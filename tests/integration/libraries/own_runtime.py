@@ -13,7 +13,7 @@ PROGRAMS = """
     motet motet-admin motet-config motet-membership motet-mounts motet-cpg motet-confdb motet-quorum motet-sam motet-witness
     motetctl corosync-cfgtool corosync-cmapctl corosync-cpgtool corosync-keygen corosync-quorumtool
 """.split()
-OF_THE_COMPILER = re.compile(r"lib(stdc\+\+|yaml-cpp|atomic)\b")
+OF_THE_COMPILER = re.compile(r"lib(stdc\+\+|yaml-cpp|atomic)\.")
 NEWEST_LIBGCC = 12
 OF_THE_RUNTIME = re.compile(r"_Z(?!NK?5motet)|__cxa_|__gxx_|_Unwind_|__dynamic_cast")
 
