@@ -1,6 +1,6 @@
 dnl What the machine must offer. Generates GNUmakefile, which GNU make prefers to the committed Makefile.
 AC_PREREQ([2.69])
-AC_INIT([motet], [0.8.0], [], [motet])
+AC_INIT([motet], [0.9.0], [], [motet])
 AC_CONFIG_SRCDIR([membership/totem/totem.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])
@@ -46,6 +46,7 @@ AS_IF([test "x$pointer_bytes" != x8], [AC_MSG_ERROR([$host is not supported: the
 
 PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.6], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
 PKG_CHECK_MODULES([XML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([libxml2 is needed: Debian package libxml2-dev])])
+PKG_CHECK_MODULES([ARCHIVE], [libarchive >= 3.5], [], [AC_MSG_ERROR([libarchive is needed: Debian package libarchive-dev])])
 PKG_CHECK_MODULES([SECCOMP], [libseccomp >= 2.5.2], [], [AC_MSG_ERROR([libseccomp 2.5.2 or later is needed: Debian package libseccomp-dev])])
 dnl That version, which RHEL 9 has, knows these two calls, but its header lacks their names for SCMP_SYS().
 PKG_CHECK_EXISTS([libseccomp < 2.5.3], [CPPFLAGS="-D__SNR_epoll_pwait2=__NR_epoll_pwait2 -D__SNR_pidfd_getfd=__NR_pidfd_getfd $CPPFLAGS"])

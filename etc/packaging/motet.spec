@@ -1,5 +1,5 @@
 # `make dist` writes the version of its commit here and adds the changelog, so `rpmbuild -tb` builds its tarball.
-%{!?version_motet: %global version_motet 0.8.0}
+%{!?version_motet: %global version_motet 0.9.0}
 %global source_name motet-%(echo %{version_motet} | cut -d+ -f1)
 %global provided 3.1.9
 %global documents %{_datadir}/doc/motet
@@ -24,7 +24,7 @@ BuildRequires:  libstdc++-static yaml-cpp-static
 %endif
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
 BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd) pkgconfig(libxml-2.0)
-BuildRequires:  pkgconfig(gtest_main) git-core
+BuildRequires:  pkgconfig(libarchive) pkgconfig(gtest_main) git-core
 %if 0%{?suse_version}
 BuildRequires:  nlohmann_json-devel
 %else
