@@ -8,7 +8,7 @@ NODES, MANAGER = ("v", "w"), "manager"
 PACKAGES = """
     corosync corosync-qdevice pacemaker pacemaker-cli-utils crmsh needrestart openssh-server sudo python3-apt ansible
     puppet-agent puppet-module-voxpupuli-corosync puppet-module-puppetlabs-augeas-core
-    libmicrohttpd12 libqb-dev librdmacm1 libxml2
+    libmicrohttpd12 libqb-dev librdmacm1 libxml2 libarchive13
     +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
 """.split()
 ANSIBLE = "LC_ALL=C.UTF-8 ANSIBLE_HOST_KEY_CHECKING=0 ANSIBLE_PIPELINING=1 ansible"

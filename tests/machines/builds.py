@@ -20,7 +20,7 @@ KEEPS_MOUNTS = "0.4"  # the last release whose membership process kept file syst
 PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
     build-essential debhelper ccache autoconf automake libtool libcap-ng-dev libgtest-dev libibverbs-dev libknet-dev libmicrohttpd-dev
-    libqb-dev librdmacm-dev libseccomp-dev libssl-dev libxml2-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
+    libarchive-dev libqb-dev librdmacm-dev libseccomp-dev libssl-dev libxml2-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
     -sbd +sbd +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
 

@@ -61,7 +61,7 @@ UPGRADED_FROM = {"bookworm": tuple(RELEASES)[2:-1], "trixie": ("0.3",)}
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo
-    openssl +openssl-provider-fips acl libmicrohttpd12t64 libqb-dev librdmacm1t64 libxml2 libyaml-cpp0.8
+    openssl +openssl-provider-fips acl libmicrohttpd12t64 libqb-dev librdmacm1t64 libxml2 libarchive13t64 libyaml-cpp0.8
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils)? +pcs +crmsh +systemd-standalone-sysusers
     +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
@@ -69,7 +69,7 @@ FRESH = """
 FRESH_BOOKWORM = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pacemaker-resource-agents -resource-agents
     -libcrmcluster29 -libcfg7 -libcmap4 -libcorosync-common4 -libcpg4 -libquorum5 -libvotequorum8
-    openssh-server sudo libmicrohttpd12 libqb-dev librdmacm1 libxml2 libyaml-cpp0.7
+    openssh-server sudo libmicrohttpd12 libqb-dev librdmacm1 libxml2 libarchive13 libyaml-cpp0.7
     +corosync(-qdevice|-qnetd)? +pacemaker(-cli-utils|-resource-agents)? +resource-agents +libcrmcluster29
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd

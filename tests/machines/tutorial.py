@@ -24,7 +24,7 @@ ADDRESSES = {"alpha": 1, "beta": 2, "gamma": 3}
 EMPTY = """
     -corosync -pacemaker -pacemaker-cli-utils -pacemaker-resource-agents -resource-agents -libcrmcluster29
     -libcfg7 -libcmap4 -libcorosync-common4 -libcpg4 -libquorum5 -libvotequorum8
-    iputils-ping openssh-server libmicrohttpd12 libqb-dev librdmacm1 libxml2
+    iputils-ping openssh-server libmicrohttpd12 libqb-dev librdmacm1 libxml2 libarchive13
     +corosync +pacemaker(-cli-utils|-resource-agents)? +resource-agents +libcrmcluster29
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
 """.split()
