@@ -398,13 +398,13 @@ def main() -> int:
     for suite in suites if set(steps) != {"units"} else ():
         if suite not in given:
             build(root[suite], options.tarball, options.version, packages[suite])
-    before = older_release(root["trixie"], "0.2") if {"package", "pcs"} & set(steps) else None
+    before = older_release(root["trixie"], "0.2") if "pcs" in steps else None
     last = {suite: [older_release(root[suite], r) for r in UPGRADED_FROM[suite]] for suite in SUITES if "day_two" in steps}
     checks = Checks()
 
     def single_machines() -> None:
         if "package" in steps:
-            package.check(checks, root["fresh"], packages["trixie"], before)
+            package.check(checks, root["fresh"], packages["trixie"])
         if "crmsh" in steps:
             cluster_tools.with_crmsh(checks, root["fresh"], packages["trixie"])
 

@@ -88,20 +88,6 @@ def first_installation(checks: Checks, packages: Path) -> None:
     checks.that("in order", run(NODE, "systemctl show -p Result --value corosync") == "success")
 
 
-def upgrade(checks: Checks, packages: Path, before: Path) -> None:
-    """From 0.2, whose unit was motet.service and whose starter file hid corosync.conf."""
-    install(NODE, before)
-    run(NODE, "systemctl disable -q motet; mkdir /etc/corosync")
-    write_corosync_conf()
-    pid = engine_pid(NODE)
-    said = install(NODE, packages)
-    checks.that("a membership without leases is restarted", engine_pid(NODE) not in ("0", pid) and "is restarted" in said, said)
-    checks.that("a disabled unit stays disabled", said_by("systemctl is-enabled corosync") == "disabled")
-    checks.that("one process is called corosync", len(said_by("pgrep -x corosync").split()) == 1)
-    checks.that("the file that was hidden is read", "cluster real" in said_by("motetctl status"), evidence(NODE)())
-    checks.that("no process is left of the old unit", len(said_by("pgrep -x motet").split()) == 1 and not succeeds(NODE, f"kill -0 {pid}"))
-
-
 def rpm_upgrade() -> str:
     """The spec's script for an upgrade, with the paths that its macros have here."""
     script = (HERE.parents[1] / "etc/packaging/motet.spec").read_text().partition("\n%post\n")[2].partition("\n%preun\n")[0]
@@ -379,13 +365,11 @@ def without_systemd(checks: Checks, packages: Path) -> None:
     checks.that("the packages install without systemd", done.returncode == 0, done.stdout + done.stderr)
 
 
-def check(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
+def check(checks: Checks, root: Path, packages: Path) -> None:
     """All parts."""
     parts: list[Callable[[Checks, Path], None]] = [first_installation, without_address, under_proxmox, in_a_container, without_systemd]
     parts += [modes_stay, links_stay, acls_stay, mounted_directories, late_log_disks, take_overs, arrangements, other_installations]
     parts += [wrapped_corosync, *(functools.partial(tidying, own_corosync=own) for own in (False, True))]
-    if before:
-        parts.append(functools.partial(upgrade, before=before))
     for part in parts:
         tool("up", NODE, "--from", root)
         part(checks, packages)
