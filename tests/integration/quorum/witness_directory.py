@@ -42,7 +42,7 @@ with tempfile.TemporaryDirectory() as name:
     for number in range(4, 12):
         add(f"shop {key(number)}")
     kept = (folder / "shop.old").read_text().split()
-    checks.that("lines of release 0.5 replace, and the oldest key stays", kept == [key(1), key(8), key(9), key(10)], kept)
+    checks.that("lines without fingerprints replace, and the oldest key stays", kept == [key(1), key(8), key(9), key(10)], kept)
     checks.that("the identity stays", (folder / "identity").read_text() == identity)
     run("--remove", "shop")
     checks.that("a removed cluster leaves nothing", not list(folder.glob("shop*")))
