@@ -4,24 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/json.h"
 
-// The names in the JSON are those of the members, without an underscore at the end.
-#define MOTET_FIELDS(...)                                                                          \
-    void each_field(auto&& take) { ::motet::status::each_named(take, #__VA_ARGS__, __VA_ARGS__); } \
-    void each_field(auto&& take) const { ::motet::status::each_named(take, #__VA_ARGS__, __VA_ARGS__); }
-
 namespace motet::status {
-
-void each_named(auto& take, std::string_view names, auto&... fields) {
-    const auto next_name = [&names] {
-        names.remove_prefix(names.find_first_not_of(", "));
-        const std::string_view name = names.substr(0, names.find(','));
-        names.remove_prefix(name.size());
-        return name.substr(0, name.find_last_not_of('_') + 1);
-    };
-    (take(next_name(), fields), ...);
-}
 
 // An optional field that is empty is left out. A type with write_value() or write_fields() sees to itself.
 template <class T>
