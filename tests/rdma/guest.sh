@@ -84,11 +84,9 @@ stop_all() {
 }
 says() { motetctl $1 status | grep -q "$2"; }
 
-# An ibacm that never answers. Release 0.6 would wait for it.
-if [ ! -d $D/other ]; then
-    perl -MSocket -e 'umask 0; socket(S, AF_UNIX, SOCK_STREAM, 0); bind(S, pack_sockaddr_un("/run/ibacm.sock")); listen(S, 9); sleep 900' >/dev/null 2>&1 &
-    check "a silent ibacm runs" within 10 test -S /run/ibacm.sock
-fi
+# An ibacm that never answers.
+perl -MSocket -e 'umask 0; socket(S, AF_UNIX, SOCK_STREAM, 0); bind(S, pack_sockaddr_un("/run/ibacm.sock")); listen(S, 9); sleep 900' >/dev/null 2>&1 &
+check "a silent ibacm runs" within 10 test -S /run/ibacm.sock
 
 clients=() pids=()
 for i in 1 2 3; do start $i; done

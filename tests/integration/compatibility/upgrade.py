@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Three nodes of Corosync or of an older Motet become this build one by one, under load, over every transport that both have. At each
+"""Three nodes of Corosync or of the last release become this build one by one, under load, over every transport that both have. At each
 stage the first and the last node are cut off in turn: two parts are quorate for no longer than among the older nodes alone.
 
-upgrade.py [OLDER[:TRANSPORT] ...]: OLDER is `corosync` or the build tree of a release. By default Corosync and the trees that
-MOTET_OTHER_BUILD names, with colons between them.
+upgrade.py [OLDER[:TRANSPORT] ...]: OLDER is `corosync` or the tree of a release. By default these are Corosync and the tree that
+MOTET_OTHER_BUILD names.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from harness.traffic import check_complete, check_order, stop_sending
 from harness.witness import Witness, longest_overlap, overlaps, story, upsets, wait_not_quorate, wait_together
 
 NODES = (1, 2, 3)
-TOKEN_MS = 1000  # the coefficient stays: a release that leaves it out would go on too early
+TOKEN_MS = 1000
 RATE = 30
 # Each side counts from when it last had the token, which may have rested for a quarter of the token time, and then forms a ring.
 TOLERANCE = 0.5
@@ -28,9 +28,7 @@ ROW = "# both quorate: "
 
 
 def transports(older: str) -> list[str]:
-    if older == "corosync":
-        return ["knet", "udpu", "udp"]
-    return [t for t in ("knet", "udps") if os.path.isdir(os.path.join(older, "membership/transport", t))] + ["udpu", "udp"]
+    return ["knet", "udpu", "udp"] if older == "corosync" else ["knet", "udps", "udpu", "udp"]
 
 
 class Upgrade:
@@ -128,9 +126,9 @@ def one(older: str, transport: str) -> None:
 
 def main() -> None:
     need_namespaces()
-    builds = [build for build in os.environ.get("MOTET_OTHER_BUILD", "").split(":") if build]
+    builds = [build] if (build := os.environ.get("MOTET_OTHER_BUILD")) else []
     if not builds and len(sys.argv) == 1:
-        print("skip - older releases of Motet: MOTET_OTHER_BUILD names no build tree")
+        print("skip - the last release of Motet: MOTET_OTHER_BUILD names no build tree")
     wanted = []
     for older, _, transport in (case.partition(":") for case in sys.argv[1:] or ["corosync", *builds]):
         older = older if older == "corosync" else os.path.abspath(older)

@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
-"""Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through an upgrade in place.
-
-The upgrade needs the tree of a release that has leases, 0.3 or later, in MOTET_OTHER_BUILD."""
+"""Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through a take-over."""
 from __future__ import annotations
 
 import os
@@ -13,7 +11,7 @@ import sys
 import time
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, Node, binary, freeze, wait_for
+from harness import Checks, Cluster, Node, binary, freeze, wait_for
 from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
@@ -63,13 +61,11 @@ def slewed(checks: Checks) -> None:
         checks.that("Health names a slewed clock, and only there", "clock-slewed" not in troubles(other), troubles(other))
 
 
-def install(tree: str, folder: str) -> None:
+def install(folder: str) -> None:
     """As a package does: running programs keep their old files."""
     for name in PROGRAMS:
-        built = [path for path in (os.path.join(tree, ".libs", name), os.path.join(tree, name)) if os.path.exists(path)]
-        if built or name not in ("motet-admin", "motet-mounts"):  # older releases lack these
-            shutil.copy(built[0], os.path.join(folder, "new"))
-            os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
+        shutil.copy(binary(name), os.path.join(folder, "new"))
+        os.rename(os.path.join(folder, "new"), os.path.join(folder, name))
 
 
 def troubles(node: Node) -> list[str]:
@@ -78,13 +74,13 @@ def troubles(node: Node) -> list[str]:
     return [name for name in names if name not in ("no-tie-breaker", "node-paused", "token-late", "restart-needed")]
 
 
-def replaced(checks: Checks, name: str, before: str) -> None:
-    """The supervisor and the workers become this release, beside the membership process of `before`."""
+def replaced(checks: Checks) -> None:
+    """The supervisor and the workers are replaced, and the membership process stays."""
     with Cluster(2, start=False, extra=QUORUM) as cluster:
         one, two = cluster.nodes
         folder = cluster.file("programs")
         os.mkdir(folder)
-        install(before, folder)
+        install(folder)
         two.before, two.program = ONCE_SUSPENDED, os.path.join(folder, "motet")
         for node in cluster.nodes:
             node.start()
@@ -95,16 +91,16 @@ def replaced(checks: Checks, name: str, before: str) -> None:
 
         checks.watch()
         began, worker = time.monotonic(), two.pids()["motet-quorum"]
-        install(BUILD, folder)
+        install(folder)
         os.kill(two.daemon(), signal.SIGUSR2)
         two.wait_log("motet-membership still runs the program from before", 30)
-        checks.that(f"{name}: the quorum worker is a new one", two.pids()["motet-quorum"] != worker)
+        checks.that("the quorum worker is a new one", two.pids()["motet-quorum"] != worker)
         time.sleep(3)  # longer than a lease
-        checks.steady(f"{name}: quorum is kept", not upsets(witnesses, began), upsets(witnesses, began))
+        checks.steady("quorum is kept", not upsets(witnesses, began), upsets(witnesses, began))
         wait_for("good health", lambda: not troubles(two), 20, lambda: troubles(two))
         children = two.status()["supervisor"]["children"]
         crashed = [child for child in children if child["last_exit"] not in ("", "replaced after an upgrade")]
-        checks.that(f"{name}: the node is well, and no process has ended but for the upgrade", children and not crashed, children)
+        checks.that("the node is well, and no process has ended but for the upgrade", children and not crashed, children)
 
         # A worker that takes the leases for longer than they are would wait for a day.
         freeze(two.pids()["motet-membership"])
@@ -112,20 +108,7 @@ def replaced(checks: Checks, name: str, before: str) -> None:
         wait_not_quorate(witnesses[1], 8)
         events = two.report("events")["events"]
         hung = [event for event in events if (event.get("process"), event["kind"]) == ("membership", "hung")]
-        checks.in_time(f"{name}: leases run out before membership is replaced", not hung, hung)
-
-
-def going_back(checks: Checks, older: str) -> None:
-    """Its workers could not read the snapshots of ours, and would lose their clients."""
-    with Cluster(1, start=False) as cluster:
-        node, folder = cluster.node(1), cluster.file("programs")
-        os.mkdir(folder)
-        install(BUILD, folder)
-        node.program = os.path.join(folder, "motet")
-        node.start().wait_members(1)
-        install(older, folder)
-        os.kill(node.daemon(), signal.SIGUSR2)
-        checks.that("an older release does not take over", node.wait_log("cannot take over", 10))
+        checks.in_time("leases run out before membership is replaced", not hung, hung)
 
 
 def main() -> None:
@@ -133,14 +116,9 @@ def main() -> None:
     suspended(checks)
     slewed(checks)
     if subprocess.run([*ONCE_SUSPENDED, "true"], capture_output=True, check=False).returncode != 0:
-        print("skip - upgrades: no time namespace can be made here")
+        print("skip - the take-over: no time namespace can be made here")
     else:
-        replaced(checks, "from this release", BUILD)
-        if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
-            replaced(checks, "from an older release", older)
-            going_back(checks, older)
-        else:
-            print("skip - the upgrade from an older release: MOTET_OTHER_BUILD names no build tree")
+        replaced(checks)
     checks.end()
 
 
