@@ -17,10 +17,5 @@ RELEASES = {
 LAST_RELEASE = list(RELEASES)[-1]
 
 
-def own_version(release):
-    """What that release calls itself."""
-    return "0.1.0" if release in ("0.1", "0.2", "0.3") else f"{release}.0"
-
-
 if __name__ == "__main__":
     print(*(release for release, commit in RELEASES.items() if sys.argv[1].startswith(commit)))

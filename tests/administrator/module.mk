@@ -13,7 +13,7 @@ EXTRA_DIST += \
 	tests/administrator/states.py
 
 # make check-administrator SEED=7 replays one cluster; make check-administrator [SEEDS=28] [FIRST=1] [JOBS=4] plays many.
-# SUITE=trixie plays on Debian 13, with Pacemaker 3. PACKAGES=DIR judges the packages that are there, also those of an earlier release.
+# SUITE=trixie plays on Debian 13, with Pacemaker 3. PACKAGES=DIR judges the packages that are there.
 administrator_seeds = $(or $(SEED),$$(seq $(or $(FIRST),1) $$(($(or $(FIRST),1) + $(or $(SEEDS),28) - 1))))
 .PHONY: check-administrator
 check-administrator: dist

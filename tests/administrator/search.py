@@ -41,7 +41,7 @@ def main():
     parser.add_argument("seeds", type=int, nargs="+")
     parser.add_argument("--build", nargs=2, metavar=("TARBALL", "VERSION"), help="makes the packages")
     parser.add_argument("--suite", choices=PACKAGES, default="bookworm", help="the release of Debian; trixie has Pacemaker 3")
-    parser.add_argument("--packages", type=Path, help="for that suite, of any release from 0.5 on")
+    parser.add_argument("--packages", type=Path, help="for that suite")
     parser.add_argument("--files", type=Path, help="a DESTDIR of make install with the prefix /usr, to go over the packages")
     parser.add_argument("--keys", default="", metavar="PATTERN", help="only applies each key of the schema that matches")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count())

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Storage clusters on emulated machines with Debian's kernel, systemd and the packages. Needs root and a Debian host.
 
-A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on an earlier release and is
-upgraded in place: `gfs2` on the last one, the others on 0.4, which kept file systems mounted. Then it is saved, and each fault strikes a
-fresh copy. Right is: no acknowledged write is lost, no file system is mounted twice or damaged, and only the faulty node is fenced.
+A part is one cluster over one transport. Over knet it begins on Corosync and migrates; over udps it begins on the last release and is
+upgraded. Then it is saved, and each fault strikes a fresh copy. Right is: no acknowledged write is lost, no file system is mounted twice
+or damaged, and only the faulty node is fenced.
 ENGINE=corosync plays the faults on Debian's Corosync.
 
 The part `witness` is a pair that gets one under running sbd, and `device` a pair with corosync-qdevice whose system disks hang.
@@ -26,12 +26,11 @@ import arbitrated
 import enforcing
 import witnessed
 from clusters import CLUSTERS
-from faults import FAULTS, MOTET_ONLY, late_upgrade, migration, upgrade
+from faults import FAULTS, MOTET_ONLY, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
-sys.path += [str(HERE.parent), str(HERE.parent / "machines")]
-from builds import KEEPS_MOUNTS, build_root, older_release
-from releases import LAST_RELEASE
+sys.path.append(str(HERE.parent / "machines"))
+from builds import last_release
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
 PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness", "device"]
@@ -47,30 +46,24 @@ def engine_of(folder):
     return found
 
 
-def first_release(kind):
-    """On which a cluster over udps begins."""
-    return KEEPS_MOUNTS if kind.can_restart_under_mount else LAST_RELEASE
-
-
-def packages_of(release, suite):
-    if packages := older_release(build_root(suite), release):
-        return packages
-    sys.exit(f"check-kernels: release {release} cannot be built from this tree; name the packages to begin on with --previous")
+def libraries_of(folder):
+    depends = subprocess.check_output(["dpkg-deb", "-f", engine_of(folder)[0], "Depends"], text=True).split(",")
+    return [name for name in (entry.split()[0] for entry in depends) if name.startswith("lib") and "motet" not in name]
 
 
 def make_systems(options):
     rack = Rack("motet-systems", HOME, ())
-    depends = subprocess.check_output(["dpkg-deb", "-f", engine_of(options.packages)[0], "Depends"], text=True).split(",")
-    libraries = [name for name in (entry.split()[0] for entry in depends) if name.startswith("lib") and "motet" not in name]
     suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    previous = any(part.endswith("udps") for part in options.only) and (options.previous or last_release(suite))
+    libraries = sorted({*libraries_of(options.packages), *(libraries_of(previous) if previous else ())})
     if "selinux" in options.only:
         rack.vms("make", suite, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
     if options.only != ["selinux"]:
         rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
     if {"witness", "device"} & set(options.only) and options.engine == "motet":
         rack.vms("make", HOME / "knet", HOME / "motet", *engine_of(options.packages))
-    for release in {first_release(CLUSTERS[part.split("/")[0]]) for part in options.only if part.endswith("udps")}:
-        rack.vms("make", HOME / "knet", HOME / f"udps-{release}", *engine_of(options.previous or packages_of(release, suite)))
+    if previous:
+        rack.vms("make", HOME / "knet", HOME / "udps", *engine_of(previous))
     subprocess.run(["cc", "-O1", "-o", HOME / "writer", HERE / "writer.c"], check=True)
 
 
@@ -80,26 +73,16 @@ class Part:
         self.name, self.options, self.kind = name, options, CLUSTERS[kind]
         label = f"{options.engine}-{kind}-{self.transport}"
         self.rack, self.saved, self.logs = Rack(label, HOME, self.kind.nodes), HOME / "saved" / label, HOME / "logs" / label
-        self.has_late_upgrade = self.transport == "udps" and self.kind.can_restart_under_mount
         self.results = []
 
     def set_up(self, cluster):
-        self.rack.boot(HOME / ("knet" if self.transport == "knet" else f"udps-{first_release(self.kind)}"))
+        self.rack.boot(HOME / self.transport)
         cluster.set_up(self.transport, HOME / "writer")
-        if self.has_late_upgrade:
-            cluster.restart_under_mount()
-            self.rack.save(self.saved / "old")
         if self.options.engine == "motet":
             (migration if self.transport == "knet" else upgrade)(cluster, engine_of(self.options.packages))
         cluster.goes_on()
         self.rack.stay(POST_JOIN_SECONDS if cluster.file_system == "gfs2" else 0)
         self.rack.save(self.saved / "new")
-        return f"{cluster.check_data()} writes found"
-
-    def upgrade_late(self, cluster):
-        self.rack.load(self.saved / "old")
-        late_upgrade(cluster, engine_of(self.options.packages))
-        cluster.goes_on()
         return f"{cluster.check_data()} writes found"
 
     def strike(self, cluster, fault):
@@ -133,8 +116,6 @@ class Part:
         first = "set-up" if not motet else "migration" if self.transport == "knet" else "upgrade"
         try:
             if (self.options.keep and (self.saved / "new").exists()) or self.case(first, self.set_up):
-                if self.has_late_upgrade and "late-upgrade" in self.options.faults:
-                    self.case("late-upgrade", self.upgrade_late)
                 for name in self.options.faults:
                     if name in FAULTS and (motet or name not in MOTET_ONLY) and (self.kind.pacemaker or name != "by-hand"):
                         self.case(name, self.strike, FAULTS[name])
@@ -227,7 +208,7 @@ def parse():
     clusters = "\n".join(f"  {name:11}{kind.__doc__}" for name, kind in CLUSTERS.items())
     parser = argparse.ArgumentParser(description=__doc__, epilog=f"clusters:\n{clusters}", formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="CLUSTER/TRANSPORT")
-    faults = ["late-upgrade", *(FAULTS | witnessed.FAULTS | arbitrated.FAULTS)]
+    faults = list(FAULTS | witnessed.FAULTS | arbitrated.FAULTS)
     parser.add_argument("--faults", nargs="*", choices=faults, default=faults, metavar="FAULT", help=" ".join(faults))
     parser.add_argument("--packages", type=Path, default=Path("packages"), metavar="DIR")
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages on which udps begins; by default they are built")

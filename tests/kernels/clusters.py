@@ -83,7 +83,7 @@ class Cluster:
     """What all have. By default Pacemaker fails an ext4 over, which is on alpha whenever it can be."""
 
     nodes, device, file_system = THREE, "/dev/vdb", "ext4"
-    pacemaker, has_switch, can_restart_under_mount = True, False, True
+    pacemaker, has_switch = True, False
 
     def __init__(self, rack):
         self.rack = rack
@@ -247,7 +247,6 @@ class Gfs2(Cluster):
     """GFS2 on a volume of lvmlockd; three nodes, Pacemaker, sbd without a disk."""
 
     device, file_system, exclusive = "/dev/shared/data", "gfs2", False
-    can_restart_under_mount = False
 
     def build(self):
         self.prepare_lvm()
@@ -300,7 +299,7 @@ class Gfs2(Cluster):
 class Gfs2Pair(Gfs2):
     """GFS2 on a volume of lvmlockd; a pair without Pacemaker, where dlm_controld uses the power switch."""
 
-    nodes, pacemaker, has_switch, can_restart_under_mount = PAIR, False, True, True
+    nodes, pacemaker, has_switch = PAIR, False, True
 
     def build(self):
         self.prepare_lvm()

@@ -5,7 +5,7 @@ import os
 import signal
 import time
 
-from clusters import POINT, TOKEN_SECONDS, T
+from clusters import TOKEN_SECONDS, T
 from rack import Wrong
 
 WORKERS = ("cpg", "quorum", "confdb", "sam", "admin")
@@ -66,7 +66,7 @@ def long_pause(cluster):
     expect_fencing(cluster)
 
 
-# An upgrade in place leaves the first of these warnings, and a fault the second. An emulated machine often has the others.
+# An installation leaves the first of these warnings, and a fault the second. An emulated machine often has the others.
 WELL = r"motetctl status >/run/said; ! grep '^  ! ' /run/said | grep -Ev '\[(restart-needed|node-lost|node-paused|token-late)]'"
 
 
@@ -122,35 +122,16 @@ def migration(cluster, packages):
 
 
 def upgrade(cluster, packages):
-    """The file system leaves alpha while the old membership process, which has seen it mounted, still runs."""
-    before = cluster.rack.on_all("pidof motet-membership")
-    if cluster.can_restart_under_mount:
-        cluster.rack.run("alpha", f"nsenter -t {before[0]} -m grep -w {POINT} /proc/mounts")
+    """The installation replaces no process, and a file system can leave alpha before the restart."""
+    engine = "pidof motet-membership motet-cpg motet-quorum motet-confdb"
+    before = cluster.rack.on_all(engine)
     install(cluster, cluster.nodes, packages)
     cluster.unmount_and_return()
-    if cluster.rack.on_all("pidof motet-membership") != before:
-        raise Wrong("the upgrade has restarted a node")
+    if cluster.rack.on_all(engine) != before:
+        raise Wrong("the installation has replaced a process")
     cluster.restart_all()
-    if any(old == new for old, new in zip(before, cluster.rack.on_all("pidof motet-membership"))):
+    if any(set(old.split()) & set(new.split()) for old, new in zip(before, cluster.rack.on_all(engine))):
         raise Wrong("a node was not restarted")
-
-
-def late_upgrade(cluster, packages):
-    """The host has unmounted the file system already, so only the administrator can tell what is safe."""
-    rack = cluster.rack
-    if cluster.pacemaker:
-        rack.run("beta", "crm_attribute -n maintenance-mode -v true; crm_resource --wait")
-    pid = rack.run("alpha", f"systemctl stop writer@fcntl writer@flock; umount {POINT}; pidof motet-membership")
-    said = install(cluster, cluster.nodes, packages)[0]
-    rack.until("alpha", f"motetctl health | grep 'keeps {POINT} mounted'", 60)
-    cluster.open_ssh()
-    refusal = rack.run("alpha", "! motetctl cluster restart --force")
-    for text in (said, refusal):
-        if f"keeps {POINT} mounted" not in text or f"nsenter -t {pid} -m umount MOUNTPOINT" not in text:
-            raise Wrong(f"the mount or the remedy is not named: {text[-600:]}")
-    rack.run("alpha", f"nsenter -t {pid} -m umount {POINT}")
-    rack.until("alpha", f"! motetctl health | grep {POINT}", 60)
-    cluster.mount("alpha")
 
 
 FAULTS = {

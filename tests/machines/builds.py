@@ -12,10 +12,9 @@ from pathlib import Path
 from lab import HERE, skip, tool
 
 sys.path.append(str(HERE.parent))
-from releases import LAST_RELEASE, RELEASES, own_version
+from releases import LAST_RELEASE, RELEASES
 
 STORE = Path(os.environ.get("MACHINES_DIR", "/var/tmp")) / "motet-machines"
-KEEPS_MOUNTS = "0.4"  # the last release whose membership process kept file systems mounted
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
@@ -29,7 +28,7 @@ def suites_of(steps: list[str]) -> tuple[str, ...]:
     """The releases of Debian whose packages these steps of check.py install."""
     if {"releases", "units"} & set(steps):
         return "bookworm", "trixie", "sid"
-    if set(steps) <= {"tutorial", "tasks", "pair", "database", "fencing", "tools"}:
+    if set(steps) <= {"tutorial", "tasks", "upgrade", "pair", "database", "fencing", "tools"}:
         return ("bookworm",)
     return ("trixie",) if set(steps) <= {"package", "pcs", "crmsh", "fips"} else ("bookworm", "trixie")
 
@@ -67,17 +66,15 @@ def build(root: Path, tarball: Path, version: str, out: Path, *how: str, **setti
     mark.write_text(said)
 
 
-def older_release(root: Path, release: str, *how: str) -> Path | None:
-    """Builds an older release, which needs the repository; where the result is."""
-    commit, version = RELEASES[release], own_version(release)
-    # Without optimisation and debugging information it is built sooner. Only emulated machines need the speed.
-    level = "" if release in (KEEPS_MOUNTS, LAST_RELEASE) else "noopt "
-    archive, out = STORE / f"{commit}.tar.xz", STORE / f"{commit}-{root.name}{'' if level else '-optimised'}"
+def last_release(suite: str) -> Path:
+    """The packages of the last release, which only a clone of the repository can build."""
+    commit, version = RELEASES[LAST_RELEASE], f"{LAST_RELEASE}.0"
+    archive, out = STORE / f"{commit}.tar.xz", STORE / f"{commit}-{suite}-optimised"
     if not (out / "built-from").exists():
+        root = build_root(suite)
         command = f"git archive --prefix=motet-{version}/ {commit} | xz -0 > {archive}"
         if subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=HERE.parents[1], capture_output=True, check=False).returncode != 0:
-            print(f"skip - the upgrade from {commit} needs a repository with that commit")
-            return None
-        quickly = {"DEB_BUILD_OPTIONS": f"{level}nostrip parallel={os.cpu_count()}", "DEB_CXXFLAGS_STRIP": "-g"}
-        build(root, archive, version, out, *how, **quickly)
+            skip(f"the packages of {LAST_RELEASE} need a repository with the commit {commit}")
+        # Without debugging information it is built sooner.
+        build(root, archive, version, out, DEB_BUILD_OPTIONS=f"nostrip parallel={os.cpu_count()}", DEB_CXXFLAGS_STRIP="-g")
     return out

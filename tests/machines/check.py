@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
 """Installs the Debian packages on real systemd machines and uses them as an administrator does; `make check-machines` runs it.
 
-  check.py --tarball FILE --version V [--only STEP,...] [--packages SUITE=DIR]... [--keep]
+  check.py [--tarball FILE --version V] [--only STEP,...] [--packages SUITE=DIR]... [--last DIR] [--keep]
 
-Machines are containers with systemd of their own (tests/machines/machines). Steps:
+Machines are containers with systemd of their own (tests/machines/machines). Steps run side by side, each in a lab of its own:
   tutorial  the commands of docs/guide/tutorial.md on three empty machines print what that page shows
   tasks     the same for the tasks and troubleshooting, each on a new cluster; TASKS=PATTERN chooses headings
   migrate   three nodes of Debian's corosync with Pacemaker and a resource, Debian 12 and 13 mixed, become Motet one by one
   cluster   a reboot, a power cut, a program built with the development package
   back      one node returns to Debian's corosync; Motet is purged
-  upgrade   a node with an installation of the first release gets the packages while clients send
+  upgrade   a fenced cluster under load goes from the last release to the packages, to other inner formats, and back
   package   on single machines of Debian 13: Lintian, the starter file, the unit's names, upgrades, purges, a machine without systemd
-  pcs       pcs makes, changes and destroys a cluster; one of its nodes is upgraded from the release before
+  pcs       pcs makes, changes and destroys a cluster
   crmsh     crm cluster init, and the way back from the package that it needs
   fips      a ring, a new key and a witness under OpenSSL's FIPS provider, on Debian 13
   pair      a pair gets a witness, another one, and none
-  day_two   motetctl makes, changes, restarts and upgrades a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
-  database  the same under PostgreSQL with PAF and a client that writes
+  day_two   motetctl makes, changes and restarts a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
+  database  the same and an upgrade, under PostgreSQL with PAF and a client that writes
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
   tools     packages are exchanged under running programs; Ansible and Puppet manage a pair; the way back from there
 Not by default, as it takes a compiler that changes every day:
@@ -24,15 +24,14 @@ Not by default, as it takes a compiler that changes every day:
   units     the unit tests, with the compiler and libraries of each of these; an hour
 """
 import argparse
-import contextlib
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
-import threading
 import time
-from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import automation
@@ -45,19 +44,16 @@ import fips
 import package
 import tasks
 import tutorial
+import upgrade
 import witness
-from builds import STORE, build, build_root, make_root, older_release, suites_of
-from lab import HERE, Checks, apt, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
+from builds import STORE, build, build_root, last_release, make_root, suites_of
+from lab import HERE, Checks, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate, ring_of, run, skip
 from lab import back_to_corosync, succeeds, tool, works_again
 
 TOP = HERE.parent.parent
-sys.path[:0] = [str(TOP / "tests/integration"), str(TOP / "tests")]
+sys.path.append(str(TOP / "tests/integration"))
 from harness.traffic import DELIVERED, holes, order_faults, read_log  # noqa: E402
-from releases import LAST_RELEASE, RELEASES  # noqa: E402
 
-SUITES = ("bookworm", "trixie")
-# In the step day_two. The steps upgrade, pcs and database have the first two releases and the last one.
-UPGRADED_FROM = {"bookworm": tuple(RELEASES)[2:-1], "trixie": ("0.3",)}
 # Debian 13 on which no cluster software is installed, and from which apt can install it.
 FRESH = """
     -corosync -corosync-qdevice -corosync-qnetd -pacemaker -pacemaker-cli-utils -pcs -crmsh csync2 lintian logrotate openssh-server sudo
@@ -74,10 +70,20 @@ FRESH_BOOKWORM = """
     +lib(cfg|cmap|corosync-common|cpg|quorum|votequorum)[0-9]+
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
-USUAL_STEPS = "tutorial,tasks,migrate,cluster,back,upgrade,package,pcs,crmsh,fips,day_two,pair,database,fencing,tools"
-ON_FRESH = {"package", "pcs", "crmsh", "fips", "day_two"}
+# The longest come first, so that the last ones end together.
+USUAL_STEPS = "tasks,fencing,upgrade,day_two,pcs,database,package,tools,pair,migrate,cluster,back,crmsh,fips,tutorial"
+FROM_THE_LAST_RELEASE = {"tasks", "upgrade", "database"}
+MIGRATION = ("migrate", "cluster", "back")  # each goes on with the machines of the one before
+AT_ONCE = 3
+# The systems besides those in which the packages are built: their release of Debian, their packages, and the steps that boot them.
+SYSTEMS = {
+    "manual": ("bookworm", example_cluster.PACKAGES, {"tasks", "upgrade"}),
+    "fresh-bookworm": ("bookworm", FRESH_BOOKWORM, {"day_two", "pair", "database"}),
+    "fresh": ("trixie", FRESH, {"package", "pcs", "crmsh", "fips", "day_two"}),
+    "tools": ("bookworm", automation.PACKAGES, {"tools"}),
+    "empty": ("bookworm", tutorial.EMPTY, {"tutorial"}),
+}
 NODES = {"a": "bookworm", "b": "trixie", "c": "bookworm"}
-UPGRADED = {"d": "bookworm", "e": "bookworm"}
 PAIRS = {"bookworm": ("p", "q"), "trixie": ("r", "s"), "sid": ("t", "u")}
 CONFIGURATION = """totem {{
     version: 2
@@ -228,48 +234,6 @@ def back(checks: Checks) -> None:
     checks.that("c: and Debian's corosync goes on, enabled", members("c") == 3 and succeeds("c", "systemctl is-enabled corosync"))
 
 
-def upgrade(checks: Checks, packages: Path, old: Path) -> None:
-    """A node with `make install` of the first release gets the packages while a client sends."""
-    for node in ("d", "e"):
-        run(node, "DEBIAN_FRONTEND=noninteractive apt-get -q -y purge corosync pacemaker 'libcorosync-common4' 2>&1")
-        tool("copy", old / "files.tar", f"{node}:/root")
-        run(
-            node,
-            "tar -C / --keep-directory-symlink -xf files.tar; ldconfig; systemd-sysusers; systemctl daemon-reload; mkdir -p /etc/motet",
-        )
-        entries = "".join(f"  - {{nodeid: {number}, name: {name}, ring0_addr: {name}}}\n" for number, name in enumerate(("d", "e"), 1))
-        run(
-            node,
-            "cat > /etc/motet/motet.yaml",
-            text=f"totem: {{version: 2, cluster_name: old}}\nnodelist:\n{entries}quorum: {{provider: corosync_votequorum}}\n",
-        )
-    run("d", "corosync-keygen -l -k /etc/motet/authkey >/dev/null")
-    tool("copy", "d:/etc/motet/authkey", "e:/etc/motet")
-    for node in ("d", "e"):
-        run(node, "systemctl enable -q --now motet")
-        compile_member(node)
-    checks.soon("two nodes of the first release form a ring", lambda: members("d") == 2, 60, evidence("d"))
-    start_member("e")
-    said = install("d", packages)
-    checks.soon(
-        "d: is in the ring again with the packages, beside the first release", lambda: members("d") == 2 and quorate("e"), 60, lambda: said
-    )
-    checks.that("e: its client has gone on", succeeds("e", "pgrep -x ordercheck"), evidence("e")())
-    # From packages to packages: nobody notices.
-    start_member("d")
-    pid = engine_pid("d")
-    said = apt("d", "install --reinstall ./packages/*.deb")
-    checks.that("d: the engine is replaced under its process id", "has taken over" in run("d", f"journalctl --no-pager _PID={pid}"), said)
-    before = int(run("d", "stat -c %s log"))
-    checks.soon(
-        "d: its client goes on",
-        lambda: int(run("d", "stat -c %s log")) > before and succeeds("d", "pgrep -x ordercheck"),
-        20,
-        evidence("d"),
-    )
-    checks.that("d and e: still one ring", members("d") == 2 and members("e") == 2)
-
-
 def start_member(node: str) -> None:
     """A client that sends and receives until it is stopped."""
     run(node, "setsid ./ordercheck --log log --seconds 600 --rate 300 --linger 60 >said 2>&1 </dev/null & echo $! >pid; sleep 1")
@@ -327,9 +291,9 @@ def agree(checks: Checks, ring: str, nodes: tuple[str, ...]) -> None:
     )
 
 
-def unit_tests(checks: Checks, directory: Path, root: Path, tarball: Path, version: str) -> None:
+def unit_tests(checks: Checks, root: Path, tarball: Path, version: str) -> None:
     """The unit tests, built and run with the compiler and libraries of a release."""
-    out = directory / f"tests-{root.name}"
+    out = STORE / f"tests-{root.name}"
     try:
         build(root, tarball, version, out, "--check", "tests/unit/")
         checks.that(f"{root.name}: all unit tests pass", True)
@@ -337,143 +301,146 @@ def unit_tests(checks: Checks, directory: Path, root: Path, tarball: Path, versi
         checks.that(f"{root.name}: all unit tests pass (logs in {out})", False, error)
 
 
-def up(nodes: dict[str, str], root: dict[str, Path]) -> None:
+def up(nodes: dict[str, str]) -> None:
     """Boots machines, those of one release at once."""
     for suite in sorted(set(nodes.values())):
-        tool("up", *(node for node in nodes if nodes[node] == suite), "--from", root[suite])
+        tool("up", *(node for node in nodes if nodes[node] == suite), "--from", STORE / suite)
 
 
-def side_by_side(checks: Checks, *lanes: Callable[[], None]) -> None:
-    """Runs these at once; one that breaks off is a failed check and does not stop the others."""
+def play(checks: Checks, step: str, options: argparse.Namespace) -> None:
+    packages, last = options.packages, options.last
+    match step:
+        case "tutorial":
+            tutorial.check(checks, STORE / "empty", packages["bookworm"])
+        case "tasks":
+            tasks.check(checks, STORE / "manual", packages["bookworm"], last)
+        case "upgrade":
+            upgrade.check(checks, STORE / "manual", packages["bookworm"], last)
+        case "migrate":
+            up(NODES)
+            migrate(checks, packages)
+        case "cluster":
+            cluster(checks)
+        case "back":
+            back(checks)
+        case "package":
+            package.check(checks, STORE / "fresh", packages["trixie"])
+        case "pcs":
+            cluster_tools.with_pcs(checks, STORE / "fresh", packages["trixie"])
+        case "crmsh":
+            cluster_tools.with_crmsh(checks, STORE / "fresh", packages["trixie"])
+        case "fips":
+            fips.check(checks, STORE / "fresh", packages["trixie"])
+        case "day_two":
+            day_two.check(checks, STORE / "fresh-bookworm", packages["bookworm"])
+            tool("down", "--all")
+            day_two.check(checks, STORE / "fresh", packages["trixie"])
+        case "pair":
+            witness.check(checks, STORE / "fresh-bookworm", packages["bookworm"])
+        case "database":
+            database.check(checks, STORE / "fresh-bookworm", packages["bookworm"], last)
+        case "fencing":
+            fencing.check(checks, STORE / "bookworm", packages["bookworm"])
+        case "tools":
+            automation.check(checks, STORE / "tools", packages["bookworm"])
+        case "releases":
+            up({node: suite for suite, pair in PAIRS.items() for node in pair})
+            releases(checks, packages)
+        case "units":
+            for suite in PAIRS:
+                unit_tests(checks, STORE / suite, options.tarball, options.version)
+        case _:
+            raise ValueError(f"there is no step {step}")
 
-    def guarded(lane: Callable[[], None]) -> None:
-        try:
-            lane()
-        except (Exception, SystemExit) as error:  # pylint: disable=broad-except
-            checks.that("a step came to its end", False, f"{type(error).__name__}: {error}")
 
-    threads = [threading.Thread(target=guarded, args=(lane,), daemon=True) for lane in lanes]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+def in_this_lab(options: argparse.Namespace) -> int:
+    """Steps that share their machines."""
+    checks, steps = Checks(), options.in_this_lab.split(",")
+    tool("down", "--all")  # of a run that was killed, or kept
+    try:
+        for step in steps:
+            play(checks, step, options)
+    except Exception as error:
+        checks.that(f"the step {step} came to its end", False, f"{type(error).__name__}: {error}")
+    finally:
+        if not options.keep:
+            tool("down", "--all", check=False)
+    print(f"note - {', '.join(steps)}: {(time.monotonic() - checks.start) / 60:.1f} min{', FAILED' if checks.bad else ''}", flush=True)
+    return int(checks.bad > 0)
+
+
+def side_by_side(steps: list[str]) -> bool:
+    """Each in a process of its own, because the environment names the lab."""
+
+    def passes(job: str) -> bool:
+        lab = f"{os.environ.get('MACHINES', 'motet-check')}-{job.split(',')[0].replace('_', '-')}"
+        command = [sys.executable, *sys.argv, "--in-this-lab", job]
+        return subprocess.run(command, env=os.environ | {"MACHINES": lab}, check=False).returncode == 0
+
+    migration = ",".join(step for step in MIGRATION if step in steps)
+    jobs = list(dict.fromkeys(migration if step in MIGRATION else step for step in steps if step != "tasks"))
+    # The tasks run several clusters at once by themselves.
+    good = "tasks" not in steps or passes("tasks")
+    with ThreadPoolExecutor(AT_ONCE) as pool:
+        return all(list(pool.map(passes, jobs))) and good
+
+
+def make_systems(steps: list[str]) -> None:
+    """Two at a time, as each keeps one processor busy at most."""
+    with ThreadPoolExecutor(2) as pool:
+        made = [pool.submit(build_root, suite) for suite in suites_of(steps)]
+        made += [pool.submit(make_root, suite, STORE / name, words) for name, (suite, words, users) in SYSTEMS.items() if users & {*steps}]
+    for system in made:
+        system.result()
 
 
 def main() -> int:
-    """Makes machines and packages, runs the steps, and takes everything away again."""
+    """Makes systems and packages, and runs the steps."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--tarball", type=Path, required=True)
-    parser.add_argument("--version", required=True)
+    parser.add_argument("--tarball", type=Path, help="of which the packages are built")
+    parser.add_argument("--version")
     parser.add_argument("--only", default=USUAL_STEPS)
     parser.add_argument(
         "--packages", action="append", default=[], metavar="SUITE=DIR", help="take a release's packages from there and build none"
     )
+    parser.add_argument("--last", type=Path, metavar="DIR", help="the same for the last release of Motet, on Debian 12")
+    parser.add_argument("--only-systems", action="store_true", help="make the root file systems of the steps, and no more")
     parser.add_argument(
         "--keep",
         action="store_true",
-        help="leave the machines for a look; MACHINES=motet-check tests/machines/machines down --all takes them away",
+        help="leave the machines for a look; MACHINES=motet-check-STEP tests/machines/machines down --all takes them away",
     )
+    parser.add_argument("--in-this-lab", help=argparse.SUPPRESS)
     options = parser.parse_args()
     steps = options.only.split(",")
+    if unknown := set(steps) - {*USUAL_STEPS.split(","), "releases", "units"}:
+        parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
+    given = {suite: Path(place).resolve() for suite, _, place in (word.partition("=") for word in options.packages)}
+    for suite, place in given.items():
+        if suite not in PAIRS or not list(place.glob("motet_*.deb")):
+            parser.error(f"--packages {suite}={place}: wants bookworm, trixie or sid, and a directory with the packages of Motet")
+    if options.last and not list(options.last.glob("motet_*.deb")):
+        parser.error(f"--last {options.last}: wants a directory with the packages of Motet")
+    lacking = {suite: STORE / f"packages-{suite}" for suite in suites_of(steps) if suite not in given and steps != ["units"]}
+    if (lacking or "units" in steps) and not (options.tarball and options.version or options.only_systems):
+        parser.error("these steps need --tarball and --version, or --packages for each release of Debian that they use")
     if os.geteuid() != 0:
         skip("needs root")
     for program in ("mmdebstrap", "systemd-nspawn", "ip", "dpkg-scanpackages"):
         if shutil.which(program) is None:
             skip(f"{program} is missing (apt install mmdebstrap systemd-container iproute2 dpkg-dev)")
-    os.environ.setdefault("MACHINES", "motet-check")
-    directory = STORE
-    directory.mkdir(parents=True, exist_ok=True)
-    if unknown := set(steps) - {*parser.get_default("only").split(","), "releases", "units"}:
-        parser.error(f"--only {','.join(sorted(unknown))}: no such step; --help lists them")
-    suites = suites_of(steps)
-    root = {suite: build_root(suite) for suite in suites}
-    if ON_FRESH & set(steps):
-        root["fresh"] = make_root("trixie", directory / "fresh", FRESH)
-    packages = {suite: directory / f"packages-{suite}" for suite in suites}
-    given = {suite: Path(place).resolve() for suite, _, place in (word.partition("=") for word in options.packages)}
-    for suite, place in given.items():
-        if suite not in PAIRS or not list(place.glob("motet_*.deb")):
-            parser.error(f"--packages {suite}={place}: wants bookworm, trixie or sid, and a directory with the packages of Motet")
-    packages |= given
-    for suite in suites if set(steps) != {"units"} else ():
-        if suite not in given:
-            build(root[suite], options.tarball, options.version, packages[suite])
-    before = older_release(root["trixie"], "0.2") if "pcs" in steps else None
-    last = {suite: [older_release(root[suite], r) for r in UPGRADED_FROM[suite]] for suite in SUITES if "day_two" in steps}
-    checks = Checks()
-
-    def single_machines() -> None:
-        if "package" in steps:
-            package.check(checks, root["fresh"], packages["trixie"])
-        if "crmsh" in steps:
-            cluster_tools.with_crmsh(checks, root["fresh"], packages["trixie"])
-
-    def managed_cluster() -> None:
-        if "pcs" in steps:
-            cluster_tools.with_pcs(checks, root["fresh"], packages["trixie"], before)
-        if "fips" in steps:
-            fips.check(checks, root["fresh"], packages["trixie"])
-
-    def changed_cluster() -> None:
-        for suite in SUITES if "day_two" in steps else ():
-            fresh = root["fresh"] if suite == "trixie" else make_root(suite, directory / "fresh-bookworm", FRESH_BOOKWORM)
-            day_two.check(checks, fresh, packages[suite])
-            tool("down", *day_two.NODES, day_two.IMAGE)
-            for old in filter(None, last[suite]):
-                day_two.upgrade(checks, fresh, packages[suite], old)
-                tool("down", *day_two.NODES[:3], day_two.IMAGE)
-        if "pair" in steps:
-            witness.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"])
-            tool("down", *witness.MACHINES, day_two.IMAGE)
-        if "database" in steps and (old := older_release(root["bookworm"], LAST_RELEASE)):
-            database.check(checks, make_root("bookworm", directory / "fresh-bookworm", FRESH_BOOKWORM), packages["bookworm"], old)
-
-    def fenced_cluster() -> None:
-        if "fencing" in steps:
-            fencing.check(checks, root["bookworm"], packages["bookworm"])
-        if "tools" in steps:
-            automation.check(checks, make_root("bookworm", directory / "tools", automation.PACKAGES), packages["bookworm"])
-
-    def one_cluster() -> None:
-        if "migrate" in steps:
-            up(NODES, root)
-            migrate(checks, packages)
-        if "cluster" in steps:
-            cluster(checks)
-        if "back" in steps:
-            back(checks)
-
-    def another() -> None:
-        if "upgrade" in steps and (first := older_release(root["bookworm"], "0.1", "--install")):
-            up(UPGRADED, root)
-            upgrade(checks, packages["bookworm"], first)
-            tool("down", *UPGRADED)  # their clients would keep the processors busy
-        if "releases" in steps:
-            up({node: suite for suite, pair in PAIRS.items() for node in pair}, root)
-            releases(checks, packages)
-        if "units" in steps:
-            for suite in suites:
-                unit_tests(checks, directory, root[suite], options.tarball, options.version)
-
-    def first_cluster() -> None:
-        if "tutorial" in steps:
-            tutorial.check(checks, make_root("bookworm", directory / "empty", tutorial.EMPTY), packages["bookworm"])
-        if "tasks" in steps and (old := older_release(root["bookworm"], LAST_RELEASE)):
-            tasks.check(checks, make_root("bookworm", directory / "manual", example_cluster.PACKAGES), packages["bookworm"], old)
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    tool("down", "--all")  # of a run that was killed, or kept
-    try:
-        # Alone and first, as the page names the addresses of its machines.
-        side_by_side(checks, first_cluster)
-        side_by_side(checks, one_cluster, another)
-        side_by_side(checks, managed_cluster, single_machines)
-        side_by_side(checks, changed_cluster, fenced_cluster)
-    finally:
-        if not options.keep:
-            with contextlib.suppress(RuntimeError):
-                tool("down", "--all")
-    return int(checks.bad > 0)
+    options.packages = given | lacking
+    if not options.in_this_lab:
+        make_systems(steps)
+        if options.only_systems:
+            return 0
+        for suite, place in lacking.items():
+            build(STORE / suite, options.tarball, options.version, place)
+    if FROM_THE_LAST_RELEASE & set(steps):
+        options.last = (options.last or last_release("bookworm")).resolve()
+    return in_this_lab(options) if options.in_this_lab else int(not side_by_side(steps))
 
 
 if __name__ == "__main__":

@@ -2,10 +2,10 @@
 import time
 from pathlib import Path
 
-from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, members, numbers, online, place_of_work, quorate
+from lab import Checks, apt, back_to_corosync, engine_pid, evidence, install, members, numbers, place_of_work, quorate
 from lab import ring_of, run, succeeds, tool
 
-NODES, ARBITER, OLD = ("x", "y", "z"), "k", "o"
+NODES, ARBITER = ("x", "y", "z"), "k"
 FIRST = NODES[0]
 PASSWORD = "only-for-this-test"
 KNET_DOWN_SECONDS = 15  # until a link that only knet has lost would be reported
@@ -89,29 +89,6 @@ def report_and_kill(checks: Checks) -> None:
     does(checks, "z", "pcs cluster start --wait=120")
 
 
-def upgrade(checks: Checks, packages: Path, before: Path) -> None:
-    """A node of the release before joins, gets the resource, and is upgraded in a way that needs a restart."""
-    install(OLD, before, "pacemaker", "pacemaker-cli-utils", "pcs")
-    # That release cannot do without these steps. Its engine runs from a copy, which later refuses to take over as another format does.
-    run(OLD, "pcs cluster destroy; mkdir -p /etc/corosync /run/systemd/system/motet.service.d; rm /etc/motet/motet.yaml")
-    drop_in = "/run/systemd/system/motet.service.d/copy.conf"
-    run(OLD, f"cat >{drop_in}", text="[Service]\nExecStart=\nExecStart=/usr/local/sbin/motet --foreground\n")
-    run(OLD, "cp /usr/sbin/motet /usr/local/sbin; systemctl daemon-reload")
-    authenticate(checks, OLD)
-    second = f"10.78.0.{numbers((OLD,))[OLD]}"
-    run(OLD, f"ip address add {second}/24 dev eth0")
-    does(checks, FIRST, f"pcs cluster node add {OLD} addr={OLD} addr={second} --start --enable --wait=120")
-    does(checks, FIRST, f"pcs constraint location work prefers {OLD}")
-    checks.soon("the resource runs on the node of the release before", lambda: place_of_work(FIRST) == OLD, 90, evidence(OLD))
-    run(OLD, f"rm {drop_in}; systemctl daemon-reload; cp --remove-destination /usr/bin/false /usr/local/sbin/motet")
-    pid = engine_pid(OLD)
-    said = install(OLD, packages)
-    checks.that("the upgrade restarts the engine and says so", "is restarted" in said and engine_pid(OLD) not in ("0", pid), said)
-    checks.soon("Pacemaker runs again", lambda: succeeds(OLD, "systemctl is-active pacemaker") and online(OLD, OLD), 120, evidence(OLD))
-    checks.soon("and so does the resource", lambda: place_of_work(OLD) == OLD and members(OLD) == 4, 90, evidence(OLD))
-    checks.that("the unit is still enabled", run(OLD, "systemctl is-enabled corosync", check=False) == "enabled")
-
-
 def with_both_transports(checks: Checks) -> None:
     """udps beside knet, as the manual has it, lasts through a new node, a new link and a new key."""
     number = numbers(NODES)
@@ -141,9 +118,9 @@ def with_both_transports(checks: Checks) -> None:
     does(checks, FIRST, "pcs cluster destroy --all --force")
 
 
-def with_pcs(checks: Checks, root: Path, packages: Path, before: Path | None) -> None:
+def with_pcs(checks: Checks, root: Path, packages: Path) -> None:
     """The life of a cluster."""
-    tool("up", *NODES, ARBITER, *([OLD] if before else []), "--from", root)
+    tool("up", *NODES, ARBITER, "--from", root)
     for node in NODES:
         install(node, packages, "pacemaker", "pacemaker-cli-utils", "pcs", "corosync-qdevice")
     apt(ARBITER, "install pcs corosync-qnetd")
@@ -151,10 +128,8 @@ def with_pcs(checks: Checks, root: Path, packages: Path, before: Path | None) ->
     set_up(checks)
     change(checks)
     report_and_kill(checks)
-    if before:
-        upgrade(checks, packages, before)
     does(checks, FIRST, "pcs cluster destroy --all --force")
-    for node in (*NODES, *([OLD] if before else [])):
+    for node in NODES:
         left = run(node, "pgrep -a '^(motet|corosync)'; systemctl is-enabled corosync; ls /etc/motet/* /etc/corosync/*.conf", check=False)
         checks.that(f"{node}: no engine runs or would start", left == "disabled", left)
     with_both_transports(checks)

@@ -135,27 +135,6 @@ def add_arbiter(checks: Checks, address: str) -> None:
     checks.that("without the arbiter its daemon is stopped and disabled", all(one.split() == ["disabled", "0"] for one in states), states)
 
 
-def upgrade(checks: Checks, root: Path, packages: Path, before: Path) -> None:
-    """From the packages of 0.3 or later, as docs/guide/upgrading.md has it."""
-    three = NODES[:3]
-    number = prepare(root, before, three)
-    does(checks, FIRST, "motetctl create --start --name demo " + " ".join(f"{name}=10.77.0.{number[name]}" for name in three))
-    for node in three:
-        run(node, "systemctl start pacemaker")
-    define_work(checks)
-    works(checks, *three)
-    for node in three:
-        said = install(node, packages)
-        checks.that(f"{node}: the engine of {before.name} is taken over", "a restart is due" in said, said)
-    checks.that("apt has not disturbed the resource", history(three) == [("start", FIRST)] and members(FIRST) == 3, history(three))
-    waiting = run(SECOND, "motetctl cluster status", check=False)
-    checks.that("each node waits for its restart", waiting.count("[restart-needed]") == 3, waiting)
-    does(checks, SECOND, "motetctl cluster restart")
-    works(checks, *three)
-    checks.that("none waits any more", "needed" not in run(SECOND, "motetctl cluster status"))
-    never_ran_twice(checks, three)
-
-
 def check(checks: Checks, root: Path, packages: Path) -> None:
     """The resource stops only where its node restarts."""
     number = prepare(root, packages)

@@ -11,7 +11,7 @@ import tutorial
 from lab import HERE, install, root_of, run, succeeds, tool
 
 NODES = tuple(tutorial.ADDRESSES)
-PACKAGES = [*tutorial.EMPTY, "fence-agents", "nftables", "man-db", "gcc", "libc6-dev", "pkgconf"]
+PACKAGES = [*tutorial.EMPTY, "fence-agents", "nftables", "man-db", "gcc", "g++", "libc6-dev", "pkgconf"]
 PACKAGES += ["libyaml-cpp0.7"]  # for the release from which the tasks upgrade
 POWER = "var/lib/power"
 IPMITOOL = f"""#!/bin/sh

@@ -1,10 +1,11 @@
-# Packages on real systemd machines: half an hour, and before that the time to build them for two releases. A part of it:
+# Packages on real systemd machines: most of an hour, and before that the time to build them for two releases. A part of it:
 # MACHINES_STEPS="--only upgrade --keep". Debian unstable, on request: MACHINES_STEPS="--only releases". Packages that are
 # there already, for instance from `make deb`: MACHINES_STEPS="--packages trixie=DIR".
 EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.py tests/machines/lab.py \
 	tests/machines/package.py tests/machines/cluster_tools.py tests/machines/database.py tests/machines/day_two.py tests/machines/fencing.py \
 	tests/machines/witness.py tests/machines/architectures tests/machines/emulated tests/machines/tutorial.py tests/machines/automation.py \
-	tests/machines/example_cluster.py tests/machines/tasks.py tests/machines/builds.py tests/machines/fips.py
+	tests/machines/example_cluster.py tests/machines/tasks.py tests/machines/builds.py tests/machines/fips.py \
+	tests/machines/load.py tests/machines/upgrade.py
 .PHONY: check-machines
 check-machines: dist
 	@$(prepare_goal)

@@ -106,12 +106,8 @@ def check(checks: Checks, root: Path, packages: Path) -> None:
     """Stops at the first command that goes wrong, as a reader would."""
     todo = [step for step in steps(PAGE.read_text()) if step.manner != "packages"]
     checks.that("tutorial: the page has commands with output, and a failure", {"wait", "off"} <= {step.manner for step in todo}, todo)
-    try:
-        prepare(root)
-        tool("copy", *packages.glob("*.deb"), "alpha:/root/packages")
-        for step in todo:
-            if not follow(checks, step):
-                break
-    finally:
-        # Later steps have machines of the same names.
-        tool("down", *ADDRESSES, check=False)
+    prepare(root)
+    tool("copy", *packages.glob("*.deb"), "alpha:/root/packages")
+    for step in todo:
+        if not follow(checks, step):
+            break

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """etc/packaging/version in repositories of its own: dpkg sorts each commit after the one before, however the tree was fetched.
-And apt takes the packages of this tree for an upgrade of those of each earlier release."""
+And apt takes the packages of this tree for an upgrade of those of the last release."""
 import os
 import re
 import shutil
@@ -14,30 +14,15 @@ from lab import HERE, Checks
 SCRIPT = "etc/packaging/version"
 SOURCE = HERE.parent.parent
 
-
-def packages(own: str, *more: str) -> dict[str, str]:
-    """Of a release from 0.4 on."""
-    names = (*FIRST_PACKAGES, "libmotet-rsm0", "libmotet-rsm-dev", *more)
-    return dict.fromkeys(names, own) | {"corosync": f"3.1.9+motet{own}+motet"}
-
-
-# The releases up to 0.3 all called themselves 0.1.0, and release 0.1 had no packages.
-FIRST_PACKAGES = ("motet", "libmotet-clients", "libmotet-service0", "libmotet-dev")
-EARLIER = {
-    "0.2": dict.fromkeys(FIRST_PACKAGES, "0.1.0~deb13"),
-    "0.3": dict.fromkeys((*FIRST_PACKAGES, "libmotet-rsm0"), "0.1.0+20261226065632.413.g596c320~deb13") | {"corosync": "3.1.9+motet"},
-    "0.4": packages("0.4.0+20261228065001.585.g3b21c64~deb13"),
-    "0.5": packages("0.5.0+20261230233648.780.gd4d12ea~deb13", "motet-witness"),
-    "0.6": packages("0.6.0+20270101222304.975.g9a2e559~deb13", "motet-witness"),
-    "0.7": packages("0.7.0+20270104122801.1117.gae8d315~deb13", "motet-witness"),
-    "0.8": packages("0.8.0+20270106072524.1249.g73f5c6e~deb13", "motet-witness"),
-}
-EARLIER_RELATIONS = {
-    "motet": "Provides: corosync (= 3.1.9+motet)\nConflicts: corosync (<< 3.1.9+motet), corosync (>> 3.1.9+motet)\n",
-    "libmotet-clients": "Conflicts: corosync (<< 3.1.9+motet), corosync (>> 3.1.9+motet)\n",
+LAST_VERSION = "0.8.0+20270106072524.1249.g73f5c6e~deb13"
+LAST_NAMES = ("motet", "libmotet-clients", "libmotet-service0", "libmotet-dev", "libmotet-rsm0", "libmotet-rsm-dev", "motet-witness")
+LAST = dict.fromkeys(LAST_NAMES, LAST_VERSION) | {"corosync": f"3.1.9+motet{LAST_VERSION}+motet"}
+LAST_RELATIONS = {
+    "motet": "Provides: corosync (= 3.1.9+motet)\nConflicts: corosync (<< 3.1.9+motet), corosync (>= 3.1.9+motet+)\n",
+    "libmotet-clients": "Conflicts: corosync (<< 3.1.9+motet), corosync (>= 3.1.9+motet+)\n",
     "corosync": "Depends: motet\n",
 }
-EARLIER_PIN = "Package: corosync\nPin: version *+motet\nPin-Priority: 1001\n"  # in force while 0.3 is upgraded
+LAST_PIN = "Package: corosync\nPin: version *+motet\nPin-Priority: 1001\n"
 OF_DEBIAN = ("3.1.7-1", "3.1.9-2", "3.1.9+really3.1.8-1", "3.1.10-1")
 
 
@@ -95,18 +80,11 @@ def upgrades(checks: Checks) -> None:
     versions, relations = present_packages()
     installed, file = "Status: install ok installed\n", "Filename: ./none.deb\nSize: 1\n"
     offered = entries(versions, relations, file) + "".join(entries({"corosync": v}, {}, file) for v in OF_DEBIAN)
-    for release, old in EARLIER.items():
-        behind = {name: (was, versions.get(name)) for name, was in old.items() if not is_before(was, versions.get(name, "0"))}
-        checks.that(f"dpkg sorts every package after that of {release}", not behind, behind)
-        # From 0.4 on, the packages make room for a package corosync with a version of its own.
-        between = {name: text.replace(">> 3.1.9+motet)", ">= 3.1.9+motet+)") for name, text in EARLIER_RELATIONS.items()}
-        had = EARLIER_RELATIONS if release in ("0.2", "0.3") else between
-        said = simulate(entries(old, had, installed), offered, EARLIER_PIN if "corosync" in old else "", "dist-upgrade")
-        upgraded = all(f"Inst {name} [{was}] ({versions.get(name)} " in said for name, was in old.items())
-        checks.that(f"apt upgrades all of {release}, and removes nothing", upgraded and "Remv " not in said, said)
-    old = entries(EARLIER["0.3"], EARLIER_RELATIONS, installed)
-    said = simulate(old, entries({n: v for n, v in versions.items() if n != "corosync"}, relations, file), EARLIER_PIN, "dist-upgrade")
-    checks.that("the package corosync of 0.3 may also stay", "Inst motet " in said and "Remv " not in said, said)
+    behind = {name: (was, versions.get(name)) for name, was in LAST.items() if not is_before(was, versions.get(name, "0"))}
+    checks.that("dpkg sorts every package after that of the last release", not behind, behind)
+    said = simulate(entries(LAST, LAST_RELATIONS, installed), offered, LAST_PIN, "dist-upgrade")
+    upgraded = all(f"Inst {name} [{was}] ({versions.get(name)} " in said for name, was in LAST.items())
+    checks.that("apt upgrades all of the last release, and removes nothing", upgraded and "Remv " not in said, said)
     now = entries(versions, relations, installed)
     said = simulate(now, offered, (SOURCE / "etc/packaging/debian/corosync.pref").read_text(), "dist-upgrade")
     checks.that("no Corosync is taken for an upgrade of ours", "Inst " not in said and "Remv " not in said, said)
