@@ -25,8 +25,6 @@ using config::Key;
 using config::Snapshot;
 
 constexpr std::size_t kSubsysNameMax = 63;
-// Absent after an upgrade in place from 0.4, whose membership process takes no snapshot with a fault in it.
-constexpr const char* kStartedTolerant = "motet.tolerant";
 
 // What cmap accepts in the name of a key.
 bool cmap_name(std::string_view name) {
@@ -86,8 +84,6 @@ public:
         if (problems_.ok()) local_node();
         if (problems_.ok() && input_.running) while_running();
         note_objections();
-        if (input_.starts || (input_.running && input_.running->get(kStartedTolerant)))
-            snapshot_.set(kStartedTolerant, "yes");
         snapshot_.set("motet.file", input_.main.name);
         snapshot_.set("motet.syntax", document.yaml ? "yaml" : "corosync");
         if (snapshot_.encode().size() > config::kSnapshotMax)
@@ -97,10 +93,7 @@ public:
 
 private:
     void object_to(const config::Finding& finding) {
-        if (finding.ignored.empty() && input_.running && !input_.running->get(kStartedTolerant))
-            problems_.fail(place(finding.key), finding.key, finding.text);
-        else
-            problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
+        problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
     }
     // It may hold the role that limits somebody whom a grant would make an admin.
     void unreadable(const Source& source) {
@@ -582,10 +575,9 @@ void Compiler::old_names() {
 
 void Compiler::addresses() {
     // A reload does not look the name of the witness up.
-    for (const std::string_view key : {config::kWitnessAddress, config::kWitnessAddresses})
-        if (const auto last = input_.running ? input_.running->get(key) : std::nullopt;
-            last && input_.running->get("quorum.witness.host") == snapshot_.get("quorum.witness.host"))
-            snapshot_.set(std::string(key), std::string(*last));
+    if (const auto last = input_.running ? input_.running->get(config::kWitnessAddresses) : std::nullopt;
+        last && input_.running->get("quorum.witness.host") == snapshot_.get("quorum.witness.host"))
+        snapshot_.set(std::string(config::kWitnessAddresses), std::string(*last));
     std::vector<HostName> hosts = host_names(snapshot_);
     if (hosts.empty()) return;
     // The time may not be enough for all, and only this node's are needed.

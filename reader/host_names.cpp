@@ -85,15 +85,6 @@ void move_names(config::Snapshot& running, const std::vector<std::pair<HostName,
     for (const HostName& host : without) giver.give(host, host.address);
 }
 
-// A name that does not resolve keeps its addresses. `ipv6`: the family that a membership process of release 0.5 prefers.
-void note_witness(config::Snapshot& running, const std::string& found, bool ipv6) {
-    if (found.empty()) return;
-    running.set(std::string(config::kWitnessAddresses), found);
-    const std::vector<std::string> all = config::derive(running).witness.addresses;
-    const auto preferred = std::ranges::find(all, ipv6, [](const std::string& one) { return is_ipv6(one); });
-    if (!all.empty()) running.set(std::string(config::kWitnessAddress), preferred != all.end() ? *preferred : all[0]);
-}
-
 // A node whose id follows from its address would be another node at another one.
 std::vector<HostName> asked_for(const config::Snapshot& running, ByteView down) {
     const auto links = links_in(down);
@@ -195,7 +186,8 @@ config::Snapshot with_new_addresses(config::Snapshot running, ByteView down, Nam
     const bool witness = !links.empty() && links.begin()->first.first == 0;
     if (witness) questions.push_back({.name = config::derive(running).witness.host, .all = true});
     const std::vector<std::string> found = names.addresses(questions);
-    if (witness) note_witness(running, found.back(), links.begin()->first.second != 0);
+    // A name that does not resolve keeps its addresses.
+    if (witness && !found.back().empty()) running.set(std::string(config::kWitnessAddresses), found.back());
     note_other_family(running, others, std::span(found).subspan(hosts.size()), machine);
     for (std::size_t i = 0; i < hosts.size(); ++i) {
         const std::string key = config::found_address_key(hosts[i].node, hosts[i].link);
@@ -229,8 +221,7 @@ std::vector<std::string> address_changes(const config::Snapshot& before, const c
             after.get(key) && after.get(key) != before.get_or(key, host.address))
             out.push_back(formatted("{} (node {}, link {}): {}, to be tried while the link is down", host.name, host.id,
                                     host.link, after.get_or(key, "")));
-    const auto differs = [&](std::string_view key) { return after.get(key) != before.get(key); };
-    if (differs(config::kWitnessAddresses) || differs(config::kWitnessAddress))
+    if (after.get(config::kWitnessAddresses) != before.get(config::kWitnessAddresses))
         out.push_back("the witness: " + std::string(after.get_or(config::kWitnessAddresses, "")));
     return out;
 }

@@ -299,7 +299,7 @@ TotemSettings derive(const Snapshot& in) {
     if (WitnessSettings& witness = out.witness; out.votequorum) {
         witness.host = in.value("quorum.witness.host"_key);
         witness.id = witness.host.empty() ? in.written("quorum.witness.id"_key).value_or("") : in.value("quorum.witness.id"_key);
-        std::string_view found = parse_address(witness.host) ? witness.host : in.get_or(kWitnessAddresses, in.get_or(kWitnessAddress, ""));
+        std::string_view found = parse_address(witness.host) ? witness.host : in.get_or(kWitnessAddresses, "");
         while (!found.empty() && witness.addresses.size() < kWitnessAddressesMax) {
             found.remove_prefix(std::min(found.size(), witness.addresses.emplace_back(found.substr(0, found.find(' '))).size() + 1));
         }

@@ -85,8 +85,8 @@ struct RdmaSettings {
     LinkSettings links[kRdmaLinksMax];
 };
 
-// What its name has resolved to, with blanks between. A membership process of release 0.5 reads the other key, which has one address.
-inline constexpr std::string_view kWitnessAddresses = "motet.witness.addresses", kWitnessAddress = "motet.witness.address";
+// What its name has resolved to, with blanks between.
+inline constexpr std::string_view kWitnessAddresses = "motet.witness.addresses";
 inline constexpr std::size_t kWitnessAddressesMax = 8;
 inline constexpr std::uint16_t kWitnessPort = "quorum.witness.port"_key.by_default();
 

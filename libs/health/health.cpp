@@ -38,8 +38,8 @@ Trouble about_absent(const Membership& ring, const Membership::Member& member) {
     };
     if (has(ring.peers_alone, member.id))
         return {"node-absent", node + " stays alone, as some of its processes have hung; motetctl why"};
-    // A link stays up for a moment after its node has stopped. Membership of 0.6 does not tell who still answers.
-    const bool answers = !ring.peers_not_joining || has(*ring.peers_not_joining, member.id);
+    // A link stays up for a moment after its node has stopped.
+    const bool answers = has(ring.peers_not_joining, member.id);
     bool silent = false, alone = true;
     for (const Membership::Link& link : links_of(ring)) {
         const bool up = link.connected;

@@ -19,7 +19,7 @@ std::string time_as(std::int64_t time_ns, const char* format) {
 
 std::string bare(const Record& line) { return log::name(line.is.level) + (" " + line.process) + ": " + tamed(line.text); }
 
-// A membership of an earlier release, which stays in an upgrade, has no other sign for the lines that are Corosync's.
+// This is the only sign of the lines that are Corosync's.
 bool has_subsystem(std::string_view text) { return text.starts_with('[') && text.find("] ") == sizeof "[TOTEM " - 1; }
 
 }  // namespace

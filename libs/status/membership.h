@@ -1,5 +1,4 @@
-// The page of the membership process; motetctl-json(5) explains the fields. A reader finds the initial value in a field
-// that an older release lacks, and where that would mislead it, the field is optional.
+// The page of the membership process; motetctl-json(5) explains the fields.
 #pragma once
 #include "libs/base/ids.h"
 #include "libs/status/kinds.h"
@@ -94,7 +93,7 @@ struct Membership {
     std::vector<Family> families;
     std::optional<Wait> wait;
     std::vector<NodeId> bad_links_to, peers_alone, members_without_quorum, peers_with_bad_links;
-    std::optional<std::vector<NodeId>> peers_not_joining;
+    std::vector<NodeId> peers_not_joining;
     std::vector<std::string> late_workers;
     std::int64_t timeout_ms = 0, syncing_ms = 0;
     std::optional<std::int64_t> slew_ppm;

@@ -110,7 +110,6 @@ struct Sam {
                   hung_supervisors = 0, lost = 0, orders = 0;
     Counters failures;
     std::vector<Application> applications;
-    // A supervisor of release 0.4 or before, which may start this worker during an upgrade, reads the first field.
     MOTET_FIELDS(watchdog, application_count, enrolled, restarts, restarts_delayed, given_up, takeovers, hung_supervisors,
                  lost, orders, failures, applications)
 };

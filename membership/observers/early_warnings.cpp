@@ -130,7 +130,7 @@ void EarlyWarnings::fill(status::Membership& page, Instant now) const {
     if (const auto miss = near_misses.pause(now)) page.pause = {{miss->lasted.ms(), (now - miss->ended).ms()}};
     if (const auto miss = near_misses.wait(now)) page.late_token = {{miss->lasted.ms(), (now - miss->ended).ms()}};
     for (const auto& [id, at] : near_misses.lost(now)) page.lost.push_back({id, (now - at).ms()});
-    std::vector<NodeId>& not_joining = page.peers_not_joining.emplace();
+    std::vector<NodeId>& not_joining = page.peers_not_joining;
     for (const auto& [id, watched] : peers_) {
         if (watched.lacks_quorum) page.members_without_quorum.push_back(id);
         if (watched.answered_at - watched.outside_since > kSettle) not_joining.push_back(id);

@@ -679,13 +679,11 @@ Outcome tolerantly(int nodes, const std::string& more, std::optional<config::Sna
     return {problems.ok(), problems.lines(), snapshot};
 }
 
-TEST(Tolerance, AReloadMayRemoveTheTieBreakerUnlessMembershipIsTooOldForThat) {
+TEST(Tolerance, AReloadMayRemoveTheTieBreaker) {
     const std::string quorum = "quorum {\nprovider: corosync_votequorum\nauto_tie_breaker: 1\nauto_tie_breaker_node: ";
     config::Snapshot running = tolerantly(4, quorum + "4\n}\n").snapshot;
     const Outcome fresh = tolerantly(3, quorum + "1\n}\n", running);
     EXPECT_TRUE(fresh.ok && config::totem_settings(fresh.snapshot, "")) << fresh.text();
-    running.erase("motet.tolerant");
-    EXPECT_FALSE(tolerantly(3, quorum + "1\n}\n", running).ok);
 }
 
 TEST(Tolerance, NoFaultOfTheTieBreakerMakesBothHalvesOfAPairQuorate) {
