@@ -12,6 +12,7 @@
 
 #include "admin/render.h"
 #include "libs/control/control.h"
+#include "libs/control/inner_formats.h"
 #include "libs/metrics/mapped_pages.h"
 #include "libs/metrics/recorder.h"
 #include "libs/metrics/values.h"
@@ -59,6 +60,7 @@ int write_blackbox() {
 }
 
 int run(int argc, char** argv) {
+    control::meet_supervisor(argc, argv);
     sandbox::Options sandbox{.profile = sandbox::Profile::flight_data};
     control::Message start;
     control::Message pages;

@@ -237,6 +237,7 @@ void start_threads(Starts& starts) {
 }
 
 int run(int argc, char** argv) {
+    control::meet_supervisor(argc, argv);
     Starts starts;
     sandbox::Options sandbox{.profile = sandbox::Profile::admin, .user = "motet-admin", .open_files_max = kOpenFilesMax};
     sandbox.start_threads = [&starts] { start_threads(starts); };
@@ -256,7 +257,7 @@ int run(int argc, char** argv) {
     });
     std::string missing;
     for (const std::string& one : report->missing) missing += one + "\n";
-    control::send(control::kChildFd, control::header_of(control::Type::hello), as_bytes(missing));
+    control::send(control::kChildFd, control::header_of(control::Hello::own()), as_bytes(missing));
     control::Message start;
     while (!receive(start)) poller->wait(kNever);
     if (start.type() != control::Type::start_admin || start.fds.size() != kStartFds)

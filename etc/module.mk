@@ -19,7 +19,7 @@ counterexampledir = $(examplesdir)/counter
 dist_counterexample_DATA = etc/examples/counter/counter.cpp etc/examples/counter/counter-client.cpp
 
 # SELinux takes a module's name from its file, so each policy has a folder.
-dist_pkglibexec_SCRIPTS = etc/selinux/motet-selinux
+dist_script_SCRIPTS = etc/selinux/motet-selinux
 selinuxdebiandir = $(datadir)/motet/selinux/debian
 dist_selinuxdebian_DATA = etc/selinux/debian/motet.cil
 selinuxredhatdir = $(datadir)/motet/selinux/redhat

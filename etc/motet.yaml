@@ -369,7 +369,7 @@ quorum:
   #- name:
     # Absolute path of the program; root's, and writable by nobody else.
   #  program:
-    # Number of the service in messages between nodes, the same on every node; not 40. [32 to 63]
+    # Number of the service in messages between nodes, the same on every node. [32 to 63]
   #  id:
     # User the program runs as when motet is started by root; by default motet- and the name.
   #  user:

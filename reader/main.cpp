@@ -22,11 +22,13 @@
 #include <string>
 #include <utility>
 
+#include "libs/base/archive.h"
 #include "libs/base/format.h"
 #include "libs/base/result.h"
 #include "libs/base/version.h"
 #include "libs/config/default_file.h"
 #include "libs/config/host.h"
+#include "libs/control/inner_formats.h"
 #include "libs/sandbox/sandbox.h"
 #include "reader/compile.h"
 #include "reader/convert.h"
@@ -253,7 +255,7 @@ int apply_changes(const Options& options, int names_socket = -1) {
     RemoteNames names(names_socket);
     const config::Snapshot fresh = options.look_up ? with_new_addresses(*running, *messages, names, machine) : with_client_changes(*running, *messages, errors);
     complain(errors);
-    const int written = write_result(options.report_fd, report_on(&*running, fresh).encode());
+    const int written = write_result(options.report_fd, saved(report_on(&*running, fresh)));
     return written != kOk ? written : write_result(options.snapshot_fd, fresh.encode());
 }
 
@@ -342,7 +344,7 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
             report.node_id = settings->self().id;
             report.node_name = settings->self().name;
         }
-        if (write_result(options.report_fd, report.encode()) != kOk) return kCannot;
+        if (write_result(options.report_fd, saved(report)) != kOk) return kCannot;
     }
     complain(lines);
     if (!problems.ok()) return problems.for_now() ? kNotYet : kBadConfiguration;
@@ -529,6 +531,7 @@ int go_back(Options options) {
 
 int main(int argc, char** argv) {
     using namespace motet::reader;
+    motet::control::meet_supervisor(argc, argv);
     Options options;
     if (!parse_options(argc, argv, options)) {
         std::fputs(kUsage, stderr);

@@ -14,7 +14,7 @@ reader_libreader_la_LIBADD = libs/base/libformat.la libs/config/libconfig.la $(Y
 
 pkglibexec_PROGRAMS += motet-config
 motet_config_SOURCES = reader/main.cpp reader/requests.cpp reader/requests.h
-motet_config_LDADD = reader/libreader.la libs/config/libconfig.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
+motet_config_LDADD = reader/libreader.la libs/config/libconfig.la libs/control/libcontrol.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
 	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
 
 dist_man5_MANS = docs/man/motet.yaml.5 docs/man/corosync.conf.5 docs/man/votequorum.5 docs/man/motetctl-json.5

@@ -58,8 +58,7 @@ void give_up_capabilities() {
 }
 
 // motet-config says everything itself, and its exit codes are ours.
-int check(const std::string& libexec, const std::string& file, const Options& options) {
-    const std::string program = libexec + "/motet-config";
+int check(const std::string& program, const std::string& file, const Options& options) {
     std::vector<const char*> words = {program.c_str(), "--check", "--config", file.c_str()};
     if (!options.node.empty()) words.insert(words.end(), {"--node", options.node.c_str()});
     if (options.corosync) words.push_back("--as-start");
@@ -78,7 +77,7 @@ int check(const std::string& libexec, const std::string& file, const Options& op
 
 // After a boot a name server or an interface may come later than this node: it waits, because nobody would start it again. A
 // service manager holds up the boot meanwhile, so there the wait has an end.
-Reading read_when_possible(const Options& options, const std::string& file, const std::string& libexec, Notify& notify) {
+Reading read_when_possible(const Options& options, const std::string& file, const Programs& programs, Notify& notify) {
     const Instant end = notify.has_manager() ? loop::monotonic_now() + kManagerWaitsMax : kNever;
     // These would end the process; the loop takes them later.
     sigset_t later;
@@ -86,7 +85,7 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
     for (const int s : {SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&later, s);
     sigprocmask(SIG_BLOCK, &later, nullptr);
     for (bool said = false;; said = true) {
-        Reading reading = read_configuration(libexec, file, options.node);
+        Reading reading = read_configuration(programs, file, options.node);
         if (!reading.early || loop::monotonic_now() >= end) return reading;
         if (!said) {
             const std::string why = joined(reading.errors, "; ");
@@ -99,13 +98,13 @@ Reading read_when_possible(const Options& options, const std::string& file, cons
 }
 
 // From here on in the background, unless asked to stay.
-int serve(Options options, char* const* arguments, const std::string& file, const std::string& libexec, Daemon& daemon, Notify& notify) {
+int serve(Options options, char* const* arguments, const std::string& file, Programs programs, Daemon& daemon, Notify& notify) {
     const auto fail = [&notify](int code, const Error& why) {
         notify.status(why.text);   // `systemctl status` shows it
         return supervisor::fail(code, why);
     };
     if (const Status spool = logging::open_spool(); !spool) return fail(kExitStart, spool.error());
-    Reading reading = read_when_possible(options, file, libexec, notify);
+    Reading reading = read_when_possible(options, file, programs, notify);
     reading.log_problems();
     std::optional<Configuration>& configuration = reading.configuration;
     if (!configuration) {
@@ -127,7 +126,7 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
     node.options = options;
     node.program = program ? *program : std::string();
     node.config_file = file;
-    node.libexec = libexec;
+    node.programs = std::move(programs);
     node.id = configuration->report.node_id;
     node.name = configuration->report.node_name;
     node.arguments = arguments;
@@ -148,10 +147,8 @@ int serve(Options options, char* const* arguments, const std::string& file, cons
 // In the place of a supervisor that has become this program; its children are ours. Whatever fails here ends them, because
 // they die with us.
 int take_over(const char* descriptor, char* const* arguments) {
-    const int file = std::atoi(descriptor);
-    unsetenv(TakeOver::kEnvironment);
-    Result<TakeOver> before = TakeOver::load(file);
-    close(file);
+    const Result<Bytes> before = state_in(UniqueFd(std::atoi(descriptor)));
+    unsetenv(kTakeOverVariable);
     if (!before) return fail(kExitStart, before.error());
     give_up_capabilities();
     RuntimeDir runtime;
@@ -166,8 +163,9 @@ int take_over(const char* descriptor, char* const* arguments) {
 }
 
 int run(int argc, char** argv) {
+    control::meet_supervisor(argc, argv);
     logging::open(logging::To::terminal);
-    if (const char* before = getauxval(AT_SECURE) == 0 ? getenv(TakeOver::kEnvironment) : nullptr; before != nullptr) return take_over(before, argv);
+    if (const char* before = getauxval(AT_SECURE) == 0 ? getenv(kTakeOverVariable) : nullptr; before != nullptr) return take_over(before, argv);
     Options as_corosync;
     const bool corosync = called_as_corosync(argv[0]);
     if (corosync)
@@ -175,9 +173,7 @@ int run(int argc, char** argv) {
     const Result<Options> options = corosync ? Result<Options>(as_corosync) : parse_options(argc, argv);
     if (!options) return fail(kExitUsage, options.error());
     if (options->help) return std::fputs(kHelp, stdout) < 0 ? kExitStart : kExitOk;
-    if (!options->can_take_over.empty()) return TakeOver::reads(options->can_take_over) ? kExitOk : kExitStart;
     if (options->version) return std::printf("motet %s\n", version()) < 0 ? kExitStart : kExitOk;
-    loop::choose_clock_for_new_node();
     log::set_level(options->log_level);
     umask(022);
     avoid_oom_killer();
@@ -188,13 +184,14 @@ int run(int argc, char** argv) {
     if (is_root_for_good())
         return exit_code(fail(kExitStart, error("started as root without CAP_SETUID and CAP_SETGID, so its processes cannot become other users. "
                                                 "Grant both, or start motet as an ordinary user.")));
-    const Result<std::string> libexec = libexec_dir();
-    if (!libexec) return exit_code(fail(kExitStart, libexec.error()));
+    // The caller's files would keep their file systems busy. A check may be given its file as one of them.
+    if (!options->check) syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
+    Result<Programs> programs = Programs::find();
+    if (!programs) return exit_code(fail(kExitStart, programs.error()));
     const Result<std::string> file = config_file(*options);
     if (!file) return exit_code(fail(kExitConfig, file.error()));
-    if (options->check) return exit_code(check(*libexec, *file, *options));
+    if (options->check) return exit_code(check((*programs)["motet-config"].path, *file, *options));
 
-    syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);   // the caller's files would keep their file systems busy
     Daemon daemon;
     if (!options->foreground) {
         Result<Daemon> background = Daemon::begin();
@@ -203,7 +200,7 @@ int run(int argc, char** argv) {
         logging::open(logging::To::log_and_complaints);
     }
     Notify notify;   // after the fork: the watchdog is for the process that stays
-    const int code = exit_code(serve(*options, argv, *file, *libexec, daemon, notify));
+    const int code = exit_code(serve(*options, argv, *file, std::move(*programs), daemon, notify));
     daemon.finish(code);
     return code;
 }

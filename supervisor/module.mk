@@ -4,6 +4,7 @@ supervisor_libsupervisor_la_SOURCES = supervisor/as_corosync.cpp supervisor/as_c
 	supervisor/children/children.h supervisor/children/deaths.cpp supervisor/children/hangs.cpp supervisor/children/kernel_log.cpp \
 	supervisor/children/kernel_log.h supervisor/children/launch.cpp supervisor/children/namesake.cpp supervisor/children/namesake.h \
 	supervisor/children/permissions.cpp supervisor/children/permissions.h supervisor/children/plan.cpp supervisor/children/plan.h \
+	supervisor/children/programs.cpp supervisor/children/programs.h \
 	supervisor/children/quarters.cpp supervisor/children/quarters.h supervisor/children/spawn.cpp supervisor/children/spawn.h supervisor/children/stall.h supervisor/children/hang_watch.h \
 	supervisor/children/state.cpp supervisor/children/state.h supervisor/clients/access.cpp supervisor/clients/access.h supervisor/clients/clients.cpp \
 	supervisor/clients/clients.h supervisor/clients/fdstore.cpp supervisor/clients/fdstore.h supervisor/clients/metrics_socket.cpp \
@@ -28,14 +29,16 @@ noinst_LTLIBRARIES += supervisor/mounts/libmounts.la
 supervisor_mounts_libmounts_la_SOURCES = supervisor/mounts/table.cpp supervisor/mounts/table.h
 pkglibexec_PROGRAMS += motet-mounts motet-namesake
 motet_mounts_SOURCES = supervisor/mounts/main.cpp
-motet_mounts_LDADD = supervisor/mounts/libmounts.la libs/base/libbase.la
+motet_mounts_LDADD = supervisor/mounts/libmounts.la libs/control/libcontrol.la libs/base/libbase.la
 motet_namesake_SOURCES = supervisor/children/namesake_main.cpp
+motet_namesake_LDADD = libs/control/libcontrol.la libs/base/libbase.la
 dist_man8_MANS = docs/man/motet.8 docs/man/motetctl.8 docs/man/corosync.8 docs/man/corosync-blackbox.8
-# motet does what that program does when it is called so.
+# motet does what that program does when it is called so. It holds the library of services together with its programs.
 install-exec-hook:
 	cd $(DESTDIR)$(sbindir) && $(LN_S) -f motet corosync
+	ln -sf "$$(realpath -ms --relative-to=$(pkglibexecdir) $(libdir))/libmotet-service.so.0" $(DESTDIR)$(pkglibexecdir)
 uninstall-hook:
-	rm -f $(DESTDIR)$(sbindir)/corosync $(DESTDIR)$(systemdunitdir)/motet.service
+	rm -f $(DESTDIR)$(pkglibexecdir)/libmotet-service.so.0 $(DESTDIR)$(sbindir)/corosync $(DESTDIR)$(systemdunitdir)/motet.service
 
 bin_PROGRAMS += corosync-blackbox
 corosync_blackbox_SOURCES = tools/corosync_blackbox.cpp
@@ -54,6 +57,6 @@ dist_sysusers_DATA = etc/systemd/sysusers.d/motet.conf
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
 dist_tmpfiles_DATA = etc/systemd/tmpfiles.d/motet.conf
 etc/systemd/corosync.service: etc/systemd/corosync.service.in GNUmakefile
-	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed -e 's|@sbindir[@]|$(sbindir)|g' $(srcdir)/etc/systemd/corosync.service.in > $@
+	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@scriptdir[@]|$(scriptdir)|g' $(srcdir)/etc/systemd/corosync.service.in > $@
 EXTRA_DIST += etc/systemd/corosync.service.in
 CLEANFILES += etc/systemd/corosync.service

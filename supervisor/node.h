@@ -19,7 +19,8 @@ enum class Part : std::uint8_t { signals, children, clients, reloads, disk, repl
 struct Node {
     Options options;
     std::string program;  // this one, by the name it was started under; empty: unknown
-    std::string config_file, libexec;
+    std::string config_file;
+    Programs programs;
     std::uint32_t id = 0;
     std::string name;
     char* const* arguments = nullptr;  // the command line, for a successor
@@ -32,6 +33,7 @@ struct Node {
     std::uint64_t next_link = 1;
     std::optional<loop::Poller> poller;
     Instant now{};  // of this round
+    MOTET_FIELDS(options, program, config_file, programs, id, name, configuration, key, unenforced, next_link)
 
     const config::Snapshot& snapshot() const { return configuration.snapshot; }
     static std::uint64_t tag(Part part, std::size_t number = 0) { return number << 8U | static_cast<std::uint8_t>(part); }

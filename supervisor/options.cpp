@@ -8,17 +8,8 @@
 #include <vector>
 
 #include "libs/config/default_file.h"
-#include "libs/config/programs.h"
-#include "supervisor/children/plan.h"
 
 namespace motet::supervisor {
-namespace {
-
-constexpr const char kReader[] = "motet-config";
-
-bool executable(const std::string& path) { return access(path.c_str(), X_OK) == 0; }
-
-}  // namespace
 
 Result<std::string> absolute(const char* option, const char* path) {
     if (*path == '\0') return error("--%s: an empty path. Give a directory or file.", option);
@@ -43,6 +34,7 @@ const char kHelp[] =
     "  --hang-ms N         replace a child that has been silent for N ms (default: 10000);\n"
     "                      membership not before token + consensus\n"
     "  --unprotected       for measurements and debugging: children keep every right, unconfined\n"
+    "  --inner-formats     print the mark of the formats that a node's processes share, and exit\n"
     "  --version           print the version and exit\n"
     "  --help              print this and exit\n"
     "Corosync's options are known too: -c FILE, -f (--foreground), -t (--check), -v (--version), -p (nothing is real-time),\n"
@@ -53,7 +45,7 @@ const char kHelp[] =
     "Exit codes: 0 clean stop, 1 bad configuration, 2 bad usage, 3 could not start, 4 gave up after repeated failures.\n";
 
 Result<Options> parse_options(int argc, char** argv) {
-    enum { kConfig = 256, kRuntime, kState, kNode, kForeground, kCheck, kLevel, kHang, kCanTakeOver, kUnprotected, kVersion, kHelpAsked };
+    enum { kConfig = 256, kRuntime, kState, kNode, kForeground, kCheck, kLevel, kHang, kUnprotected, kVersion, kHelpAsked };
     static const option known[] = {{"config", required_argument, nullptr, kConfig},
                                    {"runtime-dir", required_argument, nullptr, kRuntime},
                                    {"state-dir", required_argument, nullptr, kState},
@@ -62,7 +54,6 @@ Result<Options> parse_options(int argc, char** argv) {
                                    {"check", no_argument, nullptr, kCheck},
                                    {"log-level", required_argument, nullptr, kLevel},
                                    {"hang-ms", required_argument, nullptr, kHang},
-                                   {"can-take-over", required_argument, nullptr, kCanTakeOver},
                                    {"unprotected", no_argument, nullptr, kUnprotected},
                                    {"version", no_argument, nullptr, kVersion},
                                    {"help", no_argument, nullptr, kHelpAsked},
@@ -85,7 +76,6 @@ Result<Options> parse_options(int argc, char** argv) {
             case kState: o.state_dir_given = true, ok = path_into(o.state_dir, "state-dir"); break;
             case 'l': ok = path_into(o.pid_link, "l"); break;
             case kNode: o.node = optarg; break;
-            case kCanTakeOver: o.can_take_over = optarg; break;
             case kUnprotected: o.unprotected = true; break;
             case 'p': o.ordinary = true; break;
             case 'r': o.ordinary = false; break;
@@ -122,20 +112,6 @@ Result<std::string> config_file(const Options& options) {
     if (std::string file = config::default_file(); !file.empty()) return file;
     return error("no configuration: neither " MOTET_SYSCONFDIR "/motet/motet.yaml nor " MOTET_SYSCONFDIR
                  "/corosync/corosync.conf exists. Write one, or name it with --config.");
-}
-
-Result<std::string> libexec_dir() {
-    const std::vector<std::string> places = config::program_folders();
-    for (const std::string& place : places) {
-        if (!executable(place + "/" + kReader)) continue;
-        for (const ChildPlan& child : kChildren)
-            if (!executable(place + "/" + child.program))
-                return error("%s/%s: not there or not executable. Install all of Motet, or point MOTET_LIBEXECDIR at the directory of that program.",
-                             place.c_str(), child.program);
-        return place;
-    }
-    return error("%s/%s: not there or not executable. Install all of Motet, or point MOTET_LIBEXECDIR at the directory of its children.",
-                 places.back().c_str(), kReader);
 }
 
 }  // namespace motet::supervisor

@@ -2,6 +2,7 @@
 #pragma once
 #include <string>
 
+#include "libs/base/fields.h"
 #include "libs/base/log.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
@@ -21,13 +22,13 @@ struct Options {
     bool state_dir_given = false;   // then system.state_dir does not count
     std::string node;                      // name or id of the local node; empty: found by name or address
     std::string pid_link;                  // a second name of the pid file; empty: none
-    std::string can_take_over;             // a format of take_over.h: exit 0 if this program reads it
     bool unprotected = false;              // children keep every right: for measuring what their confinement costs
     bool corosync = false;                 // started under that name
     bool ordinary = false;                 // nothing is real-time, whatever the configuration says
     bool foreground = false, check = false, version = false, help = false;
     log::Level log_level = log::Level::info;
     Duration hang = HangWatch::kSilenceDefault;   // a child silent for this long is replaced; see configure_patience() for membership
+    MOTET_FIELDS(config, runtime_dir, state_dir, node, unprotected, corosync, ordinary, foreground, log_level, hang)
 };
 
 // For a process that leaves its directory. `option` is named in an error.
@@ -37,9 +38,5 @@ extern const char kHelp[];
 
 // The file to read: as given, else config::default_file(). An error says what was looked for.
 Result<std::string> config_file(const Options& options);
-
-// Where the children's programs lie: $MOTET_LIBEXECDIR (ignored when set-uid), beside this binary (a build tree), in
-// ../libexec/motet, or where they were configured to be installed.
-Result<std::string> libexec_dir();
 
 }  // namespace motet::supervisor

@@ -6,9 +6,11 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <ranges>
 #include <set>
 #include <utility>
 
+#include "libs/base/archive.h"
 #include "libs/base/status_words.h"
 #include "libs/base/text.h"
 #include "libs/base/version.h"
@@ -21,17 +23,7 @@ constexpr const char* kPmxcfs = "/usr/bin/pmxcfs";
 constexpr Duration kLookEvery = seconds(10);
 constexpr Duration kLookWait = milliseconds(250);  // a slower disk's answer is for the next one who asks
 constexpr std::size_t kFileMax = std::size_t{1} << 20, kUnfinishedMax = 400, kHeldMax = 4000;
-constexpr std::size_t kMapsMax = std::size_t{4} << 20, kReplacedMax = 12;
-
-// Empty if it cannot be read.
-std::string beginning_of(const std::string& path, std::size_t most, int flags = 0) {
-    const UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | flags));
-    std::string text;
-    std::array<char, 4096> part{};
-    for (ssize_t size = 0; text.size() < most && (size = read(file.get(), part.data(), part.size())) > 0;)
-        text.append(part.data(), static_cast<std::size_t>(size));
-    return text.substr(0, most);
-}
+constexpr std::size_t kReplacedMax = 12;
 
 // Its digest, if that is another one.
 std::string other_digest(std::string_view path, std::string_view digest, std::size_t most = kFileMax + 1) {
@@ -40,22 +32,11 @@ std::string other_digest(std::string_view path, std::string_view digest, std::si
     return found == digest ? "" : found;
 }
 
-// Adds the programs and libraries that the process runs, and that an update has taken off the disk.
-void add_replaced(pid_t process, std::set<std::string>& names) {
-    constexpr std::string_view kDeleted = " (deleted)\n";
-    const std::string maps = "\n" + beginning_of("/proc/" + std::to_string(process) + "/maps", kMapsMax);
-    for (std::size_t end = 0; (end = maps.find(kDeleted, end + 1)) != std::string::npos && names.size() < kReplacedMax;) {
-        const std::string_view line = std::string_view(maps).substr(0, end).substr(maps.rfind('\n', end));
-        if (line.find(" r-xp ") != line.npos && line.find(" /memfd:") == line.npos)
-            names.emplace(line.substr(line.rfind('/') + 1));
-    }
-}
-
 // What motet-mounts could not detach, with the remedy.
 std::string held_mounts(const Node& node) {
-    SpawnRequest request{node.libexec + "/motet-mounts",
-                         {std::to_string(getppid()), node.program, node.libexec, node.config_file, node.options.state_dir,
-                          node.options.runtime_dir}};
+    SpawnRequest request{node.programs["motet-mounts"],
+                         {std::to_string(getppid()), node.program, node.programs.folder, node.config_file,
+                          node.options.state_dir, node.options.runtime_dir}};
     for (const auto& [key, value] : node.snapshot().entries())
         if (value.starts_with('/')) request.arguments.push_back(value);
     const Result<Process> process = spawn(request);
@@ -74,8 +55,8 @@ const char* OwnStatus::state_of(std::size_t index) const {
     return state.failed(index) && state.phase(index) != Phase::ready ? "failed" : name(state.phase(index));
 }
 
-// In a copy of this process, which has none of its descriptors. It sets only optional fields, and a snapshot carries them.
-config::Snapshot OwnStatus::on_disk(const std::string& key) const {
+// In a copy of this process, which has none of its descriptors. It sets only optional fields.
+status::Supervisor OwnStatus::on_disk(const std::string& key) const {
     status::Supervisor found;
     if (const std::string held = mounts_released_ ? "" : held_mounts(node_); !held.empty()) found.held_mounts = held;
     const std::string mark = node_.options.state_dir + Disk::kAuditIncomplete;
@@ -92,36 +73,29 @@ config::Snapshot OwnStatus::on_disk(const std::string& key) const {
     if (!file.empty() && access(node_.config_file.c_str(), F_OK) != 0 && errno == ENOENT)
         found.missing_file = node_.config_file;
     if (access(kPmxcfs, F_OK) == 0) found.pmxcfs = kPmxcfs;
-    std::set<std::string> replaced;
-    add_replaced(getppid(), replaced);
+    std::set<std::string> replaced = replaced_code(getppid());
     for (std::size_t i = 0; i < children_.plan().size(); ++i)
-        if (children_.state().running(i)) add_replaced(children_[i].process.pid, replaced);
-    if (!replaced.empty()) found.replaced = joined(std::vector(replaced.begin(), replaced.end()));
-    config::Snapshot packed;
-    found.each_field([&packed]<class T>(std::string_view name, const T& field) {
-        if constexpr (std::same_as<T, std::optional<std::string>>) {
-            if (field) packed.set(std::string(name), *field);
-        } else if constexpr (std::same_as<T, std::optional<bool>>) {
-            if (field) packed.set(std::string(name), "");
-        }
-    });
-    return packed;
+        if (children_.state().running(i)) replaced.merge(replaced_code(children_[i].process.pid));
+    if (!replaced.empty()) found.replaced = joined(std::vector(std::from_range, replaced | std::views::take(kReplacedMax)));
+    return found;
 }
 
 void OwnStatus::look_at_disk() {
     if (std::exchange(looked_at_, node_.now) == node_.now) return;
     const std::string key = fingerprint(node_.key);
-    const auto take = [this, reloads = reloads_.count()](const config::Snapshot& packed) {
-        found_ = {};
-        found_.each_field([&packed]<class T>(std::string_view name, T& field) {
-            if constexpr (std::same_as<T, std::optional<std::string>>) field = packed.get(name);
-            if constexpr (std::same_as<T, std::optional<bool>>) field = packed.get(name) ? T(true) : T();
+    const auto take = [this, reloads = reloads_.count()](ByteView bytes) {
+        status::Supervisor found;
+        if (!load(bytes, found)) return;
+        found_ = std::move(found);
+        faults_found_ = 0;
+        found_.each_field([this](std::string_view name, const auto& field) {
+            if constexpr (requires { field.has_value(); })
+                if (field && name != "pmxcfs" && name != "missing_file") ++faults_found_;
         });
-        faults_found_ = packed.entries().size() - (found_.pmxcfs ? 1 : 0) - (found_.missing_file ? 1 : 0);
         mounts_released_ = !found_.held_mounts;
         reloads_seen_ = reloads;
     };
-    disk_.look([&] { return on_disk(key); }, take, kLookWait);
+    disk_.look([&] { return saved(on_disk(key)); }, take, kLookWait);
 }
 
 void OwnStatus::on_tick() {

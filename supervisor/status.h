@@ -14,6 +14,7 @@ public:
         : node_(node), children_(children), clients_(clients), reloads_(reloads), disk_(disk) {}
 
     Instant started_at{};
+    MOTET_FIELDS(started_at)
 
     // For who is about to ask; the metric follows by itself, but more slowly.
     void look_at_disk();
@@ -25,7 +26,7 @@ public:
 
 private:
     const char* state_of(std::size_t index) const;
-    config::Snapshot on_disk(const std::string& key) const;
+    status::Supervisor on_disk(const std::string& key) const;
     std::string as_json() const;
 
     const Node& node_;

@@ -1,5 +1,6 @@
 #include "supervisor/supervisor.h"
 
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -95,7 +96,8 @@ int Supervisor::run() {
     while (!quit_) {
         round(std::min(feeding_.deadline(), replacement_.deadline()));
         if (!quit_) feeding_.on_time(status_.started_at);
-        if (replacement_.on_time(!reloads_.busy() && !disk_.busy() && !children_.state().stopping(), reloads_.under_way())) give_way();
+        const bool quiet = !reloads_.busy() && !disk_.busy() && !children_.state().stopping();
+        if (auto successor = replacement_.on_time(quiet, reloads_.under_way())) give_way(*successor);
     }
     namesake_.stop();
     if (*quit_ == kExitOk) feeding_.disarm();   // else the machine has reason to be reset
@@ -228,52 +230,35 @@ void Supervisor::die(const std::string& why) {
     children_.kill_all(kExitKilled);
 }
 
-void Supervisor::give_way() {
-    TakeOver state;
-    transfer(state);
+void Supervisor::give_way(Replacement::Successor& successor) {
+    Bytes state;
+    HandOver out(state);
+    std::swap(node_.programs, successor.programs);
+    out(*this);
+    std::swap(node_.programs, successor.programs);
     namesake_.stop();
-    Replacement::refuse(become(node_.program, node_.arguments, state).text);
+    Replacement::refuse(become(successor.supervisor, node_.arguments, state, out.descriptors()).text);
     namesake_.start(node_);
 }
 
-Status Supervisor::resume(TakeOver& before) {
+Status Supervisor::resume(ByteView state) {
     if (Status loop = open_loop(); !loop) return loop;
-    transfer(before);
-    if (!before.ok()) return error("the state of the previous supervisor is damaged");
+    TakeOver in(state);
+    in(*this);
+    if (!in.complete()) return error("the state of the previous supervisor is damaged, or has other inner formats");
+    // The kernel may have named this process after the descriptor that it was started from.
+    prctl(PR_SET_NAME, basename(node_.program.c_str()));
+    logging::open(logging::kept().to);
     logging::configure(node_.snapshot(), node_.options.log_level);
     if (Status spool = logging::open_spool(); !spool) return spool;
     if (Status children = children_.resume(); !children) return children;
     stay_in_memory(node_);
-    if (Status clients = clients_.resume(runtime_); !clients) return clients;
+    if (Status clients = clients_.resume(); !clients) return clients;
     reloads_.resume();
     resumed_ = true;
     logging::note(own_event("replaced", std::string("motet ") + version() + " has taken over"));
     MOTET_LOG(notice, "motet %s has taken over from its predecessor: its children and their clients have stayed", version());
     return Done{};
-}
-
-// Everything the loop would miss, in the order of the first release. What can be made again from these, or from the command
-// line, is not here.
-void Supervisor::transfer(TakeOver& t) {
-    Options& o = node_.options;
-    t(o.config, o.runtime_dir, o.state_dir, o.node, o.foreground, o.unprotected, o.log_level, o.hang);
-    t(node_.program, node_.config_file, node_.libexec, node_.configuration, node_.id, node_.name);
-    children_.transfer(t);
-    clients_.transfer(t);
-    t(node_.key);
-    clients_.transfer_access(t);
-    children_.transfer_page(t);
-    t(runtime_, notify_);
-    reloads_.transfer(t);
-    t(node_.unenforced, node_.next_link);
-    clients_.transfer_counts(t);
-    t(status_.started_at);
-    children_.transfer_times(t);
-    t(all_ready_said_);
-    logging::transfer(t);
-    if (t.at_end()) return;   // of a predecessor without motet-admin
-    logging::transfer_spool(t);
-    clients_.transfer_grants(t);
 }
 
 }  // namespace motet::supervisor

@@ -6,6 +6,7 @@
 
 #include "supervisor/children/namesake.h"
 #include "supervisor/log/disk.h"
+#include "supervisor/log/logging.h"
 #include "supervisor/machine/feeding.h"
 #include "supervisor/machine/notify.h"
 #include "supervisor/status.h"
@@ -22,7 +23,7 @@ public:
     // Sockets, signals. An error is a reason not to start.
     Status open();
     // Instead of open(): everything as the supervisor before has left it.
-    Status resume(TakeOver& before);
+    Status resume(ByteView state);
     // Until everything is down again; the exit code.
     int run();
 
@@ -39,8 +40,9 @@ private:
     void stop_with(int code, const char* why) override;
     void die(const std::string& why);
     void quit(int code) override { quit_ = quit_.value_or(code); }
-    void transfer(TakeOver& t);
-    void give_way();
+    // A successor gets what it could not make again.
+    MOTET_FIELDS(node_, children_, clients_, runtime_, notify_, reloads_, status_, all_ready_said_, logging::kept())
+    void give_way(Replacement::Successor& successor);
 
     // messages.cpp
     Status before_launch(std::size_t index) override;

@@ -44,12 +44,14 @@ logrotatedir = $(sysconfdir)/logrotate.d
 dist_logrotate_DATA = etc/packaging/logrotate/motet
 motetdatadir = $(datadir)/motet
 dist_motetdata_DATA = etc/packaging/one-node.yaml etc/packaging/unit.sh
-pkglibexec_SCRIPTS = etc/packaging/motet-upgrade
-etc/packaging/motet-upgrade: etc/packaging/motet-upgrade.in GNUmakefile
-	$(AM_V_GEN)$(MKDIR_P) etc/packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@bindir[@]|$(bindir)|g' \
-		-e 's|@pkgdatadir[@]|$(motetdatadir)|g' -e 's|@pkglibexecdir[@]|$(pkglibexecdir)|g' $(srcdir)/etc/packaging/motet-upgrade.in > $@
-EXTRA_DIST += etc/packaging/motet-upgrade.in
-CLEANFILES += etc/packaging/motet-upgrade
+script_SCRIPTS = etc/packaging/motet-upgrade etc/packaging/motet-remove-0.8
+etc/packaging/motet-upgrade: etc/packaging/motet-upgrade.in
+etc/packaging/motet-remove-0.8: etc/packaging/motet-remove-0.8.in
+$(script_SCRIPTS): GNUmakefile
+	$(AM_V_GEN)$(MKDIR_P) etc/packaging && sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@bindir[@]|$(bindir)|g' -e 's|@scriptdir[@]|$(scriptdir)|g' \
+		-e 's|@pkgdatadir[@]|$(motetdatadir)|g' -e 's|@pkglibexecdir[@]|$(pkglibexecdir)|g' $(srcdir)/$@.in > $@
+EXTRA_DIST += etc/packaging/motet-upgrade.in etc/packaging/motet-remove-0.8.in
+CLEANFILES += $(script_SCRIPTS)
 # The starter file names this page, and cannot change: it is recognised by its checksum.
 dist_doc_DATA += etc/packaging/installation.md
 

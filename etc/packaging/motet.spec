@@ -118,7 +118,7 @@ if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/motet/motet.yaml ] && [ ! -e %{_sysconf
     [ ! -e /usr/sbin/pcs ] && [ ! -e /usr/sbin/crm ]; then
     cp %{_datadir}/motet/one-node.yaml %{_sysconfdir}/motet/motet.yaml
 fi
-# On an upgrade the script reloads systemd's units, after it has looked under which name the engine runs.
+# On an upgrade the script reloads systemd's units.
 if [ "$1" = 1 ]; then
     systemctl daemon-reload >/dev/null 2>&1 || :
 elif [ -d /run/systemd/system ]; then
@@ -131,6 +131,7 @@ if [ "$1" = 0 ]; then
     # On the way back the unit is Corosync's by now.
     ! grep -qs '^ExecStart=.*/motet' %{unit} || systemctl disable corosync.service >/dev/null 2>&1 || :
     %{_libexecdir}/motet/motet-selinux remove || :
+    %{_libexecdir}/motet/motet-remove-0.8 || :
 fi
 
 %post witness
@@ -139,6 +140,13 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %preun witness
 [ "$1" != 0 ] || systemctl disable --now motet-witness.service >/dev/null 2>&1 || :
 
+%pre libs
+# Until its restart, an engine of 0.8 needs its own library for each service that it starts. The loader prefers this copy.
+if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 %{_libexecdir}/motet/0.8; then
+    cp -a -t %{_libexecdir}/motet/0.8 %{_libdir}/libmotet-service.so.* &&
+        echo %{_libexecdir}/motet/0.8 >%{_sysconfdir}/ld.so.conf.d/00-motet-0.8.conf && /sbin/ldconfig || :
+fi
+
 %post libs -p /sbin/ldconfig
 %postun libs -p /sbin/ldconfig
 
@@ -146,6 +154,18 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %{_sbindir}/*
 %{_bindir}/*
 %{_libexecdir}/motet
+# An engine of 0.8 starts its children by these paths until its restart. rpm does not erase what this package still names.
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-admin
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-confdb
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-config
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-cpg
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-flight-data
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-membership
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-metrics
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-mounts
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-namesake
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-quorum
+%ghost %attr(755,root,root) %{_libexecdir}/motet/motet-sam
 %{_prefix}/lib/systemd/system/*
 %{_prefix}/lib/sysusers.d/motet.conf
 %{_prefix}/lib/tmpfiles.d/motet.conf

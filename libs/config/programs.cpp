@@ -19,9 +19,9 @@ std::vector<std::string> program_folders() {
         const std::string here = path.substr(0, path.rfind('/'));
         folders.push_back(here);
         if (here.ends_with("/.libs")) folders.push_back(here.substr(0, here.size() - 6));
-        folders.push_back(here + "/../libexec/motet");
+        folders.push_back(here + "/../libexec/motet/engine");
     }
-    folders.emplace_back(MOTET_LIBEXECDIR);
+    folders.emplace_back(MOTET_LIBEXECDIR "/engine");
     return folders;
 }
 

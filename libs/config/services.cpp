@@ -48,8 +48,8 @@ Result<std::vector<ForeignService>> foreign_services(const Snapshot& snapshot, S
             return refuse(".name", error("%s is one of Motet's own; choose another", s.name.c_str()));
         if (!good_path(s.program)) return refuse(".program", error("\"%.80s\" is not the absolute path of a program", s.program.c_str()));
         if (!good_user(s.user)) return refuse(".user", error("\"%.40s\" cannot be the user of a service; name one that is not root", s.user.c_str()));
-        if (id < kForeignIdMin || id > kForeignIdMax || id == kForeignIdTaken)
-            return refuse(".id", error("missing, %u or not from %u to %u, the range for services of third parties", kForeignIdTaken, kForeignIdMin, kForeignIdMax));
+        if (id < kForeignIdMin || id > kForeignIdMax)
+            return refuse(".id", error("missing or not from %u to %u, the range for services of third parties", kForeignIdMin, kForeignIdMax));
         s.id = static_cast<std::uint32_t>(id);
         for (const ForeignService& other : out) {
             if (other.name == s.name) return refuse(".name", error("%s appears twice; give each service its own", s.name.c_str()));

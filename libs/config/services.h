@@ -5,13 +5,13 @@
 #include <string_view>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/result.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::config {
 
 inline constexpr std::uint32_t kForeignIdMin = 32, kForeignIdMax = 63;   // below are Corosync's and our own
-inline constexpr std::uint32_t kForeignIdTaken = 40;                     // how nodes of older releases know each other in a synchronisation
 inline constexpr std::size_t kForeignNameMax = 15, kForeignServicesMax = 8;
 
 struct ForeignService {
@@ -19,6 +19,7 @@ struct ForeignService {
     std::string program;     // absolute path
     std::string user;        // what it becomes when started as root; by default motet-NAME
     std::uint32_t id = 0;    // of its messages between nodes
+    MOTET_FIELDS(name, program, user, id)
 };
 
 struct ServiceFault {

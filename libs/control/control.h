@@ -101,7 +101,7 @@ struct ConnEntry {
     std::uint64_t id = 0;
     std::int32_t pid = 0;
     std::uint32_t uid = 0, gid = 0;
-    std::uint32_t role = 0;       // config::Role; 0 from a supervisor that knows none
+    std::uint32_t role = 0;       // config::Role
     std::uint64_t reserved = 0;
     char process[16] = {};        // name of the program, ended by NUL
 };

@@ -1,12 +1,24 @@
-// The fields of each control message. They fill the header's words in this order, so a new field goes to the end: a child
-// of an earlier release may be at the other end. What follows the header is named in control.h.
+// The fields of each control message. They fill the header's words in this order. What follows the header is named in
+// control.h.
 #pragma once
 #include <array>
 #include <cstdint>
 
 #include "libs/control/control.h"
+#include "libs/control/inner_formats.h"
 
 namespace motet::control {
+
+// The number and the layout of this message never change, so that the supervisor can refuse any child with other formats.
+struct Hello {
+    static constexpr Type kType = Type::hello;
+    std::array<char, 32> formats{};
+    static Hello own() {
+        Hello hello;
+        std::strncpy(hello.formats.data(), inner_formats(), hello.formats.size() - 1);
+        return hello;
+    }
+};
 
 struct Start {
     static constexpr Type kType = Type::start;

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <limits>
 #include <utility>
@@ -27,13 +26,6 @@ epoll_event event_of(std::uint64_t tag, Interest interest) {
 }
 
 constexpr std::uint64_t kResumeTag = UINT64_MAX;
-constexpr const char *kClockVariable = "MOTET_CLOCK", *kBoottime = "boottime";
-
-clockid_t inherited_clock() noexcept {
-    const char* chosen = std::getenv(kClockVariable);
-    return chosen != nullptr && std::strcmp(chosen, kBoottime) == 0 ? CLOCK_BOOTTIME : CLOCK_MONOTONIC;
-}
-clockid_t node_clock = inherited_clock();
 
 Instant read_clock(clockid_t clock) {
     timespec now{};
@@ -43,13 +35,7 @@ Instant read_clock(clockid_t clock) {
 
 }  // namespace
 
-Instant monotonic_now() { return read_clock(node_clock); }
-
-void choose_clock_for_new_node() {
-    if (setenv(kClockVariable, kBoottime, 1) == 0) node_clock = CLOCK_BOOTTIME;
-}
-
-clockid_t clock_id() { return node_clock; }
+Instant monotonic_now() { return read_clock(CLOCK_BOOTTIME); }
 
 Duration time_suspended() {
     const Instant awake = read_clock(CLOCK_MONOTONIC);

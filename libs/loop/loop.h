@@ -11,13 +11,7 @@
 namespace motet::loop {
 
 // The node's clock, without a system call. It is CLOCK_BOOTTIME, so that a lease also runs out while the machine is suspended.
-//
-// The processes of a node hand each other instants and save them for their successors, so all must read the same clock. Older
-// releases read CLOCK_MONOTONIC, and their membership process outlives an upgrade. The supervisor therefore chooses the clock
-// when it starts a node, and its children and successors inherit the choice; without one it is CLOCK_MONOTONIC.
 Instant monotonic_now();
-void choose_clock_for_new_node();
-clockid_t clock_id();
 // How far that clock is ahead of CLOCK_MONOTONIC.
 Duration time_suspended();
 // Another clock, some milliseconds behind and several times cheaper: for limits that are looked at after every message. Its

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "libs/base/fields.h"
 #include "libs/base/result.h"
 
 namespace motet::sandbox {
@@ -12,6 +13,7 @@ struct Identity {
     uid_t uid = 0;
     gid_t gid = 0;
     bool known = false;    // in the user database; otherwise an id that nobody has, see below
+    MOTET_FIELDS(uid, gid, known)
 };
 
 // The user of this name. Where it is missing, a service still shares its id with nobody: it gets one from the range that is

@@ -23,7 +23,7 @@ constexpr const char* kUsage = "options are --log-level error|warning|notice|inf
 bool hello(const std::vector<std::string>& missing) {
     std::string lines;
     for (const std::string& one : missing) lines += one + "\n";
-    return control::send(control::kChildFd, control::header_of(control::Type::hello), as_bytes(lines));
+    return control::send(control::kChildFd, control::header_of(control::Hello::own()), as_bytes(lines));
 }
 
 // Nothing but START may come first. The supervisor's end of the socket is its life: when it closes, so do we.
@@ -70,6 +70,7 @@ void wait_for_memory() {
 }  // namespace
 
 int run(int argc, char** argv, const Program& program) {
+    const bool met = control::meet_supervisor(argc, argv);
     sandbox::Options sandbox{.profile = sandbox::Profile::worker, .user = program.user, .stays_in_memory = program.stays_in_memory};
     if (!sandbox::take_options(argc, argv, sandbox)) {
         log::write(log::Level::error, "%s: %s", program.name, kUsage);
@@ -81,6 +82,11 @@ int run(int argc, char** argv, const Program& program) {
         log::write(log::Level::error, "%s: no supervisor on descriptor 3 (%s): this program is started by motet",
                    program.name, watched.error().text.c_str());
         return 1;
+    }
+    if (!met) {
+        log::write(log::Level::error, "%s has %s, and the running motet has others; restart motet to use the installed programs",
+                   program.name, control::inner_formats());
+        return control::kExitOtherFormats;
     }
 
     const auto report = sandbox::enter(sandbox);  // no way back from here

@@ -13,10 +13,6 @@
 
 namespace {
 
-// The scripts of the packages search the running program for a mark, and restart the node if they find none. Those of 0.5,
-// which run on the way back to it, search for the words behind the mark.
-constexpr char kLeasesMark[] = "MOTET_MARK_HAS_LEASES stays alone";
-
 void log_to_supervisor(motet::log::Level level, std::string_view line, const motet::EventFields& fields) {
     motet::metrics::record_text(line);
     motet::control::send_line(motet::control::Type::log, static_cast<int>(level), line, fields);
@@ -25,8 +21,8 @@ void log_to_supervisor(motet::log::Level level, std::string_view line, const mot
 }  // namespace
 
 int main(int argc, char** argv) {
-    asm volatile("" : : "r"(kLeasesMark));   // or the linker would drop it
-    motet::Process::Options options{.state_dir = MOTET_STATEDIR, .runtime_dir = {}, .node = {}, .become = {}};
+    motet::control::meet_supervisor(argc, argv);
+    motet::Process::Options options{.state_dir = MOTET_STATEDIR, .runtime_dir = MOTET_RUNDIR, .node = {}, .become = {}};
     const option known[] = {{"state-dir", required_argument, nullptr, 's'},
                             {"runtime-dir", required_argument, nullptr, 'r'},
                             {"node", required_argument, nullptr, 'n'},

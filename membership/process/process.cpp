@@ -51,9 +51,7 @@ void Process::follow_disk() {
     if (WorkerLink* const link = links_->serving(sync::kQuorum)) link->tell_stored(ring_stored_);
 }
 
-void Process::store_grant(NodeId to, Instant until) {
-    if (grant_file_) grant_file_->store(to, until);
-}
+void Process::store_grant(NodeId to, Instant until) { grant_file_->store(to, until); }
 
 Process::Ended Process::run() {
     if (Ended ended = wait_for_start(); ended.status >= 0) return ended;

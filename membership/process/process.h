@@ -34,7 +34,7 @@ class Process final : public node::Transport, public node::Lifecycle::Host {
 public:
     struct Options {
         std::string state_dir;
-        std::string runtime_dir;                  // a supervisor of release 0.3 names none
+        std::string runtime_dir;
         std::string node;                         // name or id of the local node, empty: found by name or address
         std::optional<sandbox::Identity> become;  // the user to become once the network is open; none: stay
         bool protect = true;                      // false: keep every right, for measuring

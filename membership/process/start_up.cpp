@@ -38,8 +38,7 @@ Process::Ended Process::wait_for_start() {
     const Result<std::string> room = options_.protect ? sandbox::enter_room(sandbox::Entering::rest) : std::string();
     if (!room) return {sandbox::kExitCode, room.error().text};
     if (!room->empty()) unenforced_.push_back("membership: " + *room);
-    const control::Header hello{.type = static_cast<std::uint32_t>(control::Type::hello)};
-    if (!control::send(control::kChildFd, hello))
+    if (!control::send(control::kChildFd, control::header_of(control::Hello::own())))
         return {3, "no supervisor on descriptor 3: motet-membership is started by motet"};
     for (int waited_ms = 0; waited_ms < kStartTimeoutMs;) {
         pollfd p{control::kChildFd, POLLIN, 0};
@@ -89,15 +88,13 @@ Process::Ended Process::start(control::Message& message) {
                   "%s/lease_%u: this node has granted leases of up to %lld ms, so it may wait that long for a missing node",
                   options_.state_dir.c_str(), settings_.self().id, static_cast<long long>(ring_file_->stored_lease().ms()));
     witness_.open_file(options_.state_dir, settings_.self().id);
-    if (!options_.runtime_dir.empty()) {
-        const Instant now = loop::monotonic_now();
-        Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, now);
-        if (!grants) return {3, grants.error().text};
-        if (grants->made() != now)
-            control::send_line(control::Type::event, 0, "the machine has not booted since Motet last ran",
-                               evidence::saw("same-boot"));
-        grant_file_.emplace(std::move(*grants));
-    }
+    const Instant asked_at = loop::monotonic_now();
+    Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, asked_at);
+    if (!grants) return {3, grants.error().text};
+    if (grants->made() != asked_at)
+        control::send_line(control::Type::event, 0, "the machine has not booted since Motet last ran",
+                           evidence::saw("same-boot"));
+    grant_file_.emplace(std::move(*grants));
     // The kernel denies RDMA devices to a process whose rights changed since it opened them: that transport comes last.
     const bool devices = settings_.transport == config::Transport::rdma;
     if (const Status ready = devices ? prepare_devices() : open_transport(); !ready) return {3, ready.error().text};
@@ -135,7 +132,7 @@ Process::Ended Process::start(control::Message& message) {
     config.witness_choice = witness_.stored_choice(settings_);
     const Duration longest = quorum::binding(std::max(timeout, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)
-        if (grant_file_) config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
+        config.granted[node] = grant_file_->granted(node, loop::monotonic_now(), longest);
     config.rounds_from = message.as<control::Start>().incarnation
                          << 32;  // rounds of an earlier process are in the workers' rings
     if (const auto services = config::foreign_services(*snapshot))

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/log.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
@@ -33,11 +34,8 @@ public:
     const std::optional<metrics::StatusText>& read() const;
     // The area with its last events, as it is.
     std::string recorder() const;
-    template <class Archive>
-    void transfer(Archive& a) {
-        a(fd_);
-        if (a.reading()) map();
-    }
+    MOTET_FIELDS(fd_)
+    bool on_loaded() { return map(); }
 
 private:
     bool map();
@@ -55,8 +53,7 @@ struct WorkerLink {
     std::uint64_t delivered() const;   // the worker's cursor of the delivery ring
     bool waiting() const;              // there is something behind it
     explicit operator bool() const { return static_cast<bool>(worker_socket); }
-    template <class Archive>
-    void transfer(Archive& a) { a(membership_socket, worker_socket, delivery_writable, delivery_read_only, submit_writable, submit_read_only); }
+    MOTET_FIELDS(membership_socket, worker_socket, delivery_writable, delivery_read_only, submit_writable, submit_read_only)
 };
 
 // A child's lines: 100 per second, 400 at once; what is beyond is counted and said once.
@@ -75,8 +72,7 @@ private:
 struct WorkerState {
     UniqueFd state_writable, state_read_only, overflow;
     static Result<WorkerState> create();
-    template <class Archive>
-    void transfer(Archive& a) { a(state_writable, state_read_only, overflow); }
+    MOTET_FIELDS(state_writable, state_read_only, overflow)
     explicit operator bool() const { return static_cast<bool>(state_writable); }
 
     struct Look {
@@ -92,8 +88,7 @@ struct WorkerState {
 // A fault that a worker died of: the input it had in hand.
 struct Fault {
     std::uint64_t kind = 0, conn = 0, position = 0;
-    template <class Archive>
-    void transfer(Archive& a) { a(kind, conn, position); }
+    MOTET_FIELDS(kind, conn, position)
     friend bool operator==(const Fault&, const Fault&) = default;
 };
 
@@ -123,11 +118,8 @@ struct Child {
     std::string error_text;                // of its stderr, up to the end of the line
     LineLimit limit;
 
-    template <class Archive>
-    void transfer(Archive& a) {
-        a(process, control, page, link, link_incarnation, state, broken, go_owed, aborted, delivered_at_start, snapshot_at_start, journal_at_start, last_fault, quarantine,
-          incarnation, started, last_exit, unenforced, error_text);
-    }
+    MOTET_FIELDS(process, control, page, link, link_incarnation, state, broken, broken_rules, go_owed, aborted, renewed, delivered_at_start, snapshot_at_start,
+                 journal_at_start, last_fault, quarantine, incarnation, started, last_exit, unenforced, error_text)
     spool::Record event(const ChildPlan& plan, const char* kind, log::Level level, std::string text) const;
     void log(const ChildPlan& plan, log::Level level, std::string_view text, Instant now);
     void read_errors(const ChildPlan& plan, Instant now);

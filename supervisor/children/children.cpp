@@ -12,7 +12,6 @@
 #include "supervisor/children/permissions.h"
 #include "supervisor/log/logging.h"
 #include "supervisor/machine/capabilities.h"
-#include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor {
 namespace {
@@ -25,22 +24,19 @@ constexpr int kAdminEndMs = 500;
 Children::Children(Node& node, Plan plan, Owner& owner) : node_(node), owner_(owner), plan_(std::move(plan)) {}
 
 Status Children::prepare() {
-    if (quarters_.empty()) {
-        real_time_.claim(node_);
-        if (geteuid() != 0) node_.unenforced.emplace_back("other users for the children (not started as root)");
-        if (geteuid() == 0 && !may_inspect_others())
-            node_.unenforced.emplace_back("the check that children are in their namespaces (no CAP_SYS_PTRACE)");
-        if (node_.options.unprotected)
-            node_.unenforced.assign(1, "everything: started with --unprotected, which is for measurements and debugging");
-    }
-    for (std::size_t i = quarters_.size(); i < plan_.size(); ++i) {
+    real_time_.claim(node_);
+    if (geteuid() != 0) node_.unenforced.emplace_back("other users for the children (not started as root)");
+    if (geteuid() == 0 && !may_inspect_others())
+        node_.unenforced.emplace_back("the check that children are in their namespaces (no CAP_SYS_PTRACE)");
+    if (node_.options.unprotected)
+        node_.unenforced.assign(1, "everything: started with --unprotected, which is for measurements and debugging");
+    for (std::size_t i = 0; i < plan_.size(); ++i) {
         quarters_.push_back(node_.options.unprotected ? Quarters() : Quarters::prepare(plan_[i], is_worker(i)));
         for (const std::string& one : quarters_[i].missing) node_.unenforced.push_back(plan_[i].name + (": " + one));
     }
     // One page for all lives of a child: who reads it need not be told of a new one.
     for (std::size_t i = 0; i <= plan_.size(); ++i) {
         StatusPage& page = i < plan_.size() ? children_[i].page : own_page_;
-        if (page) continue;
         Result<StatusPage> made = StatusPage::create();
         if (!made) return made.error();
         page = std::move(*made);
@@ -184,7 +180,7 @@ void Children::on_message(std::size_t index, control::Message& message) {
         on_forbidden(index, "sent message " + std::to_string(message.header.type) + ", which this child may not send");
     if (allowed != Permission::granted) return;
     switch (message.type()) {
-        case control::Type::hello: return on_hello(index, message.body);
+        case control::Type::hello: return on_hello(index, message);
         case control::Type::ready: return on_child_ready(index);
         case control::Type::link_broken: return on_link_broken(message.as<control::LinkBroken>());
         case control::Type::log:
@@ -231,11 +227,16 @@ void Children::on_forbidden(std::size_t index, const std::string& what) {
     replace(index);
 }
 
-void Children::on_hello(std::size_t index, ByteView report) {
+void Children::on_hello(std::size_t index, const control::Message& hello) {
     constexpr std::size_t kReportMax = 2048;
     Child& child = children_[index];
     if (state_.phase(index) != Phase::launched) return;
-    child.unenforced = words_of(as_text(report).substr(0, kReportMax), '\n');
+    if (hello.as<control::Hello>().formats != control::Hello::own().formats) {
+        MOTET_LOG(error, "%s does not have %s, as this motet has; install all of Motet from one release, and restart it",
+                  plan_[index].program, control::inner_formats());
+        return replace(index);
+    }
+    child.unenforced = words_of(as_text(hello.body).substr(0, kReportMax), '\n');
     if (is_worker(index) && !node_.options.unprotected) {
         // The child's word is not taken for it.
         const auto found = faults(confinement(child.process.pid, quarters_[index]), quarters_[index], sandbox::kHasFilters);
@@ -285,24 +286,13 @@ void Children::on_link_broken(const control::LinkBroken& link) {
     act(actions);
 }
 
-void Children::transfer(TakeOver& t) { t(plan_, state_, children_, quarters_); }
-void Children::transfer_page(TakeOver& t) { t(own_page_); }
-void Children::transfer_times(TakeOver& t) { t(not_hung_before_, real_time_); }
-
-// A predecessor of release 0.3 or earlier had no motet-admin.
 Status Children::resume() {
-    const std::size_t had = children_.size();
-    if (had < plan_.admin() || had > plan_.size() || quarters_.size() != had || state_.size() != had)
+    if (children_.size() != plan_.size() || quarters_.size() != plan_.size() || state_.size() != plan_.size())
         return error("the state of the previous supervisor is damaged");
-    state_.have_outlasting(plan_.admin());
-    children_.resize(plan_.size());
-    for (std::size_t i = 0; i < had; ++i) {
-        if (children_[i].link) state_.have_link(i, children_[i].link_incarnation);
-        watch(i);
-    }
+    for (std::size_t i = 0; i < plan_.size(); ++i) watch(i);
     logging::print_directly(state_.failed(plan_.admin()) && state_.phase(plan_.admin()) != Phase::ready);
-    outdated_ = true;
-    return prepare();
+    renewing_ = kMembership + 1;
+    return Done{};
 }
 
 }  // namespace motet::supervisor

@@ -11,8 +11,6 @@
 
 namespace motet::supervisor {
 
-class TakeOver;
-
 class Children {
 public:
     class Owner {
@@ -33,7 +31,7 @@ public:
     };
 
     Children(Node& node, Plan plan, Owner& owner);
-    // Users, namespaces, real time and pages, for those that have none yet.
+    // Users, namespaces, real time and pages.
     Status prepare();
     void start();
     void stop(int code);
@@ -71,9 +69,7 @@ public:
     // This process has stood still, and perhaps all others with it.
     void on_pause() { not_hung_before_ = node_.now; }
 
-    void transfer(TakeOver& t);
-    void transfer_page(TakeOver& t);
-    void transfer_times(TakeOver& t);
+    MOTET_FIELDS(plan_, state_, children_, quarters_, own_page_, not_hung_before_, real_time_)
     // Behind a predecessor.
     Status resume();
 
@@ -86,7 +82,7 @@ private:
     void on_control(std::size_t index);
     void on_message(std::size_t index, control::Message& message);
     void on_line(std::size_t index, const control::Message& message);
-    void on_hello(std::size_t index, ByteView report);
+    void on_hello(std::size_t index, const control::Message& hello);
     void on_child_ready(std::size_t index);
     void on_link_broken(const control::LinkBroken& link);
 
@@ -116,7 +112,7 @@ private:
     std::vector<Process> abandoned_;  // killed, but a thread of theirs waits for a disk
     Instant admin_killed_at_ = kNever;
     Instant not_hung_before_{};
-    bool outdated_ = false;  // some may still run the programs from before an upgrade
+    std::optional<std::size_t> renewing_;  // from this one on, the children may still run what an upgrade has replaced
 };
 
 // What a worker was at, for log lines.

@@ -34,18 +34,19 @@ void Children::look_at_admin() { look_for_hang(plan_.admin(), kAskedMax); }
 // was killed, which its clients do not notice. Membership stays until the next restart: its end would take the node out of
 // its ring.
 void Children::renew_workers() {
-    if (!outdated_ || state_.stopping()) return;
+    if (!renewing_ || state_.stopping()) return;
     for (std::size_t i = 0; i < plan_.size(); ++i)
         if (state_.phase(i) != Phase::ready && !state_.failed(i)) return;
-    for (std::size_t i = 0; i < plan_.size(); ++i) {
-        if (!is_worker(i) || !state_.running(i) || !is_outdated(children_[i].process.pid)) continue;
-        MOTET_LOG(notice, "%s still runs the program from before the upgrade and is replaced; its clients stay",
+    while (*renewing_ < plan_.size()) {
+        const std::size_t i = (*renewing_)++;
+        if (!state_.running(i) || replaced_code(children_[i].process.pid).empty()) continue;
+        MOTET_LOG(notice, "%s still runs a program or library from before the upgrade and is replaced; its clients stay",
                   plan_[i].program);
         children_[i].renewed = true;
         send_signal(children_[i].process, SIGKILL);
         return;
     }
-    outdated_ = false;
+    renewing_.reset();
     if (is_outdated(children_[kMembership].process.pid))
         MOTET_LOG(notice, "motet-membership still runs the program from before the upgrade, until motet is restarted");
 }

@@ -48,13 +48,16 @@ void Children::launch(std::size_t index) {
     }
 
     const Scheduling scheduling = scheduling_of(node_.snapshot());
-    SpawnRequest request{.program = plan.path != nullptr ? plan.path : node_.libexec + "/" + plan.program,
+    SpawnRequest request{.program = plan.path != nullptr ? Program{plan.path} : node_.programs[plan.program],
                          .arguments = {"--log-level", log::name(logging::level_of(plan.program))},
                          .descriptor = theirs.get(),
                          .room = quarters_[index].descriptors(),
                          .realtime_priority = index == kMembership ? real_time_.priority_at_launch(node_) : 0,
                          .nice = index == kMembership ? scheduling.nice : scheduling.worker_nice,
                          .oom_score = oom_score(!is_worker(index))};
+    // AddressSanitizer, for which --unprotected is meant too, ends a program that loads another library first.
+    if (plan.path != nullptr && !node_.options.unprotected)
+        request.library = node_.programs[Programs::kServiceLibrary].held;
     for (const std::string& argument : quarters_[index].arguments()) request.arguments.push_back(argument);
     if (node_.options.unprotected) request.arguments.insert(request.arguments.end(), {"--unprotected", "yes"});
     if (!is_worker(index)) {

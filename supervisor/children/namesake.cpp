@@ -12,7 +12,7 @@ namespace motet::supervisor {
 // Only for the node that those tools mean: the one whose sockets are in the usual place.
 void Namesake::start(Node& node) {
     if (node.options.runtime_dir != MOTET_RUNDIR || node.options.corosync) return;
-    Result<Process> process = spawn({.program = node.libexec + "/motet-namesake",
+    Result<Process> process = spawn({.program = node.programs["motet-namesake"],
                                      .arguments = {"(stands for motet)"},
                                      .oom_score = oom_score(true),
                                      .name = "corosync"});

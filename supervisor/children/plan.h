@@ -1,7 +1,6 @@
 // The table of children: data. Membership is first; a further service of ours is one more line, one of somebody else's an item
 // of `services:` in the configuration.
 #pragma once
-#include <array>
 #include <cstdint>
 #include <deque>
 #include <iterator>
@@ -12,6 +11,7 @@
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
 #include "libs/config/root_keys.h"
+#include "libs/config/services.h"
 #include "libs/config/snapshot.h"
 
 namespace motet::supervisor {
@@ -42,7 +42,7 @@ inline constexpr std::uint32_t kCfgService = 1, kVotesService = 5;
 // The children of this node: the table, the foreign services of its configuration, motet-metrics where that wants it, and motet-admin.
 class Plan {
 public:
-    Plan() : rows_(std::begin(kChildren), std::end(kChildren)) { add_admin(); }
+    Plan() { on_loaded(); }
     // An error names the item that is not as the reader checks it.
     static Result<Plan> make(const config::Snapshot& configuration);
     Plan(Plan&&) = default;
@@ -56,37 +56,15 @@ public:
     auto begin() const { return rows_.begin(); }
     auto end() const { return rows_.end(); }
 
-    // For a supervisor that takes over: what the configuration adds, which a reload cannot change; ours it must have in the same order.
-    template <class Archive>
-    void transfer(Archive& a) {
-        rows_.pop_back();
-        std::uint64_t count = rows_.size() - std::size(kChildren);
-        a(count);
-        for (std::uint64_t i = 0; i < count && a.ok(); ++i) {
-            std::string texts[6];
-            ServiceSet services = 0;
-            if (!a.reading()) {
-                const ChildPlan& row = rows_[std::size(kChildren) + i];
-                services = row.services;
-                const std::array all{row.name, row.program, row.socket, row.user, row.path, row.listen};
-                for (std::size_t n = 0; n < all.size(); ++n) texts[n] = all[n] != nullptr ? all[n] : "";
-            }
-            a(services);
-            for (std::string& text : texts) a(text);
-            if (a.reading())
-                rows_.push_back({.name = keep(texts[0]), .program = keep(texts[1]), .services = services, .socket = optional(texts[2]),
-                                 .user = keep(texts[3]), .listen = optional(texts[5]), .path = optional(texts[4])});
-        }
-        add_admin();
-    }
-    // "membership,cpg": our own children, for the question whether another program has the same.
-    static std::string own_names();
+    MOTET_FIELDS(foreign_, metrics_)
+    bool on_loaded();
 
 private:
-    void add_admin();
-    const char* optional(const std::string& text) { return text.empty() ? nullptr : keep(text); }
     const char* keep(std::string text) { return texts_.emplace_back(std::move(text)).c_str(); }
 
+    // The rows follow from these two, which a reload cannot change.
+    std::vector<config::ForeignService> foreign_;
+    std::optional<std::string> metrics_;
     std::vector<ChildPlan> rows_;
     std::deque<std::string> texts_;   // of the foreign ones; their addresses stay
 };

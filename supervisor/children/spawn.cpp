@@ -17,6 +17,7 @@
 #include <cstring>
 
 #include "libs/control/control.h"
+#include "libs/control/inner_formats.h"
 #include "libs/sandbox/room.h"
 #include "supervisor/machine/oom.h"
 
@@ -47,7 +48,11 @@ constexpr int kExecFailed = 127;
     for (std::size_t i = 0; i < room; ++i)
         if (dup2(room_high[i], sandbox::kRoomFd + static_cast<int>(i)) < 0) fail("the room's descriptors");
     const unsigned first_unwanted = control::kChildFd + (second_high >= 0 ? 2 : given_high >= 0 ? 1 : 0);
-    if (syscall(SYS_close_range, first_unwanted, sandbox::kRoomFd - 1, 0) != 0 ||
+    // It stays open for the loader, or for the interpreter of a script.
+    const int held = std::max(request.program.held, request.library);
+    if (held >= 0 && dup2(held, control::kProgramFd) < 0) fail("the program's descriptor");
+    static_assert(control::kProgramFd == sandbox::kRoomFd - 1);
+    if (syscall(SYS_close_range, first_unwanted, control::kProgramFd - (held >= 0 ? 1 : 0), 0) != 0 ||
         syscall(SYS_close_range, sandbox::kRoomFd + static_cast<unsigned>(room), ~0u, 0) != 0)
         fail("close_range");
 
@@ -66,8 +71,13 @@ constexpr int kExecFailed = 127;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);
     (void)!chdir("/");
-    execv(request.program.c_str(), argv);
-    fail(request.program.c_str());
+    setenv(control::kFormatsVariable, control::inner_formats(), 1);
+    if (request.library >= 0) {
+        const char* const others = getenv("LD_PRELOAD");
+        setenv("LD_PRELOAD", ((others != nullptr ? others : "") + (" /proc/self/fd/" + std::to_string(control::kProgramFd))).c_str(), 1);
+    }
+    request.program.held >= 0 ? fexecve(control::kProgramFd, argv, environ) : execv(request.program.path.c_str(), argv);
+    fail(request.program.path.c_str());
     _exit(kExecFailed);
 }
 
@@ -86,24 +96,24 @@ Result<Process> with_pidfd(Process process, const char* program) {
 
 Result<Process> spawn(const SpawnRequest& request) {
     int pipe_ends[2];
-    if (pipe2(pipe_ends, O_CLOEXEC) != 0) return error("%s: pipe: %s", request.program.c_str(), std::strerror(errno));
+    if (pipe2(pipe_ends, O_CLOEXEC) != 0) return error("%s: pipe: %s", request.program.path.c_str(), std::strerror(errno));
     Process process;
     process.errors = UniqueFd(pipe_ends[0]);
     const UniqueFd write_end(pipe_ends[1]);
     fcntl(pipe_ends[0], F_SETFL, O_NONBLOCK);
 
-    std::vector<char*> argv = {const_cast<char*>((request.name.empty() ? request.program : request.name).c_str())};
+    std::vector<char*> argv = {const_cast<char*>((request.name.empty() ? request.program.path : request.name).c_str())};
     for (const std::string& a : request.arguments) argv.push_back(const_cast<char*>(a.c_str()));
     argv.push_back(nullptr);
 
     const pid_t parent = getpid();
     process.pid = fork();
-    if (process.pid < 0) return error("%s: fork: %s", request.program.c_str(), std::strerror(errno));
+    if (process.pid < 0) return error("%s: fork: %s", request.program.path.c_str(), std::strerror(errno));
     if (process.pid == 0) become(request, argv.data(), write_end.get(), parent);
-    return with_pidfd(std::move(process), request.program.c_str());
+    return with_pidfd(std::move(process), request.program.path.c_str());
 }
 
-Result<Process> fork_for(const std::function<int()>& work, int kept) {
+Result<Process> fork_for(const std::function<int()>& work, int kept, int program) {
     const pid_t parent = getpid();
     Process process;
     process.pid = fork();
@@ -111,7 +121,8 @@ Result<Process> fork_for(const std::function<int()>& work, int kept) {
     if (process.pid > 0) return with_pidfd(std::move(process), "motet");
     for (int s = 1; s < NSIG; ++s) signal(s, SIG_DFL);
     if (kept >= 0 && dup2(kept, control::kChildFd) < 0) _exit(errno);
-    syscall(SYS_close_range, control::kChildFd + (kept >= 0 ? 1 : 0), ~0u, 0);
+    syscall(SYS_close_range, control::kChildFd + (kept >= 0 ? 1 : 0), program >= 0 ? static_cast<unsigned>(program - 1) : ~0u, 0);
+    if (program >= 0) syscall(SYS_close_range, program + 1, ~0u, 0);
     prctl(PR_SET_NAME, "motet-disk");
     _exit(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent ? work() : ESRCH);
 }
@@ -124,6 +135,7 @@ Ended reap(const Process& process) {
         out.text = "exit code " + std::to_string(out.code);
         if (out.code == kExecFailed) out.text += " (could not be executed)";
         if (out.code == 112) out.text += " (could not enter its sandbox)";
+        if (out.code == control::kExitOtherFormats) out.text += " (other inner formats)";
     } else {
         const char* signal_name = strsignal(out.code);
         out.text = "killed by signal " + std::to_string(out.code) + " (" + (signal_name != nullptr ? signal_name : "?") + ")";
@@ -136,6 +148,27 @@ bool is_outdated(pid_t process) {
     char path[PATH_MAX];
     const ssize_t size = readlink(("/proc/" + std::to_string(process) + "/exe").c_str(), path, sizeof path);
     return size > 0 && std::string_view(path, static_cast<std::size_t>(size)).ends_with(" (deleted)");
+}
+
+std::string beginning_of(const std::string& path, std::size_t most, int flags) {
+    const UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | flags));
+    std::string text;
+    std::array<char, 4096> part{};
+    for (ssize_t size = 0; text.size() < most && (size = read(file.get(), part.data(), part.size())) > 0;)
+        text.append(part.data(), static_cast<std::size_t>(size));
+    return text.substr(0, most);
+}
+
+std::set<std::string> replaced_code(pid_t process) {
+    constexpr std::size_t kMapsMax = std::size_t{4} << 20;
+    constexpr std::string_view kDeleted = " (deleted)\n";
+    const std::string maps = "\n" + beginning_of("/proc/" + std::to_string(process) + "/maps", kMapsMax);
+    std::set<std::string> names;
+    for (std::size_t end = 0; (end = maps.find(kDeleted, end + 1)) != std::string::npos;) {
+        const std::string_view line = std::string_view(maps).substr(0, end).substr(maps.rfind('\n', end));
+        if (line.contains(" r-xp ") && !line.contains(" /memfd:")) names.emplace(line.substr(line.rfind('/') + 1));
+    }
+    return names;
 }
 
 void send_signal(const Process& process, int signal) {

@@ -4,16 +4,19 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/result.h"
 #include "libs/base/unique_fd.h"
+#include "supervisor/children/programs.h"
 
 namespace motet::supervisor {
 
 struct SpawnRequest {
-    std::string program;                // absolute path
+    Program program;
     std::vector<std::string> arguments; // without the program's name
     int descriptor = -1;                // becomes descriptor 3
     int second = -1;                    // and this one descriptor 4
@@ -21,22 +24,22 @@ struct SpawnRequest {
     int realtime_priority = 0;          // SCHED_RR; 0: as the supervisor
     int nice = 0;                       // weight in ordinary scheduling; 0: as the supervisor
     std::optional<int> oom_score = {};  // none: as the supervisor
-    std::string name = {};              // its argv[0]; empty: `program`
+    std::string name = {};              // its argv[0]; empty: the program's path
+    int library = -1;                   // of a program that is not held: it gets this in the place of the installed one
 };
 
 struct Process {
     pid_t pid = -1;
     UniqueFd pidfd;
     UniqueFd errors;                    // read end of its stderr, non-blocking
-    template <class Archive>
-    void transfer(Archive& a) { a(pid, pidfd, errors); }
+    MOTET_FIELDS(pid, pidfd, errors)
 };
 
 // The child has 0 and 1 on /dev/null, 2 on the pipe, 3 as asked for, and dies with us.
 Result<Process> spawn(const SpawnRequest& request);
 
-// A copy of this process that has only `kept`, as descriptor 3, and exits with what `work` returns. It dies with us.
-Result<Process> fork_for(const std::function<int()>& work, int kept);
+// A copy of this process that has only `kept`, as descriptor 3, and `program`, and exits with what `work` returns. It dies with us.
+Result<Process> fork_for(const std::function<int()>& work, int kept, int program = -1);
 
 // Reaps it and says how it ended ("exit code 3", "killed by signal 9 (Killed)"); empty if it has not ended.
 struct Ended {
@@ -49,6 +52,10 @@ Ended reap(const Process& process);
 
 // Its program has been replaced on disk, or removed, since it was started.
 bool is_outdated(pid_t process);
+// The programs and libraries that the process runs, and that an update has taken off the disk.
+std::set<std::string> replaced_code(pid_t process);
+// Empty if it cannot be read.
+std::string beginning_of(const std::string& path, std::size_t most, int flags = 0);
 void send_signal(const Process& process, int signal);
 
 }  // namespace motet::supervisor

@@ -27,11 +27,6 @@ void State::start(Instant now, Actions& out) {
     for (std::size_t i = 0; i < children_.size(); ++i) launch(i, now, out);
 }
 
-void State::have_outlasting(std::size_t child) {
-    outlasting_ = child;
-    if (child == children_.size()) children_.push_back({.phase = Phase::waiting, .due = {}});
-}
-
 void State::launch(std::size_t child, Instant now, Actions& out) {
     Child& c = children_[child];
     c.phase = Phase::launched;

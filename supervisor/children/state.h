@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/time.h"
 
 namespace motet::supervisor {
@@ -69,9 +70,6 @@ public:
     // `outlasting` is no worker: nobody waits for it, and it goes on and is restarted while the others stop.
     explicit State(std::size_t children, std::size_t own = SIZE_MAX, std::size_t outlasting = SIZE_MAX)
         : children_(children), own_(own), outlasting_(outlasting) {}
-    // Behind transfer(). One that the predecessor did not have is launched with the next on_time().
-    void have_outlasting(std::size_t child);
-    void have_link(std::size_t child, std::uint64_t link) { children_[child].link = link; }
     std::size_t size() const { return children_.size(); }
 
     void start(Instant now, Actions& out);
@@ -113,8 +111,7 @@ public:
     bool stopping() const { return stopping_; }
 
     // For a supervisor that takes over; times are of the machine's clock and stay what they are.
-    template <class Archive>
-    void transfer(Archive& a) { a(children_, stopping_, quit_said_, exit_code_); }
+    MOTET_FIELDS(children_, own_, outlasting_, stopping_, quit_said_, exit_code_)
 
 private:
     struct Child {
@@ -127,11 +124,11 @@ private:
         bool kept = false;                // from a death until the successor is ready: its clients and link are still there
         unsigned crowd = 0;               // deaths since `crowd_since`
         Instant crowd_since{};
-        Duration start_pause{};           // after a start that was not possible; zero: the last one was. A supervisor that takes over begins anew
+        Duration start_pause{};           // after a start that was not possible; zero: the last one was.
         Instant not_started_since{};
         std::uint64_t link = 0;
-        template <class Archive>
-        void transfer(Archive& a) { a(phase, launched_at, handed_over_at, due, streak, launches, was_ready, ready_in_this_life, kept, crowd, crowd_since); }
+        MOTET_FIELDS(phase, launched_at, handed_over_at, due, streak, launches, was_ready, ready_in_this_life, kept, crowd, crowd_since, start_pause,
+                     not_started_since, link)
     };
 
     void launch(std::size_t child, Instant now, Actions& out);

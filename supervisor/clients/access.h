@@ -6,6 +6,7 @@
 #include <map>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/config/roles.h"
 #include "libs/config/snapshot.h"
 
@@ -26,20 +27,8 @@ public:
     void configure(const config::Snapshot& snapshot);
     void spare(const config::Roles& items) { spared_ = items; }  // until the next file; their end voids no grant
 
-    // For a supervisor that takes over; configure() brings the items. Predecessors up to release 0.3 leave only the first
-    // part.
-    template <class Archive>
-    void transfer(Archive& a) {
-        for (const Of which : {Of::user, Of::group}) {
-            std::vector<std::uint32_t> ids = granted(which);
-            a(ids);
-            for (const std::uint32_t id : ids) set(which, id, true);
-        }
-    }
-    template <class Archive>
-    void transfer_order(Archive& a) {
-        a(grants_[0], grants_[1], removed_[0], removed_[1], changes_);
-    }
+    // After a take-over, configure() brings the items.
+    MOTET_FIELDS(grants_, removed_, changes_)
 
     config::Rights rights(uid_t uid, gid_t gid) const;
     // Not counted against the limit per user.

@@ -16,7 +16,6 @@
 #include "libs/ring/segment.h"
 #include "supervisor/clients/metrics_socket.h"
 #include "supervisor/log/logging.h"
-#include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor {
 namespace {
@@ -408,17 +407,7 @@ void Clients::on_tick() {
             (void)!node_.poller->modify(listening(i), Node::tag(Part::clients, i), {});
 }
 
-void Clients::transfer(TakeOver& t) { t(stores_, listening_, control_socket_); }
-void Clients::transfer_access(TakeOver& t) { t(access_); }
-void Clients::transfer_counts(TakeOver& t) { t(boot_, refused_); }
-void Clients::transfer_grants(TakeOver& t) { access_.transfer_order(t); }
-
-Status Clients::resume(const RuntimeDir& runtime) {
-    if (control_socket_) {
-        (void)!chmod((runtime.path() + "/control.sock").c_str(), kSocketMode);
-        listening_.push_back(std::move(control_socket_));
-        stores_.emplace_back();
-    }
+Status Clients::resume() {
     if (stores_.size() != children_.plan().size() || listening_.size() != stores_.size())
         return error("the state of the previous supervisor is damaged");
     access_.configure(node_.snapshot());

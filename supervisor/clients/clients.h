@@ -42,11 +42,8 @@ public:
     std::uint64_t refused() const { return refused_; }
     const Access& access() const { return access_; }
 
-    void transfer(TakeOver& t);
-    void transfer_access(TakeOver& t);
-    void transfer_counts(TakeOver& t);
-    void transfer_grants(TakeOver& t);
-    Status resume(const RuntimeDir& runtime);
+    MOTET_FIELDS(stores_, listening_, access_, access_serial_, boot_, refused_)
+    Status resume();
 
 private:
     void accept_one(std::size_t index, UniqueFd socket, const ucred& peer);
@@ -66,7 +63,6 @@ private:
     // One of each for every row of the plan.
     std::vector<FdStore> stores_;
     std::vector<UniqueFd> listening_;
-    UniqueFd control_socket_;  // as a predecessor without motet-admin has left it
     Access access_;
     pid_t granter_ = 0;                 // who gave the last grant
     std::optional<Access> unreviewed_;  // what it was before the changes of this round

@@ -24,14 +24,8 @@ namespace motet::supervisor {
 struct Connection {
     control::ConnEntry entry;
     UniqueFd socket, worker_segment, client_segment;
-    std::string program = {};   // for the record; a supervisor that has taken over knows the name in `entry` only
-    std::string login = {};     // likewise, and that one does not know it
-    template <class Archive>
-    void transfer(Archive& a) {
-        std::string process(entry.process, strnlen(entry.process, sizeof entry.process));
-        a(entry.id, entry.pid, entry.uid, entry.gid, entry.role, process, socket, worker_segment, client_segment);
-        if (a.reading()) std::memcpy(entry.process, process.data(), std::min(process.size(), sizeof entry.process - 1));
-    }
+    std::string program = {}, login = {};   // for the record
+    MOTET_FIELDS(entry.id, entry.pid, entry.uid, entry.gid, entry.role, entry.process, socket, worker_segment, client_segment, program, login)
 };
 
 // How many connections one service has, and how many of them are one ordinary user's.
@@ -76,20 +70,10 @@ public:
     void hang_up(std::uint64_t id) const;
     bool holds(std::uint64_t id) const { return connections_.contains(id); }
 
-    template <class Archive>
-    void transfer(Archive& a) {
-        std::uint64_t count = connections_.size();
-        a(count);
-        if (a.reading()) {
-            for (std::uint64_t i = 0; i < count && a.ok(); ++i) {
-                Connection connection;
-                a(connection);
-                if (a.ok()) add(std::move(connection));
-            }
-        } else {
-            for (auto& [id, connection] : connections_) a(connection);
-        }
-        a(unsent_);   // add() has put all of them there
+    MOTET_FIELDS(connections_, unsent_)
+    bool on_loaded() {
+        for (const auto& [id, connection] : connections_) ++per_user_[connection.entry.uid];
+        return std::ranges::all_of(connections_, [](const auto& one) { return one.first == one.second.entry.id; });
     }
 
 private:

@@ -10,6 +10,7 @@
 #include <csignal>
 #include <cstring>
 
+#include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/base/text.h"
 #include "libs/loop/loop.h"
@@ -26,7 +27,6 @@ constexpr std::string_view kInlineKey = "totem.key";
 
 // Silence is counted from the last status page, and the quorum worker is to notice the end of its leases first.
 constexpr Duration kBeyondPatience = seconds(2);
-constexpr Duration kUnknownPatience = seconds(600);
 
 }  // namespace
 
@@ -38,19 +38,23 @@ UniqueFd memory_with(ByteView bytes) {
     return memory;
 }
 
-Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
+Result<Bytes> bytes_in(const UniqueFd& file, std::size_t most) {
     struct stat st{};
-    if (fstat(file.get(), &st) != 0 || st.st_size <= 0 || static_cast<std::uint64_t>(st.st_size) > config::kSnapshotMax)
-        return error("configuration: motet-config wrote a snapshot of impossible size");
+    if (fstat(file.get(), &st) != 0 || st.st_size <= 0 || static_cast<std::uint64_t>(st.st_size) > most)
+        return error("a file in memory has an impossible size");
     Bytes bytes(static_cast<std::size_t>(st.st_size));
-    if (pread(file.get(), bytes.data(), bytes.size(), 0) != st.st_size)
-        return error("configuration: the snapshot cannot be read");
-    return config::Snapshot::decode(bytes);
+    if (pread(file.get(), bytes.data(), bytes.size(), 0) != st.st_size) return error("a file in memory cannot be read");
+    return bytes;
 }
 
-Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, const std::string& file,
-                                                 const std::string& node, Instant now, ByteView running, const char* mode,
-                                                 ByteView changes, int nice) {
+Result<config::Snapshot> snapshot_in(const UniqueFd& file) {
+    const Result<Bytes> bytes = bytes_in(file, config::kSnapshotMax);
+    return bytes ? config::Snapshot::decode(*bytes) : bytes.error();
+}
+
+Result<ConfigurationRun> ConfigurationRun::begin(const Programs& programs, const std::string& file, const std::string& node,
+                                                 Instant now, ByteView running, const char* mode, ByteView changes,
+                                                 int nice) {
     ConfigurationRun run;
     run.file_ = file;
     run.deadline_ = now + kLimit;
@@ -60,7 +64,7 @@ Result<ConfigurationRun> ConfigurationRun::begin(const std::string& libexec, con
     std::vector<std::string> arguments = {"--config", file, "--snapshot-fd", "3", "--report-fd", "4"};
     if (mode != nullptr) arguments.emplace_back(mode);
     if (!node.empty()) arguments.insert(arguments.end(), {"--node", node});
-    Result<Process> process = spawn({.program = libexec + "/motet-config",
+    Result<Process> process = spawn({.program = programs["motet-config"],
                                      .arguments = arguments,
                                      .descriptor = run.snapshot_.get(),
                                      .second = run.report_.get(),
@@ -90,9 +94,10 @@ std::optional<Reading> ConfigurationRun::look() {
     const Ended ended = reap(process_);
     if (!ended.ended) return std::nullopt;
     read_errors();
-    const Result<config::Snapshot> report = snapshot_in(report_);
-    Reading out{.errors = words_of(text_, '\n'),
-                .warnings = report ? config::Report::of(*report).warnings : std::vector<std::string>()};
+    const Result<Bytes> reported = bytes_in(report_, config::kSnapshotMax);
+    config::Report report;
+    const bool has_report = reported && load(*reported, report);
+    Reading out{.errors = words_of(text_, '\n'), .warnings = has_report ? report.warnings : std::vector<std::string>()};
     // Late, the machine may be busy with its boot: nothing is known to be wrong with the file.
     out.early = late_ || (!ended.signalled && ended.code == kTooEarly);
     if (late_) {
@@ -100,13 +105,13 @@ std::optional<Reading> ConfigurationRun::look() {
     } else if (ended.signalled || ended.code != 0) {
         if (out.errors.empty() || ended.signalled) out.errors.push_back(file_ + ": motet-config failed: " + ended.text);
     } else {
-        Result<config::Snapshot> snapshot = report ? snapshot_in(snapshot_) : report;
+        Result<config::Snapshot> snapshot = has_report ? snapshot_in(snapshot_) : error("motet-config has left no report");
         Result<Configuration> made = snapshot ? Configuration::of(std::move(*snapshot)) : snapshot.error();
         if (const Status without_key = made ? made->take_key_out() : made.error(); !without_key) {
             out.errors.push_back(without_key.error().text);
             return out;
         }
-        made->report = config::Report::of(*report);
+        made->report = std::move(report);
         out.configuration = std::move(*made);
     }
     return out;
@@ -117,9 +122,7 @@ void Reading::log_problems() const {
     for (const std::string& line : errors) MOTET_LOG(error, "%s", line.c_str());
 }
 
-Duration Configuration::patience() const {
-    return report.patience == Duration() ? kUnknownPatience : report.patience + kBeyondPatience;
-}
+Duration Configuration::patience() const { return report.patience + kBeyondPatience; }
 
 Result<Configuration> Configuration::of(config::Snapshot snapshot) {
     const UniqueFd memory = memory_with(snapshot.encode());
@@ -133,10 +136,10 @@ Result<Configuration> Configuration::of(config::Snapshot snapshot) {
     return out;
 }
 
-void Configuration::read_file() {
-    if (Result<config::Snapshot> read = snapshot_in(file); read) snapshot = std::move(*read);
-    (void)take_key_out();  // an older supervisor left it in, and has handed over the opened key as well
-    key.clear();
+bool Configuration::on_loaded() {
+    Result<config::Snapshot> read = snapshot_in(file);
+    if (read) snapshot = std::move(*read);
+    return static_cast<bool>(read);
 }
 
 Status Configuration::take_key_out() {
@@ -150,9 +153,9 @@ Status Configuration::take_key_out() {
     return Done{};
 }
 
-Reading read_configuration(const std::string& libexec, const std::string& file, const std::string& node) {
+Reading read_configuration(const Programs& programs, const std::string& file, const std::string& node) {
     auto poller = loop::Poller::create();
-    auto run = poller ? ConfigurationRun::begin(libexec, file, node, loop::monotonic_now()) : poller.error();
+    auto run = poller ? ConfigurationRun::begin(programs, file, node, loop::monotonic_now()) : poller.error();
     if (!run) return {.errors = {run.error().text}};
     // A pipe that has hung up stays ready, and so does a dead child that a debugger holds.
     for (const int fd : {run->pidfd(), run->errors_fd()}) (void)!poller->add(fd, 0, {.edges = true});

@@ -8,33 +8,29 @@
 #include "libs/base/time.h"
 #include "libs/base/unique_fd.h"
 #include "libs/config/report.h"
+#include "libs/config/snapshot.h"
 #include "supervisor/children/spawn.h"
 
 namespace motet::supervisor {
 
 // How a snapshot gets to a child and back. Invalid: there is no memory.
 UniqueFd memory_with(ByteView bytes);
+Result<Bytes> bytes_in(const UniqueFd& file, std::size_t most);
 Result<config::Snapshot> snapshot_in(const UniqueFd& file);
 
 struct Configuration {
     config::Snapshot snapshot;
     UniqueFd file;                       // sealed, read-only; handed to every child
-    config::Report report;               // empty behind a take-over, until motet-config has run again
+    config::Report report;
     std::string key;                     // the cluster's, where the configuration itself has it, until it is opened
     // How long neither we nor the service manager give this node up.
     Duration patience() const;
     // One that was not read from a file.
     static Result<Configuration> of(config::Snapshot snapshot);
-    template <class Archive>
-    void transfer(Archive& a) {
-        a(file, report.warnings);
-        if (a.reading()) read_file();    // on failure the snapshot stays empty
-    }
+    MOTET_FIELDS(file, report)
+    bool on_loaded();
     // Children are given the file, and none needs to know the key of the cluster but membership, which is given it by itself.
     Status take_key_out();
-
-private:
-    void read_file();
 };
 
 // What a run of motet-config has come to.
@@ -52,7 +48,7 @@ public:
 
     // `running`: the encoded snapshot of the node that is to take the new one over while it runs; empty at the start.
     // `mode`: motet-config's option for what to do with it; `changes` are for the modes that read no file.
-    static Result<ConfigurationRun> begin(const std::string& libexec, const std::string& file, const std::string& node, Instant now,
+    static Result<ConfigurationRun> begin(const Programs& programs, const std::string& file, const std::string& node, Instant now,
                                           ByteView running = {}, const char* mode = nullptr, ByteView changes = {}, int nice = 0);
     ConfigurationRun(ConfigurationRun&&) = default;
     ConfigurationRun& operator=(ConfigurationRun&&) = default;
@@ -77,6 +73,6 @@ private:
 };
 
 // The whole run at once, for the start.
-Reading read_configuration(const std::string& libexec, const std::string& file, const std::string& node);
+Reading read_configuration(const Programs& programs, const std::string& file, const std::string& node);
 
 }  // namespace motet::supervisor

@@ -8,7 +8,6 @@
 #include "libs/config/key_file.h"
 #include "supervisor/log/logging.h"
 #include "supervisor/machine/scheduling.h"
-#include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor {
 namespace {
@@ -116,7 +115,7 @@ void Reloads::begin(const Task& task) {
     const char* mode = task.step == Step::prepare ? "--running" : task.step == Step::change ? "--changes" : "--look-up";
     // With less weight than the workers it would starve on a node that they keep busy.
     const int nice = scheduling_of(node_.snapshot()).worker_nice;
-    Result<ConfigurationRun> run = ConfigurationRun::begin(node_.libexec, node_.config_file, node_.options.node, node_.now,
+    Result<ConfigurationRun> run = ConfigurationRun::begin(node_.programs, node_.config_file, node_.options.node, node_.now,
                                                            running, mode, task.changes, nice);
     if (!run) return finish(task, {.errors = {run.error().text}});
     run_.emplace(std::move(*run));
@@ -234,7 +233,6 @@ void Reloads::switch_over(std::uint64_t number) {
     taking_ = number;
     // Where membership cannot be asked its successor answers, with its first ring.
     taking_due_ = node_.now + (spread(number, false) ? kTakeMax : kTakeBySuccessorMax);
-    if (report.patience == Duration()) add({Step::change});  // a predecessor has prepared it, and leaves no report
 }
 
 // To membership first: it alone can fail, and is asked whether it did. A child that kept the old configuration would
@@ -272,19 +270,9 @@ void Reloads::on_membership_exit() {
     if (taking_due_ != kNever) taking_due_ = node_.now + kTakeBySuccessorMax;
 }
 
-void Reloads::Prepared::transfer(TakeOver& t) { t(number, configuration, key, rekeyed); }
-
-// No run is under way at a take-over, so its numbers only hold their places.
-void Reloads::transfer(TakeOver& t) {
-    std::uint64_t running = 0;
-    std::optional<std::uint64_t> next;
-    t(running, next, prepared_, taking_, taking_due_, count_, last_outcome_);
-}
-
 void Reloads::resume() {
     look_after_key();
     if (prepared_) prepared_->key_lock = lock_key(prepared_->key);
-    add({Step::change});  // none, for the sake of the report
 }
 
 }  // namespace motet::supervisor

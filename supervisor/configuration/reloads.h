@@ -46,7 +46,8 @@ public:
     const std::string& last_outcome() const { return last_outcome_; }
     const std::vector<std::string>& last_changes() const { return last_changes_; }
 
-    void transfer(TakeOver& t);
+    // No run is under way at a take-over.
+    MOTET_FIELDS(prepared_, answer_, taking_, taking_due_, count_, last_outcome_, last_changes_)
     void resume();
 
 private:
@@ -62,11 +63,12 @@ private:
         UniqueFd key;
         bool rekeyed = false;  // another key, cipher or hash
         KeyLock key_lock = {};
-        void transfer(TakeOver& t);
+        MOTET_FIELDS(number, configuration, key, rekeyed)
     };
     struct Answer {
         control::Header header;
         std::string body;
+        MOTET_FIELDS(header.type, header.n, header.words, body)
     };
 
     void add(Task task);

@@ -113,7 +113,8 @@ int replace_votes(const std::string& path, std::uint32_t votes) {
 void Disk::run(std::size_t number, int kept, const std::function<int()>& work, std::function<void(int)> done) {
     Job& job = jobs_.at(number);
     if (job.process.pidfd) return done(EBUSY);
-    Result<Process> process = fork_for(work, kept);
+    const int program = node_.programs[number == kFlightData ? "motet-flight-data" : "motet-mounts"].held;
+    Result<Process> process = fork_for(work, kept, program);
     if (!process) return done(EAGAIN);
     job = {std::move(*process), std::move(done)};
     node_.watch_end(job.process.pidfd.get(), Part::disk, number);
@@ -157,15 +158,15 @@ void Disk::mark_audit_incomplete() {
     run(kMark, logging::spool_fd(), work, [](int) {});
 }
 
-void Disk::look(const std::function<config::Snapshot()>& work, std::function<void(config::Snapshot)> done, Duration wait) {
+void Disk::look(const std::function<Bytes()>& work, std::function<void(ByteView)> done, Duration wait) {
     if (jobs_[kLook].process.pidfd) return;
     found_ = memory_with({});
     const auto write_down = [&work] {
-        const Bytes bytes = work().encode();
+        const Bytes bytes = work();
         return write(control::kChildFd, bytes.data(), bytes.size()) < 0 ? errno : 0;
     };
     run(kLook, found_.get(), write_down, [this, done = std::move(done)](int) {
-        if (Result<config::Snapshot> found = snapshot_in(std::exchange(found_, {})); found) done(std::move(*found));
+        if (const Result<Bytes> found = bytes_in(std::exchange(found_, {}), config::kSnapshotMax); found) done(*found);
     });
     pollfd end{jobs_[kLook].process.pidfd.get(), POLLIN, 0};
     if (end.fd >= 0 && poll(&end, 1, static_cast<int>(wait.ms())) == 1) on_ready(kLook);
@@ -194,7 +195,7 @@ void Disk::save_flight_data() {
     if (!control::send(ours.get(), control::header_of(control::Type::start), {}, {&records, 1}) ||
         !children_.send_pages(ours.get()))
         return done(errno);
-    const SpawnRequest writer{.program = node_.libexec + "/motet-flight-data",
+    const SpawnRequest writer{.program = node_.programs["motet-flight-data"],
                               .arguments = children_.quarters(admin).arguments(),
                               .descriptor = control::kChildFd};
     run(kFlightData, theirs.get(), [&] { return write_flight_data(writer, node_.options.state_dir, name); }, done);

@@ -32,7 +32,7 @@ public:
 
     // `done` gets what `work` has found, before this returns if that takes less than `wait`. Nothing happens while an
     // earlier look lasts.
-    void look(const std::function<config::Snapshot()>& work, std::function<void(config::Snapshot)> done, Duration wait);
+    void look(const std::function<Bytes()>& work, std::function<void(ByteView)> done, Duration wait);
 
     void on_ready(std::size_t number);
     bool busy() const;
@@ -45,7 +45,7 @@ private:
         std::function<void(int failure)> done;
     };
 
-    // `work` finds `kept` as descriptor 3, and returns an errno, which is what `done` gets.
+    // `work` finds `kept` as descriptor 3, and the program that its job may start. It returns an errno for `done`.
     void run(std::size_t number, int kept, const std::function<int()>& work, std::function<void(int)> done);
     void write_votes();
     static void on_crash(int signal);

@@ -13,7 +13,6 @@
 
 #include "libs/base/links.h"
 #include "libs/spool/lines.h"
-#include "supervisor/upgrade/take_over.h"
 
 namespace motet::supervisor::logging {
 namespace {
@@ -21,27 +20,12 @@ namespace {
 constexpr std::uint64_t kFlightData = std::uint64_t{512} << 10;  // bytes of the spool that stay when they are written
 constexpr sockaddr_un kSystemLog{AF_UNIX, "/dev/log"}, kJournal{AF_UNIX, "/run/systemd/journal/socket"};
 
-struct Shared {
-    UniqueFd writable, read_only;
-
-    Status create(std::uint64_t size) {
-        const Result<ring::SegmentFds> made = writable ? ring::SegmentFds{} : ring::create_memory(size);
-        if (!made) return made.error();
-        if (!writable) *this = {UniqueFd(made->writable), UniqueFd(made->read_only)};
-        return Done{};
-    }
-    void transfer(TakeOver& t) { t(writable, read_only); }
-};
-
-struct Log {
-    To to = To::terminal;
+struct Log : Kept {
     bool errors_are_journal = false, direct = true;
     int quiet = 0;
     config::Snapshot configuration;
     log::Level otherwise = log::Level::info;
-    Shared records, progress;
     std::optional<spool::Spool> spool;
-    std::uint64_t relayed = 0;  // records before this one
 };
 
 Log& the_log() {
@@ -207,14 +191,13 @@ void write_log_file() {
     }
 }
 
-void transfer(TakeOver& t) {
-    std::string events_file;
-    std::deque<std::string> events, lines;  // a predecessor without motet-admin has written them to their files too
-    To to = the_log().to;
-    t(events_file, events, to, lines);
-    if (t.reading()) open(to);
+Status Shared::create(std::uint64_t size) {
+    const Result<ring::SegmentFds> made = writable ? ring::SegmentFds{} : ring::create_memory(size);
+    if (!made) return made.error();
+    if (!writable) *this = {UniqueFd(made->writable), UniqueFd(made->read_only)};
+    return Done{};
 }
 
-void transfer_spool(TakeOver& t) { t(the_log().records, the_log().progress, the_log().relayed); }
+Kept& kept() { return the_log(); }
 
 }  // namespace motet::supervisor::logging

@@ -5,13 +5,11 @@
 
 #include <string_view>
 
+#include "libs/base/fields.h"
+#include "libs/base/unique_fd.h"
 #include "libs/config/snapshot.h"
 #include "libs/control/messages.h"
 #include "libs/spool/spool.h"
-
-namespace motet::supervisor {
-class TakeOver;
-}
 
 namespace motet::supervisor::logging {
 
@@ -57,8 +55,19 @@ void print_the_rest();
 // Of a start that fails before there is a motet-admin.
 void write_log_file();
 
-// As in release 0.3, and what has come since.
-void transfer(TakeOver& t);
-void transfer_spool(TakeOver& t);
+struct Shared {
+    UniqueFd writable, read_only;
+    MOTET_FIELDS(writable, read_only)
+    Status create(std::uint64_t size);
+};
+
+// What a supervisor leaves to its successor.
+struct Kept {
+    To to = To::terminal;
+    Shared records, progress;
+    std::uint64_t relayed = 0;  // records before this one
+    MOTET_FIELDS(to, records, progress, relayed)
+};
+Kept& kept();
 
 }  // namespace motet::supervisor::logging

@@ -2,6 +2,7 @@
 #pragma once
 #include <string>
 
+#include "libs/base/fields.h"
 #include "libs/base/time.h"
 #include "libs/base/unique_fd.h"
 
@@ -22,8 +23,7 @@ public:
     // Has the manager's watchdog bear a pause of this length. It never gets shorter than the unit says.
     void tolerate(Duration pause);
 
-    template <class Archive>
-    void transfer(Archive& a) { a(socket_, address_, watchdog_); }
+    MOTET_FIELDS(socket_, address_, watchdog_)
 
 private:
     UniqueFd socket_;

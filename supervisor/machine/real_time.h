@@ -15,11 +15,8 @@ public:
     // Once a second.
     void look(const Node& node, pid_t membership);
 
-    template <class Archive>
-    void transfer(Archive& a) {
-        a(priority_);
-        unknown_ = a.reading();
-    }
+    MOTET_FIELDS(priority_)
+    bool on_loaded() { return unknown_ = true; }
 
 private:
     int priority_ = 0;  // 0: never

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/result.h"
 #include "libs/base/unique_fd.h"
 
@@ -32,10 +33,9 @@ public:
     Status renew();
     // Removes sockets and pid file, in this order.
     void clean_up();
-    // An empty one, to be filled by transfer().
+    // An empty one, to be filled in a take-over.
     RuntimeDir() = default;
-    template <class Archive>
-    void transfer(Archive& a) { a(path_, lock_, sockets_); }
+    MOTET_FIELDS(path_, lock_, sockets_)
     const std::string& path() const { return path_; }
 
 private:

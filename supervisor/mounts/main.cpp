@@ -1,8 +1,8 @@
-// motet-mounts PID [PATH...]: detaches the copies of the host's mounts that the node with this supervisor holds, so that
+// motet-mounts PID PATH...: detaches the copies of the host's mounts that the node with this supervisor holds, so that
 // an umount on the host is a real one. If some must stay, it says in one line what to do, and exits with 1.
 //
-// motet-membership up to release 0.4 has a copy of all mounts. The unit's own namespace has a copy of those that the host
-// does not propagate; it is looked at only if PATHs name the files that the node needs.
+// The unit's own namespace has a copy of those that the host does not propagate. The PATHs name the files that the node
+// needs.
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -16,6 +16,7 @@
 #include <set>
 
 #include "libs/base/unique_fd.h"
+#include "libs/control/inner_formats.h"
 #include "supervisor/mounts/table.h"
 
 namespace motet::mounts {
@@ -25,9 +26,8 @@ namespace fs = std::filesystem;
 
 constexpr unsigned kSecondsMax = 20;  // a mount point below a dead file server may never answer
 constexpr std::size_t kNamedMax = 16;
-constexpr std::array kSystem{"/bin", "/sbin", "/lib", "/lib64", "/usr/libexec", "/etc", "/run"};
-// The supervisor opens logs and starts programs; membership, once it runs, does neither.
-constexpr std::array kOfSupervisor{"/usr/local/lib", "/var/log", "/var/lib/sss/mc"};
+constexpr std::array kSystem{"/bin", "/sbin", "/lib",           "/lib64",   "/usr/libexec",
+                             "/etc", "/run",  "/usr/local/lib", "/var/log", "/var/lib/sss/mc"};
 
 // The caller's /proc, whichever namespace this process is in.
 class Proc {
@@ -53,18 +53,6 @@ bool namespaces_differ(const std::string& one, const std::string& other) {
     const fs::path first = fs::read_symlink("/proc/" + one + "/ns/mnt", failed);
     const fs::path second = fs::read_symlink("/proc/" + other + "/ns/mnt", failed);
     return !first.empty() && !second.empty() && first != second;
-}
-
-// Empty: there is none.
-std::string membership_of(const Proc& proc, const std::string& supervisor) {
-    std::error_code failed;
-    for (const fs::directory_entry& entry : fs::directory_iterator("/proc", failed)) {
-        const std::string status = proc.read(entry.path().filename() / "status");
-        if (status.starts_with("Name:\tmotet-membershi\n") &&
-            status.find("\nPPid:\t" + supervisor + "\n") != std::string::npos)
-            return entry.path().filename();
-    }
-    return {};
 }
 
 // systemd has made the namespace for this very process, so nobody else depends on it.
@@ -102,13 +90,6 @@ std::string about_stale(const std::string& pid, const std::string& points) {
            "system";
 }
 
-std::string about_held(const std::string& pid, const std::string& points) {
-    if (points.empty()) return {};
-    return "motet-membership from before the upgrade may keep " + points +
-           " mounted after an umount, and a failover would then lose data. Move nothing yet: as root, run nsenter -t " +
-           pid + " -m umount -l MOUNTPOINT, or, unless DLM runs here, restart Motet in Pacemaker's maintenance mode";
-}
-
 // Since this mountinfo was opened.
 bool has_changed(const UniqueFd& table) {
     pollfd event{table.get(), POLLPRI, 0};
@@ -116,11 +97,12 @@ bool has_changed(const UniqueFd& table) {
 }
 
 // The host may unmount a file system at any time, so the tables are read again as soon as the host's has changed.
-std::string release(const Proc& proc, const std::string& pid, const std::string& host, const Paths& needed, bool in_use) {
+std::string release(const Proc& proc, const std::string& pid, const Paths& needed) {
+    const std::string host = "1";
     const UniqueFd place = proc.open(pid + "/ns/mnt");
-    if (!place || geteuid() != 0) return {};  // the process has ended, or the node is an ordinary user's
-    if (setns(place.get(), CLONE_NEWNS) != 0) return in_use ? "" : about_held(pid, names(proc.mounts(host)));
-    const auto look = [&] { return Copies(proc.mounts("self"), proc.mounts(host), needed, in_use); };
+    if (!place || setns(place.get(), CLONE_NEWNS) != 0)
+        return {};  // the process has ended, or the node is an ordinary user's
+    const auto look = [&] { return Copies(proc.mounts("self"), proc.mounts(host), needed); };
     std::set<std::string> failed;
     for (std::size_t left = proc.mounts("self").size(); left > 0; --left) {
         const UniqueFd of_host = proc.open(host + "/mountinfo");
@@ -131,24 +113,14 @@ std::string release(const Proc& proc, const std::string& pid, const std::string&
             if (umount2(point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) failed.insert(point);
         }
     }
-    const Copies rest = look();
-    if (const Table stale = rest.stale(); !stale.empty()) return about_stale(pid, names(stale));
-    return in_use ? "" : about_held(pid, names(rest.held()));
+    const Table stale = look().stale();
+    return stale.empty() ? "" : about_stale(pid, names(stale));
 }
 
 int run(const std::string& supervisor, const Paths& given) {
     alarm(kSecondsMax);
     const Proc proc;
-    const bool unit = has_units_namespace(proc, supervisor);
-    const std::string membership = membership_of(proc, supervisor), host = unit ? "1" : supervisor;
-    Paths files = given;
-    files.insert(files.end(), kOfSupervisor.begin(), kOfSupervisor.end());
-    const Paths system = with_targets({}), needed = with_targets(files);
-    std::string trouble;
-    if (!membership.empty() && namespaces_differ(membership, supervisor))
-        trouble = release(proc, membership, host, system, false);
-    const std::string own = unit && !given.empty() ? release(proc, supervisor, host, needed, true) : "";
-    if (trouble.empty()) trouble = own;
+    const std::string trouble = has_units_namespace(proc, supervisor) ? release(proc, supervisor, with_targets(given)) : "";
     if (!trouble.empty()) std::fprintf(stderr, "%s\n", trouble.c_str());
     return trouble.empty() ? 0 : 1;
 }
@@ -157,8 +129,9 @@ int run(const std::string& supervisor, const Paths& given) {
 }  // namespace motet::mounts
 
 int main(int argc, char** argv) {
-    if (argc >= 2 && std::string_view(argv[1]).find_first_not_of("0123456789") == std::string_view::npos)
+    motet::control::meet_supervisor(argc, argv);
+    if (argc > 2 && std::string_view(argv[1]).find_first_not_of("0123456789") == std::string_view::npos)
         return motet::mounts::run(argv[1], {argv + 2, argv + argc});
-    std::fputs("usage: motet-mounts PID [PATH...]; motet and its packages run it\n", stderr);
+    std::fputs("usage: motet-mounts PID PATH...; motet runs it\n", stderr);
     return 2;
 }

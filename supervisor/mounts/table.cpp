@@ -62,8 +62,7 @@ bool writes_to_disk(const Mount& mount) {
     return mount.writable && (!mount.device.starts_with("0:") || named || mount.type == "zfs");
 }
 
-Copies::Copies(Table inside, const Table& host, Paths needed, bool in_use)
-    : inside_(std::move(inside)), needed_(std::move(needed)), in_use_(in_use) {
+Copies::Copies(Table inside, const Table& host, Paths needed) : inside_(std::move(inside)), needed_(std::move(needed)) {
     for (std::size_t row = 0; row < inside_.size(); ++row) {
         const Mount& mount = inside_[row];
         row_of_id_.emplace(mount.id, row);
@@ -91,7 +90,7 @@ bool Copies::is_held(const Mount& mount) const {
     if (std::ranges::any_of(needed_, [&](const std::string& path) { return within(path, mount.point); })) return false;
     const auto in = [&](const char* tree) { return within(mount.point, tree); };
     if (!writes_to_disk(mount) && std::ranges::any_of(kKernelTrees, in)) return false;
-    if (!in_use_ || is_stale(mount)) return true;
+    if (is_stale(mount)) return true;
     return mount.type != "tmpfs" && !in("/etc") && host_points_and_devices_.contains({mount.point, mount.device});
 }
 
@@ -118,12 +117,6 @@ std::vector<const Mount*> Copies::way_up(const Mount& mount) const {
     std::vector<const Mount*> way;
     for (const Mount* at = &mount; at != nullptr && way.size() < inside_.size(); at = parent_of(*at)) way.push_back(at);
     return way;
-}
-
-Table Copies::held() const {
-    Table found;
-    std::ranges::copy_if(inside_, std::back_inserter(found), [this](const Mount& mount) { return is_held(mount); });
-    return found;
 }
 
 Table Copies::stale() const {

@@ -26,12 +26,9 @@ bool writes_to_disk(const Mount& mount);
 
 class Copies {
 public:
-    // `needed`: the mounts on the way to these paths stay. `in_use`: processes still open files in this namespace, so
-    // the mounts that confine them stay too.
-    Copies(Table inside, const Table& host, Paths needed, bool in_use);
+    // `needed`: the mounts on the way to these paths stay, and so do those that confine the namespace's processes.
+    Copies(Table inside, const Table& host, Paths needed);
 
-    // The host's umount does not reach these, and nobody needs them.
-    Table held() const;
     // The host has unmounted these already. To detach one would write old pages to a disk that another host may own.
     Table stale() const;
     // The mount points to detach next, in this order. That may uncover more.
@@ -39,6 +36,7 @@ public:
 
 private:
     const Mount* parent_of(const Mount& mount) const;
+    // The host's umount does not reach it, and nobody needs it.
     bool is_held(const Mount& mount) const;
     bool is_stale(const Mount& mount) const;
     bool is_visible(const Mount& mount) const;
@@ -53,7 +51,6 @@ private:
     std::set<std::string> host_groups_, host_devices_;
     std::set<Pair> host_points_and_devices_;
     Paths needed_;
-    bool in_use_;
 };
 
 }  // namespace motet::mounts

@@ -1,10 +1,14 @@
 #include "supervisor/upgrade/replacement.h"
 
+#include <unistd.h>
+
+#include <array>
 #include <csignal>
+#include <cstring>
 #include <utility>
 
 #include "libs/base/log.h"
-#include "supervisor/upgrade/take_over.h"
+#include "libs/control/inner_formats.h"
 
 namespace motet::supervisor {
 namespace {
@@ -14,13 +18,25 @@ constexpr Duration kProbeMax = seconds(5), kQuietMax = seconds(12);
 }  // namespace
 
 void Replacement::begin() {
-    if (probe_.pidfd || able_) return;
+    if (successor_) return;
     if (node_.program.empty()) return refuse("the path of the program motet is not known; is /proc mounted?");
-    Result<Process> probe = spawn({.program = node_.program, .arguments = {"--can-take-over", TakeOver::needed()}});
-    if (!probe) return refuse(probe.error().text);
+    Result<Programs> programs = Programs::open(node_.programs.folder);
+    if (!programs) return refuse(programs.error().text);
     MOTET_LOG(notice, "asked to replace this supervisor by %s", node_.program.c_str());
-    probe_ = std::move(*probe);
+    successor_ = {hold(node_.program, X_OK), std::move(*programs)};
+    if (!successor_->supervisor) return give_up(node_.program + " is not there or not executable; install Motet again");
+    for (const auto& [name, file] : successor_->programs.held)
+        if (name != Programs::kServiceLibrary) unasked_.push_back(successor_->programs[name]);
+    unasked_.push_back({node_.program, successor_->supervisor.get()});
     due_ = node_.now + kProbeMax;
+    ask_next();
+}
+
+void Replacement::ask_next() {
+    if (unasked_.empty()) return void(due_ = node_.now + kQuietMax);
+    Result<Process> probe = spawn({.program = unasked_.back(), .arguments = {control::kFormatsOption}});
+    if (!probe) return give_up(probe.error().text);
+    probe_ = std::move(*probe);
     node_.watch_end(probe_.pidfd.get(), Part::replacement);
 }
 
@@ -28,24 +44,34 @@ void Replacement::refuse(const std::string& why) {
     MOTET_LOG(error, "this supervisor is not replaced and goes on: %s", why.c_str());
 }
 
+void Replacement::give_up(const std::string& why) {
+    refuse(why);
+    successor_.reset();
+    unasked_.clear();
+    due_ = kNever;
+}
+
 void Replacement::on_ready() {
     const Ended ended = probe_.pidfd ? reap(probe_) : Ended();
     if (!ended.ended) return;
-    probe_ = {};
-    able_ = !ended.signalled && ended.code == 0;
-    due_ = able_ ? node_.now + kQuietMax : kNever;
-    if (!able_)
-        refuse(node_.program + " cannot take over (" + ended.text +
-               "): another format, or broken. Restart motet to use the new program.");
+    std::array<char, 256> said{};
+    (void)!read(std::exchange(probe_, {}).errors.get(), said.data(), said.size() - 1);
+    if (ended.code == control::kExitOtherFormats) return give_up({said.data(), std::strcspn(said.data(), "\n")});
+    if (ended.code != 0)
+        return give_up(unasked_.back().path + " is broken, or of a release with other inner formats (" + ended.text +
+                       "); restart motet to use the installed programs");
+    unasked_.pop_back();
+    ask_next();
 }
 
 // A reload that outlasts the wait is taken along.
-bool Replacement::on_time(bool quiet, bool reloading) {
-    if (node_.now < due_ && !(able_ && quiet && !reloading)) return false;
-    due_ = kNever;
+std::optional<Replacement::Successor> Replacement::on_time(bool quiet, bool reloading) {
+    const bool answered = successor_ && unasked_.empty();
+    if (node_.now < due_ && !(answered && quiet && !reloading)) return std::nullopt;
+    due_ = answered ? kNever : node_.now + kProbeMax;
     send_signal(probe_, SIGKILL);
-    if (able_ && !quiet) refuse("a disk hangs, or the node is stopping. Mend that, then ask again");
-    return std::exchange(able_, false) && quiet;
+    if (answered && !quiet) give_up("a disk hangs, or the node is stopping. Mend that, then ask again");
+    return answered ? std::exchange(successor_, std::nullopt) : std::nullopt;
 }
 
 }  // namespace motet::supervisor

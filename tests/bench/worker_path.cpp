@@ -202,6 +202,7 @@ int main(int argc, char** argv) {
     if (worker == 0) {
         dup2(control[1], control::kChildFd);
         fcntl(control::kChildFd, F_SETFD, 0);
+        setenv(control::kFormatsVariable, control::inner_formats(), 1);
         execl(argv[1], "motet-cpg", nullptr);
         die(argv[1]);
     }

@@ -108,6 +108,7 @@ cluster_scripts = \
 	tests/integration/supervisor/mounts.py \
 	tests/integration/supervisor/poison.py \
 	tests/integration/supervisor/replace_supervisor.py \
+	tests/integration/supervisor/installation.py \
 	tests/integration/supervisor/resources.py \
 	tests/integration/supervisor/service_manager.py \
 	tests/integration/supervisor/single_node.py \

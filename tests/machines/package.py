@@ -97,17 +97,17 @@ def rpm_upgrade() -> str:
 
 
 def take_overs(checks: Checks, packages: Path) -> None:
-    """The scripts of both kinds of package look at the result, and restart only what they cannot take over."""
+    """The scripts of both kinds of package look at the result, and restart nothing."""
     folder = "/etc/systemd/system/corosync.service.d"  # systemd's watchdog would end the supervisor that is stopped below.
     run(NODE, f"mkdir -p {folder} && cat >{folder}/patient.conf", text="[Service]\nWatchdogSec=0\n")
     install(NODE, packages)
     pid = engine_pid(NODE)
     script = "{ /usr/libexec/motet/motet-upgrade; echo status $?; }"
-    replaced = f"test /proc/{pid}/exe -ef /usr/sbin/motet && test /proc/$(pidof motet-sam)/exe -ef /usr/libexec/motet/motet-sam"
-    run(NODE, "cp /usr/sbin/motet /usr/libexec/motet/motet-* /root")
+    replaced = f"test /proc/{pid}/exe -ef /usr/sbin/motet && test /proc/$(pidof motet-sam)/exe -ef /usr/libexec/motet/engine/motet-sam"
+    run(NODE, "cp /usr/sbin/motet /usr/libexec/motet/engine/motet-* /root")
     checks.that("a node that runs the installed programs needs nothing", said_by(script) == "status 0", said_by(script))
 
-    run(NODE, "install motet /usr/sbin && install motet-* /usr/libexec/motet")
+    run(NODE, "install motet /usr/sbin && install motet-* /usr/libexec/motet/engine")
     said = rpm_upgrade()
     checks.that("the RPM's script replaces supervisor and workers", succeeds(NODE, replaced) and "a restart is due" in said, said)
     run(NODE, "install /usr/bin/false /usr/sbin/motet")
@@ -127,13 +127,14 @@ def take_overs(checks: Checks, packages: Path) -> None:
     checks.that("an engine whose unit is masked is taken over", succeeds(NODE, replaced) and "a restart is due" in said, said)
     run(NODE, "systemctl unmask corosync")
 
-    # The same program, as a later release whose state has another format.
-    release = run(NODE, "motet --version").split()[1][:5]
-    run(NODE, f"LC_ALL=C sed 's/{release.replace('.', '[.]')}/9.9.9/g; s/:boottime:/:bootyear:/g' motet >later")
-    run(NODE, "install later /usr/sbin/motet && systemctl restart motet")
-    pid = engine_pid(NODE)
+    # The same programs, as a release with other inner formats.
+    mark = run(NODE, "motet --inner-formats")
+    run(NODE, f"LC_ALL=C sed -i 's/{mark}/{re.sub('[0-9]', '0', mark)}/' /usr/sbin/motet /usr/libexec/motet/engine/motet-*")
+    run(NODE, "systemctl restart motet")
+    before = engine_pid(NODE), run(NODE, "pidof motet-sam")
     said = said_by("dpkg -i packages/motet_*.deb")
-    checks.that("an engine of a later release is restarted", engine_pid(NODE) not in ("0", pid) and "is restarted" in said, said)
+    stays = (engine_pid(NODE), run(NODE, "pidof motet-sam")) == before and not succeeds(NODE, replaced)
+    checks.that("an engine with other inner formats is left alone", stays and "a restart is due to put this upgrade" in said, said)
 
 
 def tidying(checks: Checks, packages: Path, own_corosync: bool) -> None:

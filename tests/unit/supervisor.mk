@@ -7,7 +7,7 @@ tests_unit_supervisor_tests_SOURCES = tests/unit/supervisor/access_test.cpp test
 	tests/unit/supervisor/urgency_test.cpp tests/unit/supervisor/watchdog_test.cpp tests/unit/supervisor/refusals_test.cpp \
 	tests/unit/libs/control/control_test.cpp tests/unit/libs/metrics/status_page_test.cpp \
 	tests/unit/libs/metrics/values_test.cpp tests/unit/libs/metrics/openmetrics_test.cpp \
-	tests/unit/libs/metrics/recorder_test.cpp tests/unit/libs/sandbox/sandbox_test.cpp tests/unit/libs/sandbox/memory_test.cpp tests/unit/supervisor/leases_mark_test.cpp
+	tests/unit/libs/metrics/recorder_test.cpp tests/unit/libs/sandbox/sandbox_test.cpp tests/unit/libs/sandbox/memory_test.cpp
 EXTRA_tests_unit_supervisor_tests_DEPENDENCIES = motet-membership$(EXEEXT)
 tests_unit_supervisor_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
 tests_unit_supervisor_tests_LDADD = supervisor/libsupervisor.la supervisor/mounts/libmounts.la libs/sandbox/libsandbox.la libs/metrics/libmetrics.la libs/control/libcontrol.la libs/base/libbase.la $(SECCOMP_LIBS) $(CAPNG_LIBS) $(GTEST_LIBS)

@@ -137,6 +137,7 @@ private:
 }  // namespace
 
 int main(int argc, char** argv) {
+    control::meet_supervisor(argc, argv);
     sandbox::Options sandbox{.profile = sandbox::Profile::metrics, .user = "motet-metrics", .open_files_max = kOpenFilesMax, .address_space_max = kAddressSpaceMax};
     if (!sandbox::take_options(argc, argv, sandbox)) {
         log::write(log::Level::error, "motet-metrics: options are --log-level error|warning|notice|info|debug and --become UID:GID; this program is started by motet");
@@ -160,6 +161,6 @@ int main(int argc, char** argv) {
     });
     std::string missing;
     for (const std::string& one : report->missing) missing += one + "\n";
-    if (!say(control::Type::hello, missing)) return 1;
+    if (!control::send(control::kChildFd, control::header_of(control::Hello::own()), as_bytes(missing))) return 1;
     return Server(std::move(*poller)).run();
 }

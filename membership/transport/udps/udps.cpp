@@ -92,7 +92,7 @@ public:
         const UdpsConfig::Node* const own = own_node(config_);
         if (own == nullptr) return error("this node (%u) is not in the nodelist", config_.self);
         if (Status opened = sockets_.open(sockets_config(config_, *own), &missing); !opened) return opened;
-        timer_ = ::timerfd_create(loop::clock_id(), TFD_NONBLOCK | TFD_CLOEXEC);
+        timer_ = ::timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
         if (timer_ < 0) return error("cannot make a timer: %s", std::strerror(errno));
         udps::Session session{.node = config_.self, .incarnation = incarnation};
         sealed::fill_randomly(session.salt);

@@ -97,12 +97,13 @@ void attack(unsigned life, const worker::Started& s) {
 }
 
 int run(int argc, char** argv) {
+    control::meet_supervisor(argc, argv);
     sandbox::Options options;
     for (int i = 1; i + 1 < argc; i += 2)
         if (std::string_view(argv[i]) == "--become")
             if (const auto who = sandbox::parse_identity(argv[i + 1]); who) options.become = *who;
     if (!sandbox::enter(options)) return sandbox::kExitCode;
-    say(control::Type::hello);
+    control::send(kLine, control::header_of(control::Hello::own()));
     control::Message start = wait_for(control::Type::start);
     const Result<worker::Started> started = worker::take_start(start);
     if (!started) return 1;

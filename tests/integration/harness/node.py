@@ -102,11 +102,12 @@ class Node(abc.ABC):
         return [name.decode() for name, age in sections if int(age) > (asked - since) * 1000] if sections else ["admin"]
 
     def pids(self) -> dict[str, int]:
-        """{program: pid} of the supervisor and its lasting children. One that has just been forked still has its parent's name."""
+        """{program: pid} of the supervisor and its lasting children. One that has just been forked still has its parent's name,
+        and then, before Linux 6.14, a number."""
         names = ((name_of(pid), pid) for pid in tree(self.daemon()))
         found: dict[str, int] = {}
         for name, pid in names:
-            if name and name not in SHORT_LIVED:
+            if name and name not in SHORT_LIVED and not name.isdigit():
                 found.setdefault(LONG_NAMES.get(name, name), pid)
         return found
 

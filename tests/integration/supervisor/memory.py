@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """A node stays in memory, so it goes through a change of the ring while the disk of its programs hangs.
 
-Where it may lock nothing it says so once, and its workers wait for the disk without being killed.
-The take-over is also tried from the release in MOTET_OTHER_BUILD, if that is set."""
+Where it may lock nothing it says so once, and its workers wait for the disk without being killed."""
 
 import contextlib
 import ctypes
@@ -31,9 +30,9 @@ def run(*command):
     subprocess.run(command, check=True, timeout=60, stdout=subprocess.DEVNULL)
 
 
-def install(build, folder):
+def install(folder):
     """As a package does: running programs keep their old files."""
-    for program in (*Path(build).glob("motet"), *Path(build).glob("motet-*")):
+    for program in (*Path(BUILD).glob("motet"), *Path(BUILD).glob("motet-*")):
         if program.is_file() and os.access(program, os.X_OK):
             unwrapped = program.parent / ".libs" / program.name
             shutil.copy(unwrapped if unwrapped.exists() else program, folder / "new")
@@ -60,18 +59,17 @@ def check_locked(when, node):
     checks.that(f"{when}: the status names a limit once, if there is one", len(said) == (0 if unlimited else 1), said)
 
 
-def taken_over(name, before):
+def taken_over():
     with Cluster(1, start=False, **UNHURRIED) as cluster:
         node, folder = cluster.node(1), Path(cluster.file("programs"))
         folder.mkdir()
-        node.program = install(before, folder)
+        node.program = install(folder)
         node.start().wait_members(1)
-        if before == BUILD:
-            check_locked("after the start", node)
-        install(BUILD, folder)
+        check_locked("after the start", node)
+        install(folder)
         os.kill(node.daemon(), signal.SIGUSR2)
         node.wait_log("motet-membership still runs the program from before", 60)
-        check_locked(f"after a take-over from {name}", node)
+        check_locked("after a take-over", node)
 
 
 class Disk:
@@ -118,7 +116,7 @@ def on_own_disk(before=()):
     """Three nodes, of which the first has its programs on a Disk."""
     with Cluster(3, start=False, extra=QUORUM, **UNHURRIED) as cluster, contextlib.ExitStack() as undo:
         node, disk = cluster.node(1), Disk(cluster, undo)
-        node.program = install(BUILD, disk.folder)
+        node.program = install(disk.folder)
         disk.forget(("motet", *WORKERS))
         node.before = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', str(disk.group), *before]
         undo.callback(node.kill)
@@ -163,9 +161,7 @@ def nothing_locked():
 
 
 need_namespaces()
-taken_over("this tree", BUILD)
-if older := os.environ.get("MOTET_OTHER_BUILD", "").split(":")[-1]:
-    taken_over("an earlier release", older)
+taken_over()
 if not os.path.exists("/dev/loop-control") or not (os.access(GROUPS / "blkio", os.W_OK) or any(GROUPS.glob("*/io.max"))):
     print("skip - a disk that hangs: needs loop devices, and control groups that throttle them")
 else:

@@ -17,8 +17,6 @@ from harness.confinement import children
 from harness.processes import tree
 
 DEVICES = {"/dev/null", "/dev/kmsg", "/dev/urandom", "/dev/random"}
-# Like motet-membership up to release 0.4, it has a private copy of all mounts.
-OLD_MEMBERSHIP = '#!/bin/bash\nexec 10<&- 11<&- 12<&- 13<&- 14<&- 15<&-\nexec unshare -m --propagation private {} "$@"\n'
 AS_UNIT = ["unshare", "-m", "--propagation", "slave", "sh", "-c", 'SYSTEMD_EXEC_PID=$$ exec "$@"', "-"]
 
 
@@ -45,7 +43,8 @@ class Disk:
 
 def foreign_files(node):
     """What the node's processes have open or as their directory, beyond its own files and the kernel's."""
-    own = (node.run_dir, node.state_dir, node.log_path, node.cluster.file("authkey"), "/memfd:", "/proc/", "/sys/")
+    own = (f"{BUILD}/motet-", f"{BUILD}/.libs/motet-", node.run_dir, node.state_dir, node.log_path, node.cluster.file("authkey"))
+    own += ("/memfd:", "/proc/", "/sys/")
     found = []
     for pid in (node.daemon(), *children(node).values()):
         for link in (f"/proc/{pid}/cwd", f"/proc/{pid}/root", *glob.glob(f"/proc/{pid}/fd/*")):
@@ -106,49 +105,43 @@ def under_a_unit(checks):
         state.unmounts()
 
 
-def upgrade(checks):
-    with Cluster(1, start=False) as cluster:
-        node, programs = cluster.node(1), cluster.file("programs")
-        os.mkdir(programs)
-        for name in "admin config confdb cpg membership mounts quorum sam".split():
-            os.symlink(binary(f"motet-{name}"), f"{programs}/motet-{name}")
-        node.before = ["env", f"MOTET_LIBEXECDIR={programs}"]
-        node.start()
-        wait_for("all processes", lambda: all_ready(node) and len(tree(node.daemon())) == len(node.pids()), 30)
-        os.unlink(f"{programs}/motet-membership")
-        os.chmod(cluster.write("programs/motet-membership", OLD_MEMBERSHIP.format(binary("motet-membership"))), 0o755)
-        mounted, outer, gone = (Disk(cluster, name) for name in ("still mounted", "outer", "outer/gone"))
-        must("mount", "-t", "tmpfs", "none", "/var/log")
-        covered = Disk(cluster, "/var/log/covered")
-        must("mount", "--rbind", "/var/log", "/var/log")  # as the unit's ReadWritePaths= does
-        replace(node, "membership")
-        must("umount", "--lazy", "/var/log")
-        pid = children(node)["membership"]
-        checks.that("the old membership defeats an umount", not gone.unmounts())
+def like_a_unit(cluster):
+    """A process in a unit's namespace, which motet-mounts has not yet looked at."""
+    process = subprocess.Popen([*AS_UNIT, "sleep", "120"])
+    cluster.clients.append(process)
+    wait_for("its namespace", lambda: must("cat", f"/proc/{process.pid}/comm") == "sleep", 20)
+    return process.pid
 
-        take_over(node)
-        wait_for("a word of the mounts", lambda: held(node), 20)
-        checks.that("an umount is real after an upgrade in place", mounted.unmounts())
-        checks.that("also below /var/log", covered.unmounts())
-        checks.that("the upgrade does not write to what the host has unmounted", gone.in_use())
+
+def unmounted_before(checks):
+    """The unit's namespace is made some time before the supervisor looks at it."""
+    with Cluster(1, start=False) as cluster:
+        node, go = cluster.node(1), cluster.file("go")
+        mounted, outer, gone = (Disk(cluster, name) for name in ("still mounted", "outer", "outer/gone"))
+        waiting = f'for i in $(seq 300); do test -e {go} && exec "$@"; sleep 0.1; done'
+        node.before = [*AS_UNIT, "sh", "-c", waiting, "-"]
+        pid = node.start().process.pid
+        node.before = []
+        wait_for("its namespace", lambda: os.readlink(f"/proc/{pid}/ns/mnt") != os.readlink("/proc/self/ns/mnt"), 20)
+        checks.that("the copy defeats an umount", not gone.unmounts())
+        cluster.write("go", "")
+
+        wait_for("a word of the mounts", lambda: all_ready(node) and held(node), 30)
+        checks.that("an umount of the others is real", mounted.unmounts())
+        checks.that("Motet does not write to what the host has unmounted", gone.in_use())
         health = node.ctl("status").stdout
         checks.that("Health names that and the remedy", gone.point in health and f"nsenter -t {pid} -m umount" in health, health)
         must("nsenter", "-t", str(pid), "-m", "umount", gone.point)
         wait_for("the end of the warning", lambda: not held(node), 20)
         checks.that("the remedy frees it, and the mount around it", not gone.in_use() and outer.unmounts())
-        checks.that("membership has stayed", children(node)["membership"] == pid)
 
 
 def umount_meanwhile(checks):
     """strace stops motet-mounts behind its first detach, when it has already chosen the second."""
     with Cluster(1, start=False) as cluster:
-        first, second = Disk(cluster, "first"), Disk(cluster, "second")
-        stand_in, trace = shutil.copy(shutil.which("sleep"), cluster.file("motet-membership")), cluster.write("trace", "")
-        # timeout plays the supervisor. This process cannot, since it inherits the dead processes of earlier nodes.
-        old = subprocess.Popen(["timeout", "120", "unshare", "-m", "--propagation", "private", stand_in, "120"])
-        wait_for("the stand-in", lambda: any(os.readlink(f"/proc/{pid}/exe") == stand_in for pid in tree(old.pid)), 20)
+        first, second, trace = Disk(cluster, "first"), Disk(cluster, "second"), cluster.write("trace", "")
         stopping = ["strace", "-o", trace, "-P", first.point, "-e", "inject=umount2:signal=STOP"]
-        tracer = subprocess.Popen([*stopping, binary("motet-mounts"), str(old.pid)], stderr=subprocess.PIPE, text=True)
+        tracer = subprocess.Popen([*stopping, binary("motet-mounts"), str(like_a_unit(cluster)), BUILD], stderr=subprocess.PIPE, text=True)
         wait_for("the first detach", lambda: "stopped by SIGSTOP" in must("cat", trace), 20)
         must("umount", second.point)
         for pid in tree(tracer.pid):
@@ -156,8 +149,6 @@ def umount_meanwhile(checks):
         said = tracer.communicate(timeout=30)[1]
         checks.that("what the host unmounts meanwhile is not written to, and is named", second.in_use() and second.point in said, said)
         checks.that("the copy before it is gone", first.unmounts())
-        old.terminate()
-        old.wait(30)
 
 
 def main():
@@ -173,7 +164,7 @@ def main():
     for transport in ("udps", "knet") if has_knet() else ("udps",):
         start_and_replacements(checks, transport)
     under_a_unit(checks)
-    upgrade(checks)
+    unmounted_before(checks)
     if shutil.which("strace"):
         umount_meanwhile(checks)
     else:

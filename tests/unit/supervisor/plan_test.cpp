@@ -55,7 +55,8 @@ TEST(Plan, WhatTheReaderRefusesIsRefusedHereToo) {
     for (const char* name : {"", "Counter", "9lives", "a/b", "..", "cpg", "membership", "control", "a-name-that-is-too-long", "beta"})
         EXPECT_TRUE(refused(std::string_view(name) == "beta" ? "services.1.name" : "services.0.name", std::string_view(name) == "beta" ? "counter" : name)) << name;
     for (const char* program : {"", "relative", "/", "/opt/", "/opt/../bin/sh", "//bin"}) EXPECT_TRUE(refused("services.0.program", program)) << program;
-    for (const char* id : {"", "2", "31", "40", "64", "4294967328"}) EXPECT_TRUE(refused("services.0.id", id)) << id;
+    for (const char* id : {"", "2", "31", "64", "4294967328"}) EXPECT_TRUE(refused("services.0.id", id)) << id;
+    EXPECT_FALSE(refused("services.0.id", "40"));
     EXPECT_TRUE(refused("services.1.id", "42"));
     for (const char* user : {"root", "", "-x", "a b", "a:b"}) EXPECT_TRUE(refused("services.0.user", user)) << user;
 }

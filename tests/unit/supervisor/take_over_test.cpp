@@ -20,14 +20,14 @@ struct Part {
     std::uint64_t number = 0;
     std::string text;
     bool flag = false;
-    template <class A> void transfer(A& a) { a(number, text, flag); }
+    MOTET_FIELDS(number, text, flag)
 };
 struct Whole {
     std::vector<Part> parts;
     std::optional<Part> there, absent;
     Instant at{};
     UniqueFd fd;
-    template <class A> void transfer(A& a) { a(parts, there, absent, at, fd); }
+    MOTET_FIELDS(parts, there, absent, at, fd)
 };
 
 Whole sample() {
@@ -39,26 +39,32 @@ Whole sample() {
     return w;
 }
 
-// As exec would hand it over: the descriptors stay open, their owner forgets them.
-TakeOver read_back(const TakeOver& written, Whole& owner) {
-    const Result<UniqueFd> file = written.save();
-    EXPECT_TRUE(file);
-    owner.fd.release();
-    Result<TakeOver> read = TakeOver::load(file->get());
-    EXPECT_TRUE(read);
-    return std::move(*read);
+struct Written {
+    Bytes bytes;
+    std::set<int> descriptors;
+};
+
+Written written(const auto&... values) {
+    Written all;
+    HandOver out(all.bytes);
+    out(values...);
+    all.descriptors = out.descriptors();
+    return all;
+}
+
+bool read_back(const Written& state, auto&... values) {
+    TakeOver in(state.bytes);
+    in(values...);
+    return in.complete();
 }
 
 TEST(TakeOver, EverythingComesBackAndDescriptorsCloseOnExecAgain) {
     Whole before = sample(), after;
-    const int fd = before.fd.get();
-    TakeOver out;
-    out(before);
-    EXPECT_EQ(out.descriptors(), std::vector<int>{fd});
-    TakeOver in = read_back(out, before);
+    const Written state = written(before);
+    const int fd = before.fd.release();   // as exec would hand it over
+    EXPECT_EQ(state.descriptors, std::set<int>{fd});
     fcntl(fd, F_SETFD, 0);
-    in(after);
-    ASSERT_TRUE(in.ok());
+    ASSERT_TRUE(read_back(state, after));
     ASSERT_EQ(after.parts.size(), 2u);
     EXPECT_EQ(after.parts[0].text, "seven");
     EXPECT_EQ(after.parts[1].text.size(), 10u);
@@ -70,63 +76,32 @@ TEST(TakeOver, EverythingComesBackAndDescriptorsCloseOnExecAgain) {
     EXPECT_EQ(fcntl(fd, F_GETFD), FD_CLOEXEC);
 }
 
-TEST(TakeOver, MoreThanWasWrittenIsNotThere) {
-    Whole before = sample(), after;
-    std::uint64_t more = 0;
-    TakeOver out;
-    out(before);
-    TakeOver in = read_back(out, before);
-    in(after, more);
-    EXPECT_FALSE(in.ok());
-    EXPECT_EQ(more, 0u);
+TEST(TakeOver, MoreOrLessThanWasWrittenIsRefused) {
+    std::uint64_t one = 1, more = 0;
+    EXPECT_FALSE(read_back(written(one), one, more));
+    EXPECT_FALSE(read_back(written(one, more), one));
 }
 
 TEST(TakeOver, ADescriptorThatIsClosedOrNamedTwiceEndsIt) {
     Whole before = sample(), after;
-    TakeOver out;
-    out(before);
-    const int fd = before.fd.get();
-    TakeOver in = read_back(out, before);
-    close(fd);
-    in(after);
-    EXPECT_FALSE(in.ok());
+    const Written state = written(before);
+    before.fd.reset();
+    EXPECT_FALSE(read_back(state, after));
 
-    UniqueFd one(memfd_create("one", MFD_CLOEXEC)), two(one.get()), first, second;
-    TakeOver twice;
-    twice(one, two);
-    two.release();
-    const Result<UniqueFd> file = twice.save();
+    UniqueFd one(memfd_create("one", MFD_CLOEXEC)), first, second;
+    const Written twice = written(one, one);
     one.release();
-    Result<TakeOver> back = TakeOver::load(file->get());
-    ASSERT_TRUE(back);
-    (*back)(first, second);
-    EXPECT_FALSE(back->ok());
+    EXPECT_FALSE(read_back(twice, first, second));
     EXPECT_FALSE(second);
 }
 
-TEST(TakeOver, AnotherFormatOrRubbishIsRefused) {
-    const UniqueFd file(memfd_create("rubbish", MFD_CLOEXEC));
-    EXPECT_FALSE(TakeOver::load(file.get()));
-    EXPECT_FALSE(TakeOver::load(-1));
-    ASSERT_EQ(pwrite(file.get(), "MTTAKEOV\xff\0\0\0\0\0\0\0rest", 20, 0), 20);
-    EXPECT_FALSE(TakeOver::load(file.get()));
-    TakeOver written;
-    const Result<UniqueFd> good = written.save();
-    ASSERT_TRUE(good);
-    EXPECT_TRUE(TakeOver::load(good->get()));
-}
-
-TEST(TakeOver, AnImpossibleCountEndsItWithoutMemory) {
-    std::uint64_t huge = UINT64_MAX;
-    TakeOver out;
-    out(huge);
-    const Result<UniqueFd> file = out.save();
-    Result<TakeOver> in = TakeOver::load(file->get());
-    ASSERT_TRUE(in);
-    std::vector<Part> parts;
-    (*in)(parts);
-    EXPECT_FALSE(in->ok());
-    EXPECT_TRUE(parts.empty());
+TEST(TakeOver, OtherInnerFormatsOrRubbishAreRefused) {
+    EXPECT_FALSE(state_in(UniqueFd(memfd_create("empty", MFD_CLOEXEC))));
+    EXPECT_FALSE(state_in(UniqueFd()));
+    Written state = written();
+    EXPECT_TRUE(read_back(state));
+    ++state.bytes.back();
+    EXPECT_FALSE(read_back(state));
 }
 
 TEST(TakeOver, TheStateOfChildrenGoesOnWhereItWas) {
@@ -136,15 +111,11 @@ TEST(TakeOver, TheStateOfChildrenGoesOnWhereItWas) {
     before.on_hello(0, Instant{2}, actions);
     before.on_hello(1, Instant{3}, actions);
     before.on_ready(1, Instant{4});
-    TakeOver out;
-    out(before);
-    const Result<UniqueFd> file = out.save();
-    Result<TakeOver> in = TakeOver::load(file->get());
-    (*in)(after);
-    ASSERT_TRUE(in->ok());
+    ASSERT_TRUE(read_back(written(before), after));
     for (std::size_t i = 0; i < 2; ++i) {
         EXPECT_EQ(after.phase(i), before.phase(i));
         EXPECT_EQ(after.launched_at(i), before.launched_at(i));
+        EXPECT_EQ(after.link(i), before.link(i));
     }
     Actions one, other;
     before.on_exit(1, Instant{5}, one, {});
@@ -156,15 +127,11 @@ TEST(TakeOver, TheStateOfChildrenGoesOnWhereItWas) {
 TEST(TakeOver, ClientsKeepTheirDescriptorsAndTheirShares) {
     FdStore before, after;
     before.add({.entry = {.id = 5, .pid = 77, .uid = 1000, .gid = 100}, .socket = UniqueFd(dup(1)), .worker_segment = UniqueFd(dup(1)), .client_segment = UniqueFd(dup(1))});
-    TakeOver out;
-    out(before);
-    const Result<UniqueFd> file = out.save();
-    const std::vector<int> fds = out.descriptors();
+    const Written state = written(before);
+    const std::vector<int> fds(std::from_range, state.descriptors);
     ASSERT_EQ(fds.size(), 3u);
     // exec: the new process has them under the same numbers
-    Result<TakeOver> in = TakeOver::load(file->get());
-    (*in)(after);
-    ASSERT_TRUE(in->ok());
+    ASSERT_TRUE(read_back(state, after));
     EXPECT_EQ(after.size(), 1u);
     EXPECT_EQ(after.of_user(1000), 1u);
     EXPECT_TRUE(after.waiting());
@@ -180,13 +147,8 @@ TEST(TakeOver, ForeignServicesStayInThePlan) {
     s.set("services.0.id", "42");
     Result<Plan> before = Plan::make(s);
     ASSERT_TRUE(before);
-    TakeOver out;
-    out(*before);
-    const Result<UniqueFd> file = out.save();
-    Result<TakeOver> in = TakeOver::load(file->get());
     Plan after;
-    (*in)(after);
-    ASSERT_TRUE(in->ok());
+    ASSERT_TRUE(read_back(written(*before), after));
     ASSERT_EQ(after.size(), before->size());
     EXPECT_EQ(std::string(after[after.admin() - 1].path), "/opt/counter");
     EXPECT_EQ(after[after.admin() - 1].services, service_set(42));
@@ -194,13 +156,12 @@ TEST(TakeOver, ForeignServicesStayInThePlan) {
 
 TEST(TakeOver, AFailedExecLeavesEverythingAsItWas) {
     Whole before = sample();
-    TakeOver out;
-    out(before);
+    const Written state = written(before);
     char* const arguments[] = {nullptr};
-    const Error why = become("/nonexistent/motet", arguments, out);
-    EXPECT_NE(why.text.find("/nonexistent/motet"), std::string::npos);
+    const Error why = become(UniqueFd(open("/", O_PATH | O_CLOEXEC)), arguments, state.bytes, state.descriptors);
+    EXPECT_NE(why.text.find("cannot be run"), std::string::npos);
     EXPECT_EQ(fcntl(before.fd.get(), F_GETFD), FD_CLOEXEC);
-    EXPECT_EQ(getenv(TakeOver::kEnvironment), nullptr);
+    EXPECT_EQ(getenv(kTakeOverVariable), nullptr);
 }
 
 }  // namespace

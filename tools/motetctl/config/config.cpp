@@ -90,7 +90,7 @@ int explain(std::vector<std::string> names, bool json) {
 std::string reader_path() {
     for (const std::string& place : config::program_folders())
         if (access((place + "/motet-config").c_str(), X_OK) == 0) return place + "/motet-config";
-    return std::string(MOTET_LIBEXECDIR) + "/motet-config";
+    return config::program_folders().back() + "/motet-config";
 }
 
 Explained explain_key(const std::string& name, bool json) {
