@@ -76,7 +76,7 @@ def running(node: str, option: str) -> str:
 def pacemaker() -> list[str]:
     """Its daemons on each node, and the last start of the resource."""
     daemons = [run(node, "pgrep -P $(systemctl show -p MainPID --value pacemaker)") for node in NODES]
-    return [*daemons, run(FIRST, "cibadmin -Q -o status | grep address_last_0")]
+    return [*daemons, run(FIRST, "cibadmin -Q -o status | grep address_last_0 | grep -oE ' (call-id|last-rc-change)=[^ ]*'")]
 
 
 class Upgrade:
