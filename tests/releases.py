@@ -1,8 +1,4 @@
-"""The earlier releases, the oldest first: the version and its commit. All suites that upgrade or compare take them from here.
-
-As a program it prints the version that a commit was released as, or an empty line."""
-
-import sys
+"""The releases, the oldest first: the version and its commit. Suites upgrade from the last one; the lint exempts files of the first."""
 
 RELEASES = {
     "0.1": "397fc09",
@@ -15,7 +11,3 @@ RELEASES = {
     "0.8": "73f5c6e",
 }
 LAST_RELEASE = list(RELEASES)[-1]
-
-
-if __name__ == "__main__":
-    print(*(release for release, commit in RELEASES.items() if sys.argv[1].startswith(commit)))

@@ -30,7 +30,7 @@ from faults import FAULTS, MOTET_ONLY, migration, upgrade
 from rack import HERE, SWITCH_SECONDS, Rack, Wrong
 
 sys.path.append(str(HERE.parent / "machines"))
-from builds import last_release
+from builds import HOST, last_release
 
 HOME = Path(os.environ.get("VMS_DIR", "/var/tmp")) / "motet-kernels"
 PARTS = [f"{cluster}/{transport}" for cluster in CLUSTERS for transport in ("knet", "udps")] + ["selinux", "witness", "device"]
@@ -53,13 +53,12 @@ def libraries_of(folder):
 
 def make_systems(options):
     rack = Rack("motet-systems", HOME, ())
-    suite = platform.freedesktop_os_release()["VERSION_CODENAME"]
-    previous = any(part.endswith("udps") for part in options.only) and (options.previous or last_release(suite))
+    previous = any(part.endswith("udps") for part in options.only) and (options.previous or last_release(HOST))
     libraries = sorted({*libraries_of(options.packages), *(libraries_of(previous) if previous else ())})
     if "selinux" in options.only:
-        rack.vms("make", suite, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
+        rack.vms("make", HOST, HOME / "selinux", *enforcing.PACKAGES.split(), *libraries)
     if options.only != ["selinux"]:
-        rack.vms("make", suite, HOME / "knet", *PACKAGES.split(), *libraries)
+        rack.vms("make", HOST, HOME / "knet", *PACKAGES.split(), *libraries)
     if {"witness", "device"} & set(options.only) and options.engine == "motet":
         rack.vms("make", HOME / "knet", HOME / "motet", *engine_of(options.packages))
     if previous:
@@ -214,6 +213,7 @@ def parse():
     parser.add_argument("--previous", type=Path, metavar="DIR", help="the packages on which udps begins; by default they are built")
     parser.add_argument("--jobs", type=int, default=max(1, (os.cpu_count() or 1) // 2), help="parts side by side; each needs 2 processors")
     parser.add_argument("--keep", action="store_true", help="keep the saved clusters, and use those that were kept with their packages")
+    parser.add_argument("--only-systems", action="store_true", help="make the systems of the parts, and no more")
     options = parser.parse_args()
     options.engine = os.environ.get("ENGINE") or "motet"
     options.only = [part for part in options.only if options.engine == "motet" or part.endswith(("knet", "device"))]
@@ -228,6 +228,8 @@ def main():
         sys.exit("check-kernels: needs root on x86-64, and the packages qemu-system-x86, qemu-utils and mmdebstrap")
     HOME.mkdir(parents=True, exist_ok=True)
     make_systems(options)
+    if options.only_systems:
+        return 0
     special = {"selinux": EnforcingPart, "witness": WitnessPart, "device": DevicePart}
     parts = [special.get(name, Part)(name, options) for name in options.only]
 

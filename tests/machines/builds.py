@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -15,6 +16,8 @@ sys.path.append(str(HERE.parent))
 from releases import LAST_RELEASE, RELEASES
 
 STORE = Path(os.environ.get("MACHINES_DIR", "/var/tmp")) / "motet-machines"
+# The release of Debian whose packages run here.
+HOST = "".join(re.findall(r"^VERSION_CODENAME=(\w+)", Path("/etc/os-release").read_text(), re.M)) or "bookworm"
 # What nodes have besides Debian itself, what the packages are built with, and what leads back to Debian's corosync.
 PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
@@ -58,7 +61,7 @@ def build(root: Path, tarball: Path, version: str, out: Path, *how: str, **setti
         capture_output=True,
         text=True,
         env={"CCACHE_DIR": str(STORE / "ccache"), **settings, **os.environ},
-        timeout=2400,
+        timeout=7200,  # it may get only the time that tests leave idle
         check=False,
     )
     if done.returncode != 0:
