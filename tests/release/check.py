@@ -89,6 +89,7 @@ class Gate:
         self.began = time.monotonic()
         self.logs = home / "logs" / f"{time.strftime('%Y%m%d-%H%M%S')}-{self.commit}"
         self.started: dict[str, Started] = {}
+        self.tried: set[str] = set()  # also a part whose start was interrupted
         self.results: dict[str, Result] = {}
 
     def clone(self, fresh: bool) -> None:
@@ -106,6 +107,7 @@ class Gate:
     def start(self, part: Part) -> None:
         log = self.logs / f"{part.name}.log"
         self.say(f"{part.name}: {log}")
+        self.tried.add(part.name)
         with open(log, "wb") as file:
             streams = {"stdin": subprocess.DEVNULL, "stdout": file, "stderr": file}
             process = subprocess.Popen(part.command, shell=True, cwd=self.place, env=self.environment, umask=0o22, **streams)
@@ -150,7 +152,7 @@ class Gate:
         width = max(map(len, ["total", *names]))
         print(f"\n{'PART':{width}}  {'RESULT':11}  MINUTES")
         for name in names:
-            result = self.results.get(name, Result("interrupted" if name in self.started else "not run"))
+            result = self.results.get(name, Result("interrupted" if name in self.tried else "not run"))
             minutes = f"{result.seconds / 60:.1f}" if result.seconds else ""
             print(f"{name:{width}}  {result.word:11}  {minutes:>7}".rstrip())
             for note in result.notes:
