@@ -24,7 +24,7 @@ std::uint32_t send_depth(std::size_t peers) {
 
 const char* name(Drop why) {
     constexpr const char* kNames[] = {"truncated", "not_ours", "unknown_sender", "other_destination", "plaintext", "unknown_key", "unknown_life",
-                                      "replayed", "forged", "malformed_probe", "bad_query", "unsalted"};
+                                      "replayed", "forged", "malformed_probe", "bad_query"};
     return kNames[static_cast<std::size_t>(why)];
 }
 
@@ -163,11 +163,6 @@ void Link::forget_replaced() {
     for (; !replaced_.empty() && replaced_.front().second <= slots_.retired(); replaced_.pop_front()) fabric_->forget(replaced_.front().first);
 }
 
-// A node of release 0.6 does not say whether it hears this one.
-void Link::doubt(NodeId id, Instant now) {
-    if (Peer* const peer = find(id); peer != nullptr && !peer->path.theirs().direct) peer->query.on_doubt(now);
-}
-
 // Datagrams do not need the interface, so its loss may be found much later, when the subnet manager is away. A new queue pair
 // could not be made known then.
 void Link::follow_interface() {
@@ -252,12 +247,9 @@ void Link::on_answered(Peer& peer, const Event& event, Instant now) {
         peer.windows = {};
         peer.mtu = 0;
         peer.path = {};
-        peer.older = true;
     }
     peer.incarnation = answer->incarnation;
-    peer.answered = now;
     if (!plaintext()) learn(peer, *answer);
-    decide_salt(now);
     peer.refusal_said = peer.ask_with_other = false;
     act(peer, peer.query.on_answer(), now);
     probe_due_ = now;   // it shall hear us, too
@@ -298,21 +290,6 @@ void Link::learn(Peer& peer, const Greeting& answer) {
     if ((std::exchange(peer.stale, false) || news) && answer.position) peer.opener->refuse_up_to(config_.number, *answer.position);
     if (answer.incarnation > peer.highest_incarnation) peer.highest_counter = 0;
     peer.highest_incarnation = std::max(peer.highest_incarnation, answer.incarnation);
-    peer.salts = answer.position.has_value();
-}
-
-// All get the same datagrams, so one peer without salts decides for all.
-void Link::decide_salt(Instant now) {
-    if (plaintext()) return;
-    const auto older = std::find_if(peers_.begin(), peers_.end(), [&](const Peer& p) {
-        return p.incarnation != 0 && !p.salts && now - std::max(p.heard, p.answered) < kOlderGone;
-    });
-    const bool unsalted = older != peers_.end();
-    if (unsalted == sealer_->sends_unsalted()) return;
-    if (unsalted) MOTET_LOG(notice, "link %u: node %u runs an older release: keys have no salt and no epochs until it is upgraded", config_.number, older->id);
-    else MOTET_LOG(notice, "link %u: keys have a salt and epochs again", config_.number);
-    sealer_->send_unsalted(unsalted);
-    send_probes(now);       // before the next frame, which a peer that does not hear that node would refuse
 }
 
 void Link::on_wall_clock(Instant now, Duration wall) {
@@ -322,10 +299,7 @@ void Link::on_wall_clock(Instant now, Duration wall) {
 }
 
 void Link::end_session_in_time(Instant now) {
-    if (now < lifetime_.end()) return;
-    // An older release would be deaf until it has asked, which can take longer than a token may stay away.
-    if (std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.path.heard() && p.older; })) return;
-    sealer_->renew(lifetime_.next(session(), now));
+    if (now >= lifetime_.end()) sealer_->renew(lifetime_.next(session(), now));
 }
 
 // A machine that is restored with its memory goes on with counters that it has used already, and only a peer can tell.
@@ -335,7 +309,7 @@ void Link::on_receipt(Peer& peer, const Receipt& receipt, Instant now) {
     MOTET_LOG(warning, "link %u: node %u confirms more datagrams than this node has sent: was this machine restored from a snapshot? This node goes on under new keys",
               config_.number, peer.id);
     outrun_by_ = std::max(outrun_by_, receipt.incarnation);
-    // Other peers may have had some more, and a key without salt stays the same: begin far behind all of it.
+    // Other peers may have had some more, so begin far behind all of it.
     sealer_->skip(config_.number, receipt.frames + (std::uint64_t{1} << kEpochBits));
     sealer_->renew(session_of(config_.self, incarnation_, fresh_salt(static_cast<std::uint64_t>(now.ns) * 31 + peer.opener->highest(config_.number))));
     lifetime_.begin(session(), now);
@@ -391,7 +365,6 @@ void Link::watch(Instant now) {
         if (const auto line = peer.watch.on_sample(peer.sample, now); line && up()) log::write(line->level, "%s", line->text.c_str());
     }
     decide_mode(now);
-    decide_salt(now);
 }
 
 bool Link::reaches(NodeId peer) const {
@@ -430,7 +403,7 @@ std::string Link::describe() const {
     if (!open_) return text + "closed";
     const auto ready = std::count_if(peers_.begin(), peers_.end(), [](const Peer& p) { return p.target.handle != kNoHandle; });
     text += opened_.device + "/" + std::to_string(opened_.port) + (port_down_ ? " down" : " up") + ", mtu " + std::to_string(opened_.mtu) +
-            (uses_group() ? ", multicast" : ", fan-out") + (plaintext() ? ", unencrypted" : sealer_->sends_unsalted() ? ", aes256-gcm without salt" : ", aes256-gcm") + ", " + std::to_string(ready) + " of " +
+            (uses_group() ? ", multicast" : ", fan-out") + (plaintext() ? ", unencrypted" : ", aes256-gcm") + ", " + std::to_string(ready) + " of " +
             std::to_string(peers_.size()) + " peers known, reopened " + std::to_string(counters_.reopens) + " times";
     for (std::size_t i = 0; i < counters_.dropped.size(); ++i)
         if (counters_.dropped[i] != 0) text += std::string(", ") + name(static_cast<Drop>(i)) + " " + std::to_string(counters_.dropped[i]);

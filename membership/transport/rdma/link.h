@@ -43,7 +43,7 @@ struct LinkConfig {
 
 // Why datagrams were not delivered, and queries not answered.
 enum class Drop : std::uint8_t {
-    truncated, not_ours, unknown_sender, other_destination, plaintext, unknown_key, unknown_life, replayed, forged, malformed_probe, bad_query, unsalted, count_
+    truncated, not_ours, unknown_sender, other_destination, plaintext, unknown_key, unknown_life, replayed, forged, malformed_probe, bad_query, count_
 };
 const char* name(Drop why);
 
@@ -62,7 +62,6 @@ public:
     static constexpr std::uint32_t kSlots = 512;                // buffers for sends
     static constexpr Duration kRejoinFirst = seconds(2), kRejoinMax = seconds(30);
     static constexpr unsigned kMissedMax = 3;                   // probe periods
-    static constexpr Duration kOlderGone = seconds(60);         // of silence: a node without salts counts no more
 
     // `keys` null: plaintext. They, and nothing else, are shared with other links; drop_key() is called when one goes.
     Link(LinkConfig config, const Keyring* keys, std::uint64_t incarnation, std::unique_ptr<Fabric> fabric);
@@ -82,8 +81,6 @@ public:
     // True: the batch was full, or it is time to look again without sleeping; no descriptor tells of what comes until it is false.
     bool receive(Instant now, const std::function<void(ByteView frame)>& handler);
 
-    // Its heartbeats get lost.
-    void doubt(NodeId id, Instant now);
     // The key of this slot goes.
     void drop_key(unsigned slot);
     std::size_t number() const { return config_.number; }
@@ -122,10 +119,7 @@ private:
         std::uint64_t highest_counter = 0;      // of that process, in any of its sessions
         std::optional<Opener> opener{};         // none in plaintext
         std::array<ReplayWindow, 3> windows{};  // in plaintext, by class
-        bool salts = false;                     // its answer has shown that it knows salts and receipts
-        bool older = true;                      // until its probes say otherwise: it, or a node that it hears, is of an older release
         bool stale = false;                     // its next answer says which datagrams are old, also of a known session
-        Instant heard{}, answered{};
         std::uint32_t mtu = 0;                  // announced; 0: not yet
         bool refusal_said = false, ask_with_other = false;
     };
@@ -168,7 +162,6 @@ private:
     unsigned sending() const { return plaintext() ? 0 : keys_->sending(); }
     Nonce salt() const { return plaintext() ? Nonce{} : sealer_->session().salt; }
     void learn(Peer& peer, const Greeting& answer);
-    void decide_salt(Instant now);
     void end_session_in_time(Instant now);
     void on_receipt(Peer& peer, const Receipt& receipt, Instant now);
     bool accepts(std::uint8_t key_id) const;

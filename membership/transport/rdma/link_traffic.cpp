@@ -177,7 +177,6 @@ void Link::on_datagram(ByteView datagram, std::uint32_t source, Instant now, con
     }
     const std::optional<ByteView> payload = open(*peer, *envelope, datagram, now);
     if (!payload) return;
-    peer->heard = now;
     if (envelope->to != 0) peer->path.on_direct(now);
     // Its queue pair is a new one in the same life: its link was opened again, and datagrams to the old one vanish.
     if (source != peer->target.queue_pair) peer->query.on_changed(now);
@@ -200,8 +199,6 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
         window.mark(envelope.counter);
         return datagram.subspan(kEnvelopeSize);
     }
-    // That key lasts as long as the process, whatever was repeated under it.
-    if (envelope.incarnation == peer.incarnation && !peer.older && !sealer_->sends_unsalted()) return drop(Drop::unsalted), std::nullopt;
     plain_.assign(datagram.begin(), datagram.end());
     Opener::Refused why{};
     const auto payload = peer.opener->open(config_.number, envelope, plain_, why);
@@ -216,9 +213,8 @@ std::optional<ByteView> Link::open(Peer& peer, const Envelope& envelope, ByteVie
     return payload;
 }
 
-// Probe: MTU u32, number of ids u32, the ids; for one peer that knows them, a Receipt. The ids are a report, in the only form that
-// release 0.6 lets pass: the receiver's if its group probes are heard, the sender's if datagrams to the sender alone are, and
-// kNotHeard in the place of either.
+// Probe: MTU u32, number of ids u32, the ids; for one peer and with encryption, a Receipt. The ids are a report: the receiver's if
+// its group probes are heard, the sender's if datagrams to the sender alone are, and kNotHeard in the place of either.
 void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Instant now) {
     Reader in(payload, kSwapBigEndian);
     const std::uint32_t mtu = in.u32(), count = in.u32();
@@ -228,13 +224,9 @@ void Link::on_probe(Peer& peer, const Envelope& envelope, ByteView payload, Inst
     for (std::uint32_t i = 0; i < count; ++i) {
         const NodeId id = in.u32();
         report.group |= id == config_.self;
-        if (id == peer.id || id == kNotHeard) report.direct = id == peer.id || report.direct == true;
+        report.direct |= id == peer.id;
     }
-    if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) {
-        // Only under a salt: the key without one must not keep itself in force.
-        if (envelope.incarnation != peer.incarnation) peer.older = receipt->salt == 0;
-        on_receipt(peer, *receipt, now);
-    }
+    if (const auto receipt = has_receipt ? decode_receipt(in.rest()) : std::nullopt) on_receipt(peer, *receipt, now);
     if (peer.mtu != mtu && mtu != opened_.mtu)
         MOTET_LOG(notice, "link %u: node %u takes datagrams of %u bytes, this node %u: the smaller counts", config_.number, peer.id, mtu, opened_.mtu);
     peer.mtu = mtu;
@@ -255,16 +247,11 @@ void Link::send_probes(Instant now) {
     };
     begin({});
     if (group_.handle != kNoHandle) send(Class::probe, 0, std::span(&group_, 1), probe_);
-    // Older releases leave the mark out, and so does who hears one without salts: peers then take its datagrams without.
-    const bool unsalted = !plaintext() && sealer_->sends_unsalted();
-    const std::uint64_t mark = plaintext() || unsalted ? 0 : salt_mark(session());
     for (const Peer& peer : peers_) {
         begin(std::array{peer.path.ours().group ? peer.id : kNotHeard, peer.path.heard() ? config_.self : kNotHeard});
-        if (peer.salts) w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = peer.highest_counter, .salt = mark}));
-        if (unsalted) sealer_->send_unsalted(!peer.salts);
+        if (!plaintext()) w.bytes(encode(Receipt{.incarnation = peer.highest_incarnation, .frames = peer.highest_counter, .salt = salt_mark(session())}));
         if (peer.target.handle != kNoHandle) send(Class::probe, peer.id, std::span(&peer.target, 1), probe_);
     }
-    if (unsalted) sealer_->send_unsalted(true);
     flush();
 }
 

@@ -3,8 +3,6 @@
 // An address handle never follows a change of the fabric, and a send to a stale one completes like any other. So only the
 // peer can say whether it works. Its probes do.
 #pragma once
-#include <optional>
-
 #include "libs/base/time.h"
 
 namespace motet::transport::rdma {
@@ -14,7 +12,7 @@ public:
     // What one end hears of the other.
     struct Report {
         bool group = false;
-        std::optional<bool> direct;  // release 0.6 does not say
+        bool direct = false;
         bool operator==(const Report&) const = default;
     };
 
@@ -29,18 +27,18 @@ public:
         const auto lately = [&](Instant at) { return at != Instant{} && now - at <= silence_max; };
         const Report before = ours_;
         ours_ = {lately(group_at_), lately(direct_at_)};
-        if (!heard()) theirs_ = {false, false};
+        if (!heard()) theirs_ = {};
         return ours_ != before;
     }
 
     const Report& ours() const { return ours_; }
     const Report& theirs() const { return theirs_; }
-    bool heard() const { return ours_.direct == true; }
-    bool both_ways() const { return heard() && theirs_.direct != false; }
+    bool heard() const { return ours_.direct; }
+    bool both_ways() const { return heard() && theirs_.direct; }
 
 private:
     Instant direct_at_, group_at_;
-    Report ours_{false, false}, theirs_{false, false};
+    Report ours_, theirs_;
 };
 
 }  // namespace motet::transport::rdma

@@ -20,12 +20,12 @@ inline constexpr Protocol kProtocol{.magic = "MTRD",
                                     .key_id_info = "motet-rdma-key-id-1",
                                     .greeting_info = "motet-rdma-greeting-1"};
 
-// A greeting names the number of the process, which is all that older releases look at. That of its salted session follows
-// from it and the salt, so one answer tells of both.
+// A greeting names the number of the process. That of its session follows from it and the salt, so one answer tells of
+// both.
 inline Session session_of(NodeId node, std::uint64_t incarnation, const Nonce& salt) {
     std::uint64_t step = 0;
     for (std::size_t i = 0; i < 4; ++i) step = step << 8 | salt[i];
-    return {.node = node, .incarnation = incarnation + step + 1, .salt = salt, .unsalted = incarnation};
+    return {.node = node, .incarnation = incarnation + step + 1, .salt = salt, .process = incarnation};
 }
 
 }  // namespace motet::transport::rdma

@@ -84,9 +84,6 @@ public:
     }
     void stalled() override { stalled_ = true; }
     bool take_rerouted() override { return std::exchange(rerouted_, false); }
-    void doubt(NodeId peer, Instant now, Instant) override {
-        for (Watched& w : links_) w.link->doubt(peer, now);
-    }
     void on_time(Instant now) override {
         if (std::exchange(stalled_, false)) stands_still(now);      // the link in use may lose only long datagrams
         over_all_ = now < over_all_until_;
@@ -102,8 +99,7 @@ public:
         Rejected r;
         for (const Watched& w : links_) {
             const rdma::LinkCounters& c = w.link->counters();
-            r.unauthenticated += c.of(rdma::Drop::forged) + c.of(rdma::Drop::plaintext) + c.of(rdma::Drop::unknown_key) + c.of(rdma::Drop::bad_query) +
-                                 c.of(rdma::Drop::unsalted);
+            r.unauthenticated += c.of(rdma::Drop::forged) + c.of(rdma::Drop::plaintext) + c.of(rdma::Drop::unknown_key) + c.of(rdma::Drop::bad_query);
             r.malformed += c.of(rdma::Drop::truncated) + c.of(rdma::Drop::not_ours) + c.of(rdma::Drop::malformed_probe);
             r.duplicate += c.of(rdma::Drop::replayed);
             r.unknown_sender += c.of(rdma::Drop::unknown_sender);

@@ -29,7 +29,7 @@ struct Greeting {
     bool is_of(std::uint64_t cluster_hash) const { return position || cluster == cluster_hash; }
 };
 
-// For a question. Its first four bytes say that the answer may have a position; to older releases they are as good as any.
+// For a question. Its first four bytes ask for an answer with a position.
 Nonce fresh_nonce();
 bool wants_position(const Nonce& nonce);
 

@@ -9,21 +9,18 @@ namespace {
 constexpr std::uint64_t kCounterMax = std::uint64_t{1} << 63;  // no sender gets there, and no sum from there wraps
 
 std::optional<Epoch> derive(const Secret& secret, const Session& session, std::size_t stream, std::uint64_t epoch) {
-    Sender sender{.node = session.node, .incarnation = session.unsalted, .link = static_cast<std::uint8_t>(stream)};
     Bytes more(session.salt.begin(), session.salt.end());
     Writer(more).u64(big_endian(epoch));
-    if (epoch != Epoch::kUnsalted) {
-        sender.incarnation = session.incarnation;
-        sender.more = more;
-    }
+    const Sender sender{
+        .node = session.node, .incarnation = session.incarnation, .link = static_cast<std::uint8_t>(stream), .more = more};
     Result<Seal> made = Seal::make(secret, sender);
     if (!made) return std::nullopt;
     return Epoch{epoch, session.salt, std::move(*made)};
 }
 
-// What the incarnation of a successor counts from. Over RDMA that is the number of the process, which greetings name.
+// What the incarnation of a successor counts from.
 std::uint64_t first_successor(const Session& session) {
-    return (session.unsalted != 0 ? session.unsalted : session.incarnation) + 1;
+    return (session.process != 0 ? session.process : session.incarnation) + 1;
 }
 
 }  // namespace
@@ -79,7 +76,7 @@ bool Sealer::seal(std::size_t stream, Class kind, NodeId to, std::span<const Byt
     s.bytes = ((counter & kWithinEpoch) == 0 ? 0 : s.bytes) + out.size();
 
     const Secret& secret = *keys_.at(keys_.sending());
-    const std::uint64_t epoch = unsalted_ ? Epoch::kUnsalted : counter >> kEpochBits;
+    const std::uint64_t epoch = counter >> kEpochBits;
     std::optional<Epoch>& key = s.keys[keys_.sending()];
     if (!key || key->number != epoch) key = derive(secret, session_, stream, epoch);
     if (!key) return false;
@@ -89,7 +86,7 @@ bool Sealer::seal(std::size_t stream, Class kind, NodeId to, std::span<const Byt
             .key_id = secret.id(),
             .from = session_.node,
             .to = to,
-            .incarnation = unsalted_ ? session_.unsalted : session_.incarnation,
+            .incarnation = session_.incarnation,
             .counter = counter},
            envelope);
     return key->seal.close(envelope, counter, plain, out.data() + kEnvelopeSize, out.last<kTagSize>());
@@ -140,8 +137,7 @@ std::optional<ByteView> Opener::open(std::size_t stream, const Envelope& envelop
     const std::uint64_t number = envelope.incarnation;
     why = Refused::unknown_session;
     if (session_.incarnation == 0 || number == 0) return std::nullopt;
-    if (number == session_.incarnation || number == session_.unsalted)
-        return open_under(session_, stream, envelope, datagram, why);
+    if (number == session_.incarnation) return open_under(session_, stream, envelope, datagram, why);
     if (ended_until_ && number == ended_.incarnation) return open_under(ended_, stream, envelope, datagram, why);
     const std::uint64_t step = number - first_successor(session_);
     if (step > UINT32_MAX) return std::nullopt;
@@ -166,8 +162,7 @@ std::optional<ByteView> Opener::open_under(const Session& session, std::size_t s
         return std::nullopt;
     }
     why = Refused::unknown_key;
-    const bool unsalted = envelope.incarnation == session.unsalted;
-    const std::uint64_t epoch = unsalted ? Epoch::kUnsalted : envelope.counter >> kEpochBits;
+    const std::uint64_t epoch = envelope.counter >> kEpochBits;
     // Two keys may have one id: then each is tried, the second on a copy, because the first attempt has spoilt the bytes.
     unsigned candidates = 0;
     for (unsigned slot = 0; slot < Keyring::kSlots; ++slot)

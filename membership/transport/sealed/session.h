@@ -20,9 +20,8 @@ struct Session {
     NodeId node = 0;
     std::uint64_t incarnation = 0;  // 0: none known
     Nonce salt{};                   // made by chance: a session is unique even if its number is not
-    // For peers over RDMA that know no salts: its datagrams may also bear this number, and then have a key without salt
-    // and epoch. 0: they may not.
-    std::uint64_t unsalted = 0;
+    // Over RDMA, the number of the process. Greetings name it, and the incarnations of its sessions count from it.
+    std::uint64_t process = 0;
     bool operator==(const Session&) const = default;
 };
 
@@ -38,7 +37,7 @@ Session successor(const Session& session, std::uint32_t step);
 // tell: only time limits how long they repeat them.
 class Lifetime {
 public:
-    // Between the two by chance: releases that need a handshake for each session shall not have all of them at once.
+    // Between the two by chance, so that the nodes do not all derive new keys at once.
     static constexpr Duration kShortest = seconds(30), kLongest = seconds(50);
     static constexpr Duration kJump = seconds(1);
 
@@ -56,7 +55,6 @@ private:
 };
 
 struct Epoch {
-    static constexpr std::uint64_t kUnsalted = UINT64_MAX;
     std::uint64_t number;
     Nonce salt;  // of its session
     Seal seal;
@@ -79,8 +77,6 @@ public:
     void renew(const Session& session);
     // The next counter of the stream is beyond this one.
     void skip(std::size_t stream, std::uint64_t counter);
-    void send_unsalted(bool on) { unsalted_ = on; }
-    bool sends_unsalted() const { return unsalted_; }
 
 private:
     struct Stream {
@@ -91,7 +87,6 @@ private:
     const Keyring& keys_;
     Session session_;
     const std::uint64_t epoch_bytes_;
-    bool unsalted_ = false;
     std::array<Stream, kStreams> streams_;
 };
 
@@ -140,7 +135,7 @@ struct Receipt {
     static constexpr std::size_t kSize = 32;
     std::uint64_t incarnation = 0;        // the highest that it has known
     std::uint64_t frames = 0, pings = 0;  // the highest counters under that one
-    // salt_mark() of that session. Over RDMA, where counters are those of a process, only whether it is 0 counts.
+    // salt_mark() of that session. Over RDMA, where counters are those of a process, a neighbour only needs it not to be 0.
     std::uint64_t salt = 0;
 };
 std::uint64_t salt_mark(const Session& session);

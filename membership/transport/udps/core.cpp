@@ -172,7 +172,6 @@ void Core::refuse(Peer& peer, std::uint8_t link) {
 }
 
 void Core::on_datagram(const Arrived& arrived, const Handler& handler) {
-    if (arrived.bytes.empty()) return;  // older releases probe the port with these
     const std::string_view magic = as_text(ByteView(arrived.bytes).first(std::min<std::size_t>(arrived.bytes.size(), 4)));
     if (magic == kProtocol.question || magic == kProtocol.answer) return on_greeting(arrived, magic == kProtocol.answer);
     const auto envelope = sealed::decode(kProtocol, arrived.bytes);

@@ -38,11 +38,6 @@ void Core::on_wall_clock(Instant now, Duration wall) {
 void Core::end_session_in_time() {
     if (now_ < lifetime_.end()) return;
     sealer_.renew(lifetime_.next(sealer_.session(), now_));
-    // Older releases lose what makes them ask for the new session: better a ping than the token.
-    for (const auto& peer : peers_)
-        for (const auto& link : peer->links)
-            if (link) link->path.ask_now(now_);
-    wake_by(now_);
 }
 
 // After a restore they are as old as our counters were.

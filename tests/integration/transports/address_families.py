@@ -96,7 +96,7 @@ def follows_the_others(checks, transport):
         names(hosts=[6])
         one.start(), two.start()
         area.wait_members(2, on=(1, 2))
-        names(hosts=[4], server=[6])  # an earlier release took IPv6 from these
+        names(hosts=[4], server=[6])  # the file and the name server differ
         three.start()
         checks.that(f"{transport}: a node joins peers that have the other family", area.wait_members(3, seconds=60), area.log_tails())
         checks.that("and Health advises ip_version", wait_for("Health", lambda: "set totem.ip_version to ipv6" in troubles(three), 30))

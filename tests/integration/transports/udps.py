@@ -220,10 +220,7 @@ def moving(checks: Checks) -> None:
 
 # Every session ends under load. Node 3 is the release in MOTET_OTHER_BUILD, if there is one.
 def ageing(checks: Checks) -> None:
-    older = bool(os.environ.get("MOTET_OTHER_BUILD"))
-    if not older:
-        print("skip - ageing beside an older release: MOTET_OTHER_BUILD names no build tree")
-    with Cluster("mmo" if older else "mmm", transport="udps", token=1000) as cluster:
+    with Cluster("mmo" if os.environ.get("MOTET_OTHER_BUILD") else "mmm", transport="udps", token=1000) as cluster:
         checks.that("ageing: one ring", cluster.wait_members(3, ALL), cluster.log_tails())
         checks.watch()
         running = load(cluster, "all", 90)
@@ -237,10 +234,7 @@ def ageing(checks: Checks) -> None:
         checks.steady("ageing: no link went down",
                       not any(e["down_count"] for n in ALL for e in cluster.node(n).links().values()), cluster.log_tails(20))
         now = [rejected(cluster, n) for n in ALL]
-        if older:
-            checks.that("ageing: the older node had to ask", now[2] != refused[2], now)
-        else:
-            checks.steady("ageing: nothing is refused", now == refused, now)
+        checks.steady("ageing: nothing is refused", now == refused, now)
 
 
 def main() -> None:

@@ -61,9 +61,8 @@ protected:
     FakeFabric& fabric(NodeId id) { return *nodes_[id].fabric; }
     void say(NodeId from, std::string_view text) { link(from).multicast(as_bytes(text)), link(from).flush(), settle(); }
     // Authentic, in the name of node 1 and as far as its counter is.
-    void speak_for_1(NodeId to, Class kind, ByteView payload, bool unsalted, std::uint64_t ahead = 0) {
+    void speak_for_1(NodeId to, Class kind, ByteView payload, std::uint64_t ahead = 0) {
         Sealer sealer(keys_, link(1).session(), decode(kProtocol, fabric(1).sent.back())->counter + ahead);
-        sealer.send_unsalted(unsalted);
         Bytes datagram(kOverhead + payload.size());
         ASSERT_TRUE(sealer.seal(0, kind, to, std::span(&payload, 1), datagram));
         fabric(to).deliver(datagram, fabric(1).queue_pair);
@@ -124,87 +123,27 @@ TEST_F(RdmaLink, OldFramesDoNotPassAfterTheReceiversRestart) {
     EXPECT_EQ(nodes_[2].heard, Frames{"new"});
 }
 
-// The test plays node 3 as a release without salts does: its answer has none, and its keys follow from its number alone.
-TEST_F(RdmaLink, WhileAnOlderNodeIsThereKeysHaveNoSalt) {
-    for (NodeId id = 1; id <= 2; ++id) ASSERT_TRUE(make(config(id, 3), &keys_).link->open(now_));
-    pass(seconds(1));
-    const auto opens_without_salt = [&] {
-        say(1, "hello");
-        EXPECT_EQ(std::exchange(nodes_[2].heard, {}), Frames{"hello"}) << "the change costs a newer peer nothing";
-        const ByteView last = fabric(1).sent.back();
-        Bytes plain;
-        const Envelope envelope = *decode(kProtocol, last);
-        return envelope.incarnation == 1000 && Seal::make(*keys_.at(0), {1, 1000, 0})->open(last.first<kEnvelopeSize>(), envelope.counter, last.subspan(kEnvelopeSize), plain);
-    };
-    EXPECT_FALSE(opens_without_salt());
-    {
-        FakeFabric older(switch_);
-        ASSERT_TRUE(older.open({.address = address(3), .receive_depth = 8, .send_depth = 8}));
-        for (int i = 0; i < 28; ++i) {
-            pass(milliseconds(250));
-            for (Event asked; older.next(asked);) {
-                const Greeting question = *decode(kProtocol, asked.data, {.to = 3}, keys_.at(0));
-                older.accept(asked.asker, *encode(kProtocol, {.answer = true, .cluster = hash_of("c"), .from = 3, .incarnation = 5, .nonce = question.nonce},
-                                                  {.to = question.from, .queue_pair = older.queue_pair}, keys_.at(0)));
-            }
-            settle();
-        }
-        EXPECT_TRUE(opens_without_salt());
-        Bytes datagram(kOverhead + 1, 'x');
-        const std::span<std::uint8_t> all(datagram);
-        encode(kProtocol, {.key_id = keys_.at(0)->id(), .from = 3, .to = 1, .incarnation = 5, .counter = std::uint64_t{1} << 30}, all.first<kEnvelopeSize>());
-        ASSERT_TRUE(Seal::make(*keys_.at(0), {3, 5, 0})->close(all.first<kEnvelopeSize>(), std::uint64_t{1} << 30, all.subspan(kEnvelopeSize, 1), all.last<kTagSize>()));
-        fabric(1).deliver(datagram, older.queue_pair);
-        settle();
-        EXPECT_EQ(nodes_[1].heard, Frames{"x"});
-    }
-    ASSERT_TRUE(make(config(3, 3), &keys_).link->open(now_));
-    pass(seconds(3));
-    EXPECT_FALSE(opens_without_salt());
-}
-
-TEST_F(RdmaLink, AmongNewNodesNothingIsTakenWithoutSalt) {
+// Such a key would last as long as the process, whatever was repeated under it.
+TEST_F(RdmaLink, NothingIsTakenUnderAKeyWithoutSalt) {
     start(2);
     pass(seconds(2));
-    speak_for_1(2, Class::multicast, as_bytes("no"), true);
-    speak_for_1(2, Class::multicast, as_bytes("yes"), false);
+    constexpr std::uint64_t kCounter = 1000;
+    Bytes datagram(kOverhead + 1, 'x');
+    const std::span<std::uint8_t> all(datagram);
+    encode(kProtocol, {.key_id = keys_.at(0)->id(), .from = 1, .to = 2, .incarnation = 1000, .counter = kCounter}, all.first<kEnvelopeSize>());
+    ASSERT_TRUE(Seal::make(*keys_.at(0), {1, 1000, 0})->close(all.first<kEnvelopeSize>(), kCounter, all.subspan(kEnvelopeSize, 1), all.last<kTagSize>()));
+    const std::uint64_t before = link(2).counters().of(Drop::unknown_life);
+    fabric(2).deliver(datagram, fabric(1).queue_pair);
+    speak_for_1(2, Class::multicast, as_bytes("yes"));
     EXPECT_EQ(nodes_[2].heard, Frames{"yes"});
-    EXPECT_EQ(link(2).counters().of(Drop::unsalted), 1u);
-}
-
-TEST_F(RdmaLink, AnOlderNodeThatOnlyOneHearsComesAndGoesWithoutALoss) {
-    for (NodeId id = 1; id <= 2; ++id) ASSERT_TRUE(make(config(id, 3), &keys_).link->open(now_));
-    pass(seconds(2));
-    std::size_t said = 0;
-    const auto sends_unsalted = [&] {
-        say(1, "hello");
-        EXPECT_EQ(nodes_[2].heard.size(), ++said);
-        return decode(kProtocol, fabric(1).sent.back())->incarnation == 1000;
-    };
-    switch_.cut.insert({address(2), address(3)});
-    FakeFabric older(switch_);
-    ASSERT_TRUE(older.open({.address = address(3), .receive_depth = 8, .send_depth = 8}));
-    for (int i = 0; i < 28 && !sends_unsalted(); ++i) {
-        pass(milliseconds(250));
-        for (Event asked; older.next(asked);) {
-            const Nonce nonce = decode(kProtocol, asked.data, {.to = 3}, keys_.at(0))->nonce;
-            older.accept(asked.asker, *encode(kProtocol, {.answer = true, .cluster = hash_of("c"), .from = 3, .incarnation = 5, .nonce = nonce},
-                                              {.to = 1, .queue_pair = older.queue_pair}, keys_.at(0)));
-        }
-        settle();
-    }
-    EXPECT_TRUE(sends_unsalted());
-    pass(Link::kOlderGone);
-    EXPECT_FALSE(sends_unsalted());
-    speak_for_1(2, Class::multicast, as_bytes("no"), true);
-    EXPECT_EQ(nodes_[2].heard.size(), said);
+    EXPECT_EQ(link(2).counters().of(Drop::unknown_life), before + 1);
 }
 
 // Node 2 has had what node 1 has yet to send, as after a restore.
 TEST_F(RdmaLink, ARestoredNodeIsBackWithinSecondsUnderNewKeys) {
     start(2);
     pass(seconds(2));
-    for (const Class kind : {Class::multicast, Class::probe}) speak_for_1(2, kind, {}, false, 1'000'000);
+    for (const Class kind : {Class::multicast, Class::probe}) speak_for_1(2, kind, {}, 1'000'000);
     nodes_[2].heard.clear();
     say(1, "lost");
     const std::uint64_t before = decode(kProtocol, fabric(1).sent.back())->incarnation;
@@ -252,20 +191,6 @@ TEST_F(RdmaLink, SessionsEndByAgeAndByTheClockWithoutALossOrAQuery) {
     EXPECT_EQ(link(2).counters().dropped, before.dropped);
     EXPECT_EQ(link(2).counters().queries, before.queries);
     EXPECT_EQ(link(1).session(), session_of(1, 1000, link(1).session().salt)) << "an answer can tell of it";
-}
-
-TEST_F(RdmaLink, NoSessionEndsBesideANodeThatWouldHaveToAsk) {
-    start(2);
-    link(2).on_wall_clock(now_, seconds(1000));
-    pass(seconds(2));
-    Bytes probe{0, 0, 4, 0, 0, 0, 0, 0};
-    Writer(probe).bytes(encode(Receipt{.incarnation = 1000}));
-    speak_for_1(2, Class::probe, probe, false);
-    const Session old = link(2).session();
-    link(2).on_wall_clock(now_, seconds(2000));
-    EXPECT_EQ(link(2).session(), old);
-    pass(seconds(2));
-    EXPECT_NE(link(2).session(), old) << "its probes have the mark again";
 }
 
 TEST_F(RdmaLink, NothingOnTheFabricShowsAFrame) {
@@ -564,21 +489,6 @@ TEST_F(RdmaLink, WhatIsOnlyMissingAtTheStartIsNamedAndAwaited) {
     node.fabric->open_error.clear();
     pass(seconds(1));
     EXPECT_FALSE(link(1).states()[0].closed);
-}
-
-// The test plays node 1 as release 0.6 does, whose probes do not say whether it hears node 2.
-TEST_F(RdmaLink, APeerThatDoesNotReportIsAskedAgainWhenItsHeartbeatsGetLost) {
-    start(2);
-    pass(seconds(2));
-    const std::uint64_t before = link(2).counters().queries;
-    link(2).doubt(1, now_);
-    link(2).on_time(now_);
-    EXPECT_EQ(link(2).counters().queries, before);
-    speak_for_1(2, Class::probe, Bytes{0, 0, 4, 0, 0, 0, 0, 1, 0, 0, 0, 2}, false);
-    link(2).doubt(1, now_);
-    link(2).on_time(now_);
-    EXPECT_EQ(link(2).counters().queries, before + 1);
-    EXPECT_TRUE(link(2).reaches(1) && link(2).uses_group());
 }
 
 TEST_F(RdmaLink, ARemovedDeviceIsLetGoOfAndTakenUpAgain) {

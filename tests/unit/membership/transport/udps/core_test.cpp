@@ -314,9 +314,7 @@ TEST_F(Udps, EachKindOfRubbishIsCountedAndCausesNothing) {
                        std::span(out).first<sealed::kEnvelopeSize>());
         return out;
     };
-    inject({2, 1, 0, {}});  // asks whether we live
-    step();
-    EXPECT_EQ(dropped(Drop::malformed), 0u);
+    count(Drop::malformed, {}, 2);
     count(Drop::malformed, Bytes(1400, 1), 2);
     count(Drop::malformed, Bytes(3, 'M'), 2);
     count(Drop::unknown_sender, forged(3, 0, 1000, 100), 2);  // another's name
