@@ -17,7 +17,7 @@ using motet::Bytes;
 using motet::ByteView;
 
 constexpr std::size_t kBlock = std::size_t{1} << 20;
-// A snapshot's header ends with a u32 1 and the version of its layout, where release 0.3 has zeros.
+// A snapshot's header ends with a u32 1 and the version of its layout, or with zeros if it does not name one.
 constexpr std::size_t kSnapshotHeader = 512, kLayoutAt = kSnapshotHeader - 8;
 
 bool write_at(int file, std::uint64_t offset, ByteView bytes) {

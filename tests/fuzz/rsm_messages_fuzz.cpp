@@ -40,7 +40,7 @@ Body draw_body(Draw& draw) {
                           .checksum = draw.u8(),
                           .applied = draw.number(),
                           .beat = draw.number(),
-                          .nodes = draw.one_in(2) ? std::optional(std::vector<NodeId>{1, 2, 3}) : std::nullopt};
+                          .nodes = draw.one_in(2) ? std::vector<NodeId>{1, 2, 3} : std::vector<NodeId>{}};
         case 1: return Propose{draw.number(), draw_entries(draw)};
         case 2: return Append{draw.number(), draw.number(), draw.number(), draw.one_in(2), draw_entries(draw)};
         case 3: return Fetch{draw.number(), draw.number(), draw.number()};

@@ -119,7 +119,7 @@ std::optional<Config> Replica::new_partner(const Test& test) const {
 }
 
 // What the founder's application holds becomes the state of all. The log begins behind that snapshot, so every other
-// replica has to restore it, whatever its release. The snapshot has an earlier term, or it would pass for a commit of this
+// replica has to restore it. The snapshot has an earlier term, or it would pass for a commit of this
 // one.
 void Replica::found(const Config& config) {
     for (const Voter& voter : config.voters) nodes_.push_back(voter.node);

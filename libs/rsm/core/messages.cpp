@@ -88,8 +88,8 @@ Bytes encode(const Message& message) {
     Writer out(bytes);
     putter(out)(kMagic, static_cast<std::uint32_t>(message.body.index()), message.from, message.origin, message.term);
     std::visit([&out](const auto& body) { fields(body, putter(out)); }, message.body);
-    if (const Report* report = std::get_if<Report>(&message.body); report != nullptr && report->nodes) {
-        put(out, *report->nodes);
+    if (const Report* report = std::get_if<Report>(&message.body)) {
+        put(out, report->nodes);
         out.u64(report->generation);
     }
     return bytes;
@@ -103,8 +103,8 @@ std::optional<Message> decode_message(ByteView bytes) {
     std::uint32_t magic = 0, type = 0;
     if (!getter(in)(magic, type, message.from, message.origin, message.term) || magic != kMagic) return std::nullopt;
     if (message.from == 0 || message.term > kTermMax || !get_body(in, type, message.body)) return std::nullopt;
-    if (Report* report = std::get_if<Report>(&message.body); report != nullptr && in.remaining() != 0)
-        if (!get(in, report->nodes.emplace()) || !getter(in)(report->generation)) return std::nullopt;
+    if (Report* report = std::get_if<Report>(&message.body))
+        if (!get(in, report->nodes) || !getter(in)(report->generation)) return std::nullopt;
     return message;
 }
 

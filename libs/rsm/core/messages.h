@@ -32,7 +32,7 @@ struct Voter {
 };
 
 // An origin tells states apart that have begun separately. It is random: odd for a founded state, even for a recovered one.
-// Replicas of every release keep it and pass it on as it is; release 0.4 draws an odd one for a recovery too.
+// Replicas keep it and pass it on as it is. A stored state may have an odd one although it was recovered.
 constexpr std::uint64_t founded_origin(std::uint64_t random) { return random | 1U; }
 constexpr std::uint64_t recovered_origin(std::uint64_t random) { return (random | 3U) - 1; }
 constexpr bool is_recovered(std::uint64_t origin) { return origin != 0 && origin % 2 == 0; }
@@ -63,7 +63,7 @@ struct Checkpoint {
     Term term = 0;
     Config config;
     std::vector<NodeId> nodes;  // that are to vote
-    // The application's version in whose layout the state is written. Release 0.3 does not say. It is the Store's to keep.
+    // The application's version in whose layout the state is written. A stored snapshot may lack it. The Store keeps it.
     std::optional<std::uint32_t> layout = {};
 };
 
@@ -92,9 +92,8 @@ struct Report {
     std::uint32_t checksum = 0;  // of its state at `checked`
     Index applied = 0;
     std::uint64_t beat = 0;
-    // That are to vote, as far as it knows. Release 0.3 does not say, nor what follows.
-    std::optional<std::vector<NodeId>> nodes = {};
-    std::uint64_t generation = 0;  // of a recovered state only, as any higher one stops a replica of release 0.4
+    std::vector<NodeId> nodes = {};  // that are to vote, as far as it knows
+    std::uint64_t generation = 0;    // of a recovered state only
     bool operator==(const Report&) const = default;
 };
 
@@ -113,8 +112,7 @@ struct Append {
     std::vector<Entry> entries;
 };
 
-// An entry with the term 0 stands for the proposal of that session and request, which all have heard. Release 0.3 ignores
-// this message and the two for reads.
+// An entry with the term 0 stands for the proposal of that session and request, which all have heard.
 struct AppendHeard : Append {};
 
 // To all, for a read: is this term still the present one?

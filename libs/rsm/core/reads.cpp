@@ -30,7 +30,6 @@ void Replica::probe() {
     const std::uint64_t covered = std::max(confirmed_, pending_.empty() ? 0 : pending_.back().number);
     if (probing_ || reads_.empty() || reads_.back().number <= covered) return;
     if (!leader_ || log_.term_at(applied_) != promise_.term) return;
-    if (older_release_heard()) return enqueue(Kind::barrier, {});
     probing_ = {.id = settings_.random + ++probes_,
                 .beat = beats_,
                 .covers = requests_,

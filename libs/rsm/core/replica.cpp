@@ -68,12 +68,10 @@ bool Replica::is_foreign(Member from, const Message& message) {
     const std::uint64_t origin = log_.config().origin;
     if (message.origin == 0 || message.origin == (origin != 0 ? origin : heeded_origin_)) return false;
     const Report* report = std::get_if<Report>(&message.body);
-    const bool wants_us = report != nullptr && report->nodes && std::ranges::count(*report->nodes, self_.node) != 0;
+    const bool wants_us = report != nullptr && std::ranges::count(report->nodes, self_.node) != 0;
     const bool listed = std::ranges::count(wanted(), from.node) != 0;
-    // Release 0.3 does not say which nodes it wants, and a founder that lists only itself has nobody else to wait for.
-    const bool may_want_us = report != nullptr && !report->nodes && wanted().size() == 1;
     // It stays with the leader that it has, or it would carry the terms of two states to and fro.
-    if (origin == 0 && !leader_ && (listed || wants_us || may_want_us || std::ranges::count(wanted(), self_.node) == 0)) {
+    if (origin == 0 && !leader_ && (listed || wants_us || std::ranges::count(wanted(), self_.node) == 0)) {
         heeded_origin_ = message.origin;
         leader_last_ = 0;
         return false;
@@ -91,7 +89,7 @@ bool Replica::is_foreign(Member from, const Message& message) {
 
 void Replica::on(Member from, const Message& message, const Report& report) {
     Peer& peer = peers_[from];
-    peer = {message.from, message.term, report, beats_, false, peer.bad_snapshots, peer.bad_snapshot};
+    peer = {message.from, message.term, report, beats_, false, peer.bad_snapshots};
     if (message.term != promise_.term) return;
     if (report.role == Role::candidate) consider_vote(message.from, report);
     if (report.role == Role::leader) {
@@ -154,11 +152,6 @@ bool Replica::majority(const Config& config, const Test& test) const {
         return find(voter.node, [&](const Peer& peer) { return peer.identity == voter.identity && test(peer); }) != nullptr;
     });
     return 2 * static_cast<std::size_t>(count) > config.voters.size();
-}
-
-bool Replica::older_release_heard() const {
-    return std::ranges::any_of(peers_,
-                               [](const auto& peer) { return peer.second.identity != 0 && !peer.second.report.nodes; });
 }
 
 void Replica::tell_status() {

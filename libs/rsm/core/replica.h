@@ -123,9 +123,8 @@ private:
         Report report;
         std::uint64_t heard = 0;  // at which of our beats
         bool foreign = false;     // it has another state, and nothing else is known of it
-        // Of its snapshots that have failed their check here: how many, and the index of the last.
+        // How many of its snapshots have failed their check here.
         unsigned bad_snapshots = 0;
-        Index bad_snapshot = 0;
     };
     struct Request {
         std::uint64_t number = 0;
@@ -166,7 +165,6 @@ private:
     bool alive(const Peer& peer) const { return beats_ - peer.heard < kBeatsPerTimeout; }
     const Peer* find(NodeId node, const Test& test) const;
     bool majority(const Config& config, const Test& test) const;
-    bool older_release_heard() const;
     void tell_status();
 
     // election.cpp

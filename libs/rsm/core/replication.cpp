@@ -41,8 +41,8 @@ void Replica::on(Member from, const Message& message, const Append& sent) {
         return;
     }
     if (sent.previous == 0 && end > 0 && sent.entries[0].kind != Kind::config) return;
-    // Releases up to 0.7 found a state without a snapshot. Their log would be applied to whatever the application holds, so
-    // a newcomer takes it only while no replica has a state to hand out.
+    // A stored log may begin without a snapshot. It would be applied to whatever the application holds, so a
+    // newcomer takes it only while no replica has a state to hand out.
     if (empty() && (sent.commit != 0 || node_where([](const Peer& peer) { return peer.report.applied != 0; }))) {
         needs_snapshot_ = std::max<Index>(needs_snapshot_, 1);
         return;
@@ -76,10 +76,9 @@ void Replica::on(Member from, const Message& message, const AppendHeard& sent) {
 Index Replica::send_entries(Index previous, bool asked_for) {
     Append message{previous, log_.term_at(previous), commit_, asked_for && previous == log_.base(), {}};
     Index index = previous;
-    const bool may_refer = !asked_for && !older_release_heard();
     for (std::size_t bytes = 0; index < log_.last() && bytes < kBatchMax; bytes += message.entries.back().cost()) {
         const Entry& entry = log_.at(++index);
-        const bool heard = may_refer && entry.kind == Kind::command && entry.session != session_;
+        const bool heard = !asked_for && entry.kind == Kind::command && entry.session != session_;
         message.entries.push_back(heard ? Entry{0, entry.kind, entry.session, entry.request, {}} : entry);
     }
     const bool refers = std::ranges::count(message.entries, Term{0}, &Entry::term) != 0;

@@ -79,8 +79,6 @@ void Replica::fetch_snapshot(Index at_least) {
             needs_snapshot_ = 0;  // it is found out anew
             return;
         }
-        // Releases up to 0.4 do not check what they send, and save anew only for a later index.
-        if (donor->report.applied > donor->bad_snapshot) at_least = std::max(at_least, donor->bad_snapshot + 1);
         transfer_ = {.next = {.donor = donor->identity, .at_least = at_least}, .answered = beats_};
     }
     transfer_->asked = beats_;
@@ -91,8 +89,8 @@ void Replica::fetch_snapshot(Index at_least) {
 
 void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch) {
     if (recovering_) return;  // whoever took the old state would be stopped by the new one
-    // Release 0.3 would read a later layout as its own.
-    if (const Report& asker = peers_.at(from).report; !asker.nodes && asker.version < settings_.version) return;
+    // Of a replica that has not reported yet nothing is known. It asks again.
+    if (peers_.at(from).identity == 0) return;
     if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
     if (snapshot_ < fetch.at_least && !save()) return;
     const std::uint64_t size = host_.snapshot_size(), first = fetch.index == snapshot_ ? fetch.offset : 0;
@@ -103,9 +101,7 @@ void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch
     const double used = static_cast<double>(written_ - std::min(written_, written_at_first_piece_)) * 2 /
                         static_cast<double>(kStretch * settings_.log_bytes);
     const auto due = static_cast<std::uint64_t>(std::min(used, 1.0) * static_cast<double>(size));
-    // Release 0.3 asks again at each piece.
-    const std::uint64_t most = peers_.at(from).report.nodes ? kBurstMax : kDataMax;
-    const std::uint64_t end = std::min(size, std::clamp(due, first + kPieceBytes, first + most));
+    const std::uint64_t end = std::min(size, std::clamp(due, first + kPieceBytes, first + kBurstMax));
     bool sound = true;
     for (std::uint64_t offset = first; offset < end; offset += kDataMax) {
         Piece piece{message.from, snapshot_, offset, size, Bytes(std::min<std::uint64_t>(kDataMax, end - offset))};
@@ -135,7 +131,6 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
         return install(*checkpoint, donor.report.version);
     }
     ++donor.bad_snapshots;
-    donor.bad_snapshot = piece.index;
     repair_ = {from.node, repair_.failures + 1, beats_ + (1U << std::min(repair_.failures, kRetryDoublingsMax))};
 }
 

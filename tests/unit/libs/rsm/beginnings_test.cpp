@@ -17,8 +17,6 @@ public:
         if (durable) w_.use_directories();
         w_.settings.log_bytes = 2000;
         w_.reuse_pids = seed % 5 == 0;
-        for (const NodeId node : all_)
-            if (node != founder_ && seed % 7 < 2 && (seed % 7 == 0 || one_in(2))) w_.older_release.insert(node);
         for (const NodeId node : shuffled()) {
             for (auto& [other, process] : w_.processes) process->hung = one_in(3);
             node == founder_ ? start_founder() : w_.start(node);
@@ -54,10 +52,9 @@ public:
     }
 
     void cut_off_and_wipe_founder() {
-        w_.older_release.clear();  // release 0.3 stops at any other leader while it has none
         w_.on_send = [](const Message& message) {
             const Report* report = std::get_if<Report>(&message.body);
-            EXPECT_TRUE(report == nullptr || report->generation == 0) << "release 0.4 stops at a higher one";
+            EXPECT_TRUE(report == nullptr || report->generation == 0) << "only a recovered state has one";
         };
         lose(founder_);
         w_.split(std::string(all_.size(), 'a').replace(founder_ - 1, 1, "b"));
@@ -110,9 +107,8 @@ public:
     // The emptied replicas start before, with or after the chosen one, which may first start without the file `recover`.
     void recover() {
         const NodeId chosen = any_node();
-        w_.older_release.erase(chosen);
         for (const NodeId node : all_) node == chosen ? w_.kill(node) : lose(node);
-        const bool forgotten = w_.older_release.empty() && one_in(3);
+        const bool forgotten = one_in(3);
         if (!forgotten) write_file(w_.directory(chosen) / "recover", "");
         for (const NodeId node : shuffled()) w_.start(node), pause();
         if (forgotten) {
@@ -256,7 +252,7 @@ TEST(RsmBeginnings, TwoFoundersOfTheFirstDayFoundOneState) {
     }
 }
 
-// A replica without a directory asks for a snapshot while there is no leader, as all replicas of earlier releases do.
+// A replica without a directory asks for a snapshot while there is no leader.
 TEST(RsmBeginnings, AReplicaThatIsAboutToRecoverHandsOutNothing) {
     World w(3, true);
     w.use_directories();

@@ -86,17 +86,6 @@ TEST(RsmCost, AReadHasWhatFollowersHaveCommittedBeforeTheLeader) {
     }
 }
 
-TEST(RsmCost, BesideRelease03CommandsAreSentWholeAndReadsAreEntries) {
-    World w(3, true);
-    w.older_release = {2, 3};
-    w.start_all();
-    ASSERT_EQ(w.leader(), 1U);
-    const unsigned before = w.syncs;
-    EXPECT_TRUE(read(w, 1));
-    EXPECT_GT(w.syncs, before);
-    EXPECT_GT(bytes_for_commands(w, 3), 20 * kLong);
-}
-
 // Only the time from a request to the sending of its piece is counted as busy, which is half of a round trip.
 TEST(RsmCost, ASnapshotGoesInShortPiecesAndLeavesTheRingHalfOfTheTime) {
     World w(3, true);

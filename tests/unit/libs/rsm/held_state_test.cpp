@@ -9,7 +9,7 @@ void expect_everywhere(World& w, const Commands& expected) {
     for (const auto& [node, process] : w.processes) EXPECT_EQ(process->state, expected) << "node " << node;
 }
 
-// Directories as release 0.7 leaves them until its first snapshot, with the commands 101 and 102.
+// Stored directories that have a log and no snapshot, with the commands 101 and 102.
 void write_logs_without_snapshot(World& w) {
     w.use_directories();
     w.founded_without_snapshot = true;
@@ -35,7 +35,6 @@ TEST(RsmHeldState, TheFoundersStateBecomesEverybodysAndOutlivesRestartsAndLosses
         World w(3, durable);
         w.states_outlive = true;
         w.held = {{1, {101}}, {2, {202, 203}}, {3, {303}}};
-        w.older_release = {3};
         w.start_all();
         Commands expected = w.held[w.leader()];
         w.write(2, 1);

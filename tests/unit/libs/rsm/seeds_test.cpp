@@ -26,7 +26,6 @@ void run_seed(std::uint64_t seed) {
     w.settings.request_timeout = seconds(seed % 7 == 0 ? 1 : 30);
     w.reuse_pids = seed % 4 == 0;
     w.states_outlive = true;
-    if (seed % 11 == 0) w.older_release = {2};
     w.start_all();
     const auto load = [&] {
         for (auto& [node, process] : w.processes)

@@ -84,20 +84,9 @@ bool Process::barrier() {
 
 void Process::send(Bytes message) {
     world_.bytes_sent += message.size();
-    bool is_new = false;
-    if (world_.on_send || !world_.older_release.empty()) {
-        Message sent = decode_message(message).value_or(Message{});
-        if (world_.on_send) world_.on_send(sent);
-        is_new = sent.body.index() > Body(Piece{}).index();
-        if (Report* report = std::get_if<Report>(&sent.body);
-            report != nullptr && world_.older_release.contains(self.node)) {
-            report->nodes.reset();
-            message = encode(sent);
-        }
-    }
+    if (world_.on_send) world_.on_send(decode_message(message).value_or(Message{}));
     for (auto& [node, process] : world_.processes)
-        if (world_.sides_[node - 1] == world_.sides_[self.node - 1] && !(is_new && world_.older_release.contains(node)))
-            process->inbox.emplace_back(std::pair(self, message));
+        if (world_.sides_[node - 1] == world_.sides_[self.node - 1]) process->inbox.emplace_back(std::pair(self, message));
 }
 
 void Process::write(const Promise& promise) {
@@ -166,7 +155,7 @@ Checkpoint Process::load(const Bytes& snapshot) {
 }
 
 bool Process::read_snapshot(std::uint64_t offset, Bytes& piece) {
-    if (store_) return store_->read_snapshot(offset, piece) || world_.older_release.contains(self.node);
+    if (store_) return store_->read_snapshot(offset, piece);
     std::copy_n(disk_.snapshot.begin() + static_cast<std::ptrdiff_t>(offset), piece.size(), piece.begin());
     return true;
 }

@@ -107,7 +107,6 @@ public:
     std::mt19937_64 random;
     std::map<NodeId, std::unique_ptr<Process>> processes;
     std::size_t padding = 0, command_padding = 0;  // the first: of each snapshot
-    std::set<NodeId> older_release;                // these hear, say and check only what release 0.3 knows
     std::function<void(const Message&)> on_send;
     std::size_t bytes_sent = 0;
     unsigned syncs = 0;
