@@ -83,8 +83,8 @@ std::optional<Request> decode_request(ByteView bytes) {
     Request r;
     std::uint32_t flags = 0;
     In in(bytes);
-    if (!in.all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached)) return std::nullopt;
-    if (in.reader.remaining() >= sizeof r.signature) in.take(r.signature);
+    if (!in.all(r.node, flags, r.sent, r.echo, r.number, r.lease, r.ring_seq, r.ring, r.reached, r.signature))
+        return std::nullopt;
     unpack(flags, r, kFlags);
     if (!std::ranges::binary_search(r.ring, r.node) || !std::ranges::binary_search(r.reached, r.node)) return std::nullopt;
     return r;
@@ -101,8 +101,8 @@ std::optional<Answer> decode_answer(ByteView bytes) {
     Answer a;
     In in(bytes);
     std::uint32_t verdict = 0, flags = 0;
-    if (!in.all(verdict, a.sent, a.echo, a.number, a.lease, a.ring_seq)) return std::nullopt;
-    if (in.reader.remaining() != 0 && (!in.all(a.identity, flags) || a.identity == 0)) return std::nullopt;
+    if (!in.all(verdict, a.sent, a.echo, a.number, a.lease, a.ring_seq, a.identity, flags) || a.identity == 0)
+        return std::nullopt;
     if (in.reader.remaining() >= sizeof a.highest + sizeof a.signature) in.all(a.highest, a.signature);
     unpack(flags, a, kAnswerFlags);
     a.verdict =

@@ -14,7 +14,7 @@ inline constexpr std::int64_t kRequestsPerLease = 16;
 
 // Tells a witness from others that have the same key. It is drawn once, and kept in the directory.
 using Identity = std::uint64_t;
-// Of a witness of release 0.5, and of one that cannot write its directory.
+// Of a witness that cannot write its directory. Nodes store it like any other.
 inline constexpr Identity kAnonymous = 1;
 
 // A process, and a moment by its clock. The other end only repeats it.
@@ -43,7 +43,7 @@ struct Request {
     bool counted = false;    // `quorate` is about this ring
     bool whole = false;      // the ring has all nodes
 
-    // Of the session and the number; only the sender's process can make it. Release 0.6 has none.
+    // Of the session and the number; only the sender's process can make it.
     std::uint64_t signature = 0;
 };
 
@@ -62,15 +62,12 @@ struct Answer {
     Duration lease;
     std::uint64_t ring_seq = 0;
 
-    // Release 0.5 has none of these.
     Identity identity = kAnonymous;
     bool storing = false;  // the ring is confirmed as soon as the disk has it
     bool slow_disk = false, failing_disk = false;
     bool several_keys = false;  // more than the newest key of this cluster has access
     bool earlier_key = false;   // the request was not sealed with the newest
     bool cluster_copy = false;  // two processes call as the same node
-
-    // Release 0.6 has none of these.
     bool longer_lease = false;  // a node outside of the ring may hold a lease that outlasts one of the requested length
     // Of the last request that was accepted in that session, if this one is behind it.
     std::uint64_t highest = 0, signature = 0;

@@ -24,12 +24,13 @@ bool WitnessChoice::hears(const witness::Answer& answer, Duration timeout, Insta
     found->at = std::max(found->at, asked);
     found->until = found->at + timeout;
 
-    // An upgrade gives a witness its identity. It is another witness if the anonymous one goes on answering.
+    // An anonymous witness draws its identity once it can store it. It is another witness if the anonymous one goes on
+    // answering.
     const auto goes_on = [&](const Sighting& one) {
         return one.witness.identity == kAnonymous && one.at + timeout / 4 > asked;
     };
-    const bool upgraded = choice_.identity == kAnonymous && std::ranges::none_of(sightings_, goes_on);
-    if (choice_.identity == 0 || upgraded) choice_ = {answer.identity, true};
+    const bool named = choice_.identity == kAnonymous && std::ranges::none_of(sightings_, goes_on);
+    if (choice_.identity == 0 || named) choice_ = {answer.identity, true};
     return choice_ == Choice{answer.identity, true};
 }
 

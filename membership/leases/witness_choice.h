@@ -4,7 +4,7 @@
 // other node has answered a later probe with the same choice. So no two nodes take the votes of different witnesses.
 //
 // The exception is a node that knows no identity yet. It takes the first that it hears, as it may be a lone survivor that
-// has just been upgraded, or whose witness has.
+// has stored none, or whose witness has only just got one.
 #pragma once
 #include <map>
 #include <optional>

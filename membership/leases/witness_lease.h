@@ -31,7 +31,7 @@ public:
     bool on_answer(const witness::Answer& answer, Duration longest, bool by_nodes, Instant now) {
         if (!is_echoed(answer, now) || answer.number <= answered_) return false;
         echo_ = answer.sent;
-        // Release 0.5 takes the second copy of a request for stale, and that answer may come first.
+        // Another copy of the request may still be accepted, and its answer has the same number.
         if (answer.verdict == witness::Verdict::stale) return true;
         answered_ = answer.number;
         heard_until_ = now + longest;

@@ -138,15 +138,19 @@ TEST_F(WitnessEntry, TellsACopyOfTheClusterFromARestart) {
     EXPECT_FALSE(ask(request(1, {1, 2})).cluster_copy);
 }
 
-TEST(WitnessAnswer, ThatOfTheEarlierReleaseIsAnonymous) {
+TEST(WitnessMessages, OneThatLacksItsLastFieldIsRefused) {
     Answer answer;
     answer.identity = 7;
     answer.several_keys = true;
     Bytes bytes = encode(answer);
     EXPECT_EQ(encode(decode_answer(bytes).value_or(Answer())), bytes);
-    bytes.resize(56);
-    answer = decode_answer(bytes).value_or(answer);
-    EXPECT_TRUE(answer.identity == kAnonymous && !answer.several_keys);
+    bytes.resize(bytes.size() - sizeof answer.identity - sizeof(std::uint32_t));
+    EXPECT_FALSE(decode_answer(bytes));
+
+    bytes = probe();
+    EXPECT_TRUE(decode_request(bytes));
+    bytes.resize(bytes.size() - sizeof Request::signature);
+    EXPECT_FALSE(decode_request(bytes));
 }
 
 }  // namespace
